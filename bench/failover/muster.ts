@@ -5,6 +5,8 @@ import { ApiClient } from "../../src/client/api-client.ts";
 import type { Lab } from "../../src/lab/lab.ts";
 import { quoteCommandLine } from "../../src/model/command-line.ts";
 import type { ClusterView } from "../../src/model/views.ts";
+import { THIS_BUILD, commandOf } from "../support/builds.ts";
+import type { Build } from "../support/builds.ts";
 import { succeed } from "../support/run.ts";
 import { until } from "../support/wait.ts";
 import type { Contender, FaultName, OwnFault } from "./contender.ts";
@@ -19,6 +21,9 @@ const WHOLE_LIMIT_MS = 90_000;
 const LOOK_LIMIT_MS = 1_500;
 /** Nothing a trial does shall be what keeps the role from starting again. */
 const FAILURES_ALLOWED = 10_000;
+
+/** With which build the cluster of a lab was made: all later commands there are of the same one. */
+const builds = new WeakMap<Lab, Build>();
 
 export interface MusterOptions {
   readonly profile: "standard" | "fast";
@@ -109,7 +114,8 @@ export class Muster implements Contender {
 }
 
 /** A cluster on all hosts of a lab, made with the command. @throws Error */
-export async function formCluster(lab: Lab, profile: string): Promise<void> {
+export async function formCluster(lab: Lab, profile: string, build = THIS_BUILD): Promise<void> {
+  builds.set(lab, build);
   const [first, ...others] = lab.hosts;
   await muster(lab, first!.name, "cluster", "create", "--name", "bench", "--profile", profile);
   for (const host of others) await joinNode(lab, first!.name, host.name);
@@ -132,11 +138,7 @@ export async function untilUp(lab: Lab, count: number): Promise<void> {
 
 /** Runs the command on a host. @returns what it printed @throws Error with what it said when it failed */
 export function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
-  return succeed(
-    lab.host(host),
-    [process.execPath, "--disable-warning=ExperimentalWarning", COMPILED, ...words],
-    COMMAND_LIMIT_MS,
-  );
+  return succeed(lab.host(host), [...commandOf(builds.get(lab) ?? THIS_BUILD), ...words], COMMAND_LIMIT_MS);
 }
 
 export function socketOf(lab: Lab, host: string): string {

@@ -7,17 +7,29 @@ export interface BenchOptions {
   /** Parts of names, in lower case; empty = everything. */
   readonly only: readonly string[];
   readonly json: boolean;
+  /** A commit whose build is measured in the same run; null = none. */
+  readonly against: string | null;
 }
 
 /** @throws Error for an option that does not exist or a number that is none */
 export function readOptions(): BenchOptions {
   const { values } = parseArgs({
-    options: { trials: { type: "string" }, only: { type: "string", multiple: true }, json: { type: "boolean" } },
+    options: {
+      trials: { type: "string" },
+      only: { type: "string", multiple: true },
+      json: { type: "boolean" },
+      against: { type: "string" },
+    },
   });
   const trials = values.trials === undefined ? null : Number(values.trials);
   if (trials !== null && !(Number.isInteger(trials) && trials >= 1 && trials <= 1_000))
     throw new Error("--trials: a whole number from 1 to 1000 is needed");
-  return { trials, only: (values.only ?? []).map((word) => word.toLowerCase()), json: values.json ?? false };
+  return {
+    trials,
+    only: (values.only ?? []).map((word) => word.toLowerCase()),
+    json: values.json ?? false,
+    against: values.against ?? null,
+  };
 }
 
 /**
