@@ -54,10 +54,13 @@ const { metafile } = await build({
   outbase: ".",
   chunkNames: "src/parts/[hash]",
   splitting: true,
+  // Every process keeps its source text in memory. Names stay, and lines are short, for those who read a stack trace.
+  minifyWhitespace: true,
+  lineLimit: 200,
   format: "esm",
   // Packages of the older kind call it.
   banner: {
-    js: `import { createRequire as makeRequire } from "node:module"; const require = makeRequire(import.meta.url);`,
+    js: `const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);`,
   },
   metafile: true,
 });
@@ -101,10 +104,21 @@ function places(): Plugin {
           "import.meta.url",
           `(import.meta.url.slice(0, import.meta.url.lastIndexOf("/dist/") + 6) + ${JSON.stringify(place)})`,
         );
-        return { contents, loader: "ts" };
+        return { contents: withoutFacades(contents), loader: "ts" };
       });
     },
   };
+}
+
+/**
+ * To import a module of Node reads all its exports, also those that load more when they are read: `node:http` loads a
+ * whole client for WebSockets. This takes only what is named.
+ */
+function withoutFacades(source: string): string {
+  return source.replaceAll(
+    /^import \{([^}]+)\} from ("node:[^"]+");$/gm,
+    (_, names: string, module: string) => `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
+  );
 }
 
 /** commander could run each verb as a program of its own. There are none, and all would load what starts them. */

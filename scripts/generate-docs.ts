@@ -433,7 +433,7 @@ async function routes(): Promise<string> {
 
 async function rowsOf(server: ApiServer): Promise<string[][]> {
   await server.ready();
-  const { paths = {} } = server.swagger() as Described;
+  const { paths = {} } = (await server.describe()) as Described;
   await server.close();
   return Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, { summary, parameters }]) => {

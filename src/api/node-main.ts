@@ -91,7 +91,7 @@ class NodeProcess {
     });
     const token = readFileSync(clusterPaths.token(directory), "utf8").trim();
     const socket = clusterPaths.socket(directory, node);
-    // Its schemas take the main loop for a second: once the service is a member, the others would take it for silent.
+    // This holds the main loop: once the service is a member, the others could take it for silent.
     const api = await createApi(this.#service, { token });
     await api.ready();
     await this.#service.start();

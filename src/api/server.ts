@@ -59,7 +59,7 @@ function stateOf(facade: ServiceFacade): ClusterState | null {
  */
 export async function createApi(facade: ServiceFacade, options: ApiOptions): Promise<ApiServer> {
   const sessions = new ConsoleSessions(options.token);
-  const server = await createHttpServer({
+  const server = createHttpServer({
     token: options.token,
     sessions,
     callerOf: (shown) => callerOf(facade, shown),

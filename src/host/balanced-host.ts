@@ -22,6 +22,7 @@ import {
 import type { BalancedHost } from "../nlb/host/files.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { parseJoinToken } from "../security/join-token.ts";
+import { programPath } from "../platform/programs.ts";
 import { Daemon } from "./daemon.ts";
 import { openTeller } from "./notify.ts";
 
@@ -167,7 +168,7 @@ export async function runHost(directory: string): Promise<void> {
  */
 export function startHost(directory: string): Promise<void> {
   balancedHost(directory);
-  return daemonOf(directory).start(["nlb", "run", "--directory", directory]);
+  return daemonOf(directory).start([programPath("command"), "nlb", "run", "--directory", directory]);
 }
 
 /** @returns false when it did not run */

@@ -5,7 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, realpathSync } from "nod
 import { connect, createServer } from "node:net";
 import type { Server } from "node:net";
 import { MusterError } from "../model/errors.ts";
-import { programPath } from "../platform/programs.ts";
+import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 
 /**
  * A program of Muster that runs on for a directory: started by systemd where its unit is, else as a process of its own.
@@ -31,8 +31,6 @@ const START_LIMIT_MS = 60_000;
 /** What systemd has just started takes a moment to say that it is there. */
 const START_GRACE_MS = 10_000;
 const LOOK_MS = 100;
-/** Measured: 27 of 119 MB less, for 15 % more time where nothing but computing is done. A node computes little. */
-const SMALL = ["--max-semi-space-size=1", "--optimize-for-size"] as const;
 
 export class Daemon {
   readonly #plan: DaemonPlan;
@@ -71,7 +69,7 @@ export class Daemon {
   /**
    * Starts it and waits until it answers.
    *
-   * @param words of the muster command that runs it, where systemd does not
+   * @param words its program for Node, and the arguments, where systemd does not
    * @throws MusterError MUSTER_SERVICE_RUNS, MUSTER_TIMEOUT, MUSTER_SERVICE_ENDED with the last line of its log
    */
   async start(words: readonly string[]): Promise<void> {
@@ -118,9 +116,8 @@ export class Daemon {
   }
 
   #spawn(words: readonly string[]): ChildProcess {
-    const program = programPath("command");
     const log = openSync(this.#plan.log, "a", 0o600);
-    const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", ...SMALL, program, ...words], {
+    const child = spawn(process.execPath, [...LEAN_NODE_OPTIONS, ...words], {
       detached: true,
       cwd: "/",
       stdio: ["ignore", log, log],

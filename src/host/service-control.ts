@@ -1,12 +1,13 @@
 import { readFileSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
+import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
+import { programPath } from "../platform/programs.ts";
 import { clusterPaths, readCluster, readMembers } from "../service/cluster-files.ts";
 import type { ClusterConfiguration, HostSettings } from "../service/cluster-files.ts";
 import { Daemon } from "./daemon.ts";
 import { addressesElsewhere } from "./known-addresses.ts";
-import { observeForSupervisor } from "./notify.ts";
 import { DIRECTORY_DEFAULT, checkOwnAddresses } from "./settings.ts";
-import { forgetStartOnce, keepUntilInView, takeStartOnce, writeStartOnce } from "./start-once.ts";
+import { forgetStartOnce, writeStartOnce } from "./start-once.ts";
 import type { OnceMode } from "./start-once.ts";
 
 /** The Cluster Service of this machine. */
@@ -21,33 +22,24 @@ export function ownMembership(directory: string): ClusterConfiguration & { reado
 }
 
 /**
- * Runs the Cluster Service in this process until it is told to end. @throws MusterError MUSTER_NOT_MEMBER,
- * MUSTER_SERVICE_RUNS
+ * Replaces this process with the Cluster Service, which so carries nothing of the command, and has the options of Node
+ * that it needs however it was started. The process number stays: systemd knows it.
+ *
+ * @throws MusterError MUSTER_NOT_MEMBER, MUSTER_SERVICE_RUNS
  */
 export async function runService(directory: string, how: StartHow): Promise<void> {
-  const { host } = ownMembership(directory);
-  await daemonOf(directory).claim();
-  const log = (line: string): void => void process.stdout.write(`${line}\n`);
-  const once = takeStartOnce(directory, log);
-  const mode = how ?? once;
-  if (once !== undefined && how === undefined)
-    log(
-      once === "force"
-        ? "started by force: this node forms the cluster alone"
-        : "this node may only join, until it has been in a view",
-    );
-  const observer = keepUntilInView(directory, await observeForSupervisor(process.env, log));
-  // The whole of a node: no other command has to load it.
-  const { runNode } = await import("../api/node-main.ts");
-  await runNode({
-    directory,
-    node: host.node,
-    workingDirectory: "/",
-    listen: null,
-    endWithParent: false,
-    ...(mode === undefined ? {} : { start: mode }),
-    observer,
-  });
+  await daemonOf(directory).refuseRunning();
+  process.execve!(process.execPath, [process.execPath, ...LEAN_NODE_OPTIONS, ...serviceWords(directory, how)], process.env);
+}
+
+/** The words of the command stay in it: administrators and their scripts find the process by them. */
+function serviceWords(directory: string, how: StartHow): readonly string[] {
+  return [programPath("service"), "service", "run", directory, ...(how === undefined ? [] : [how])];
+}
+
+/** This process is the one service of the directory. @throws MusterError MUSTER_NOT_MEMBER, MUSTER_SERVICE_RUNS */
+export function claimService(directory: string): Promise<void> {
+  return daemonOf(directory).claim();
 }
 
 /**
@@ -101,9 +93,8 @@ export async function startService(directory: string, how: StartHow): Promise<vo
   const { unit } = await checkStart(directory);
   // An earlier request that came to nothing is over.
   forgetStartOnce(directory);
-  const words = ["service", "run", "--directory", directory];
-  if (how === undefined || unit === null)
-    return daemonOf(directory).start(how === undefined ? words : [...words, `--${how}-quorum`]);
+  const words = serviceWords(directory, how);
+  if (how === undefined || unit === null) return daemonOf(directory).start(words);
   writeStartOnce(directory, how);
   try {
     await daemonOf(directory).start(words);

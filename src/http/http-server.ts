@@ -4,8 +4,6 @@ import { createServer } from "node:http";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import fastifySwagger from "@fastify/swagger";
-import type { SwaggerTransform } from "@fastify/swagger";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import Fastify from "fastify";
 import type {
@@ -19,10 +17,11 @@ import type {
 import type { TSchema } from "typebox";
 import { MusterError } from "../model/errors.ts";
 import type { Access } from "../model/states.ts";
-import { version } from "../model/version.ts";
 import { Attempts } from "./attempts.ts";
+import type { ApiOutline } from "./description.ts";
 import { allowWhile } from "./event-stream.ts";
 import { ErrorSchema } from "./schemas.ts";
+import { compilers } from "./validation.ts";
 
 /**
  * What the APIs of both kinds of cluster have in common: who may ask, what an error looks like, and the description at
@@ -56,6 +55,10 @@ export interface Caller {
 }
 
 declare module "fastify" {
+  interface FastifyInstance {
+    /** All routes in OpenAPI 3.1, as at /openapi.json. */
+    describe(): Promise<object>;
+  }
   interface FastifyContextConfig {
     /** What a caller must be allowed to; default Read for GET, Full for all else. */
     readonly needs?: Access;
@@ -108,16 +111,12 @@ export interface HttpServerOptions {
 }
 
 /** Without routes yet. */
-export async function createHttpServer(options: HttpServerOptions): Promise<ApiServer> {
+export function createHttpServer(options: HttpServerOptions): ApiServer {
   const server: ApiServer = Fastify({
     bodyLimit: BODY_BYTES_MAX,
-    // Wrong types and unknown fields are errors with a name, not silently mended.
-    ajv: { customOptions: { coerceTypes: false, removeAdditional: false, allErrors: false } },
+    schemaController: { compilersFactory: compilers },
   }).withTypeProvider<TypeBoxTypeProvider>();
 
-  // Answers are written as they are: their schemas describe them, and compiling those costs a node 20 MiB and its start
-  // 100 ms.
-  server.setSerializerCompiler(() => (value) => JSON.stringify(value));
   // A verb without arguments may come with no body at all.
   const parse = server.getDefaultJsonParser("error", "error");
   server.addContentTypeParser("application/json", { parseAs: "string" }, (request, body, done) => {
@@ -150,32 +149,25 @@ export async function createHttpServer(options: HttpServerOptions): Promise<ApiS
     });
     return reply.status(404).send({ error: known.toBody() });
   });
-  await server.register(fastifySwagger, {
-    openapi: {
-      openapi: "3.1.0",
-      info: { title: options.title, version, description: options.description },
-      components: { securitySchemes: { token: { type: "http", scheme: "bearer" } } },
-      security: [{ token: [] }],
-    },
-    transform: withNamedRest,
-    refResolver: { buildLocalReference: (schema, _baseUri, _fragment, index) => String(schema["$id"] ?? index) },
-  });
-  for (const schema of [ErrorSchema, ...options.components]) server.addSchema(schema);
-  server.get("/openapi.json", { schema: { hide: true } }, async () => server.swagger());
+  offerDescription(server, options);
   return server;
 }
 
-/** The rest of a path has no name in a route, and generators of clients cannot do without one. */
-const withNamedRest: SwaggerTransform = ({ schema, url }) => {
-  const { "*": rest } =
-    (schema?.params as { readonly properties?: Readonly<Record<string, unknown>> })?.properties ?? {};
-  return rest === undefined
-    ? { schema, url }
-    : {
-        schema: { ...schema, params: { type: "object", properties: { key: rest }, required: ["key"] } },
-        url: url.replace("*", ":key"),
-      };
-};
+/** It is made when it is first asked for, which on most nodes is never. */
+function offerDescription(server: ApiServer, { title, description, ...options }: HttpServerOptions): void {
+  const components = [ErrorSchema, ...options.components];
+  for (const schema of components) server.addSchema(schema);
+  const routes: ApiOutline["routes"][number][] = [];
+  server.addHook("onRoute", ({ method, url, schema }) => {
+    if (method !== "HEAD") routes.push({ method, url, schema });
+  });
+  let described: Promise<object> | undefined;
+  server.decorate("describe", async () => {
+    const { describeApi } = await import("./description.ts");
+    return (described ??= describeApi({ title, description, components, routes }));
+  });
+  server.get("/openapi.json", { schema: { hide: true } }, () => server.describe());
+}
 
 /**
  * Connections that came through a Unix socket. What a connection says of itself proves nothing: one that was just reset

@@ -8,6 +8,7 @@ import type { NodeProcessMessage, NodeProcessOptions } from "../api/node-main.ts
 import { ClusterClient } from "../client/cluster-client.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterView } from "../model/views.ts";
+import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { packageUrl, programPath } from "../platform/programs.ts";
 import { checkClusterName, clusterPaths, createCluster, readCluster } from "../service/cluster-files.ts";
 import type { ClusterConfiguration } from "../service/cluster-files.ts";
@@ -39,8 +40,6 @@ interface NodeProcess {
   restart: NodeJS.Timeout | null;
 }
 
-/** A node's garbage is small and frequent: a small young generation keeps its memory small. */
-const NODE_OPTIONS = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=4", "--optimize-for-size"];
 const START_LIMIT_MS = 60_000;
 const STOP_LIMIT_MS = 20_000;
 
@@ -146,7 +145,7 @@ export class LocalCluster {
     // A session of its own: Ctrl-C reaches this process, which ends the nodes in order.
     const child = fork(main, [JSON.stringify(options)], {
       detached: true,
-      execArgv: [...NODE_OPTIONS, "--import", compileCache],
+      execArgv: [...LEAN_NODE_OPTIONS, "--import", compileCache],
       stdio: ["ignore", log, log, "ipc"],
     });
     closeSync(log);

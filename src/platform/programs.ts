@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
  */
 export const programs = {
   command: "cli/main",
+  service: "host/service-main",
   nodeProcess: "api/node-process",
   demonstration: "launcher/demonstration",
   monitor: "resources/monitor-main",

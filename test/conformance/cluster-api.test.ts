@@ -19,7 +19,7 @@ let routes: ReadonlySet<string>;
 before(async () => {
   const api = await createApi({} as ServiceFacade, { token: "none" });
   await api.ready();
-  const { paths = {} } = api.swagger();
+  const { paths = {} } = (await api.describe()) as { readonly paths?: Readonly<Record<string, object>> };
   routes = new Set(
     Object.entries(paths).flatMap(([path, methods]) =>
       Object.keys(methods ?? {}).map((method) => `${method.toUpperCase()} ${path}`),

@@ -36,6 +36,12 @@ export interface CorosyncState {
   readonly reason: string;
 }
 
+/**
+ * libknet has 512 buffers of 64 KiB for what it receives, and uses a few. From the heap, the C library clears most of
+ * each. Mapped one by one, they cost nothing until they are used: 22 MB less, unless corosync locks its memory.
+ */
+export const COROSYNC_ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: "65536" } as const;
+
 /** Fixed in corosync. */
 const LOCK_FILE = "/run/corosync.pid";
 const SHARED_MEMORY = "/dev/shm";
@@ -267,6 +273,7 @@ export class CorosyncDaemon {
   #spawn(): void {
     const child = spawn(this.#options.program ?? "corosync", ["-f", "-c", this.#options.configurationFile], {
       stdio: ["ignore", "ignore", "pipe"],
+      env: { ...process.env, ...COROSYNC_ENVIRONMENT },
       // The terminal's Ctrl-C is for the service, which stops it in order.
       detached: true,
     });

@@ -33,7 +33,7 @@ const STATUS_EVERY_MS = 1_000;
  */
 export async function createNlbApi(facade: NlbFacade, options: NlbApiOptions): Promise<ApiServer> {
   const sessions = new ConsoleSessions(options.token);
-  const server = await createHttpServer({
+  const server = createHttpServer({
     token: options.token,
     sessions,
     isOpen: (url) => url === `${PREFIX}${JOIN_PATH}`,

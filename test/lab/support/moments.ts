@@ -63,11 +63,11 @@ const clockAhead = restarted(async (scene, name) => {
 
 /** One file of the installed program is another one, on this host alone. */
 const otherVersion = restarted(async (scene, name) => {
-  const own = `PROTOCOL_VERSION = ${PROTOCOL_VERSION}`;
+  const own = `PROTOCOL_VERSION=${PROTOCOL_VERSION}`;
   const file = globSync(`${DIST}*.js`).find((path) => readFileSync(path, "utf8").includes(own));
   assert.ok(file !== undefined, "the installed program has its version in one file");
   const other = join(scene.shared, "other-version.js");
-  writeFileSync(other, readFileSync(file, "utf8").replace(own, `PROTOCOL_VERSION = ${PROTOCOL_VERSION + 1}`));
+  writeFileSync(other, readFileSync(file, "utf8").replace(own, `PROTOCOL_VERSION=${PROTOCOL_VERSION + 1}`));
   const host = scene.lab.host(name);
   assert.equal((await host.run(["mount", "--bind", other, file])).code, 0);
   // It waits for the others, and does not run within the time of the command.

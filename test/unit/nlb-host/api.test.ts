@@ -56,7 +56,7 @@ test("a word that is not allowed is answered with those that are", async () => {
 test("each operation has a name of its own, from which generators make a function", async () => {
   const { api } = await apiOfHost1();
   await api.ready();
-  const names = Object.values((api.swagger() as unknown as Described).paths).flatMap((methods) =>
+  const names = Object.values(((await api.describe()) as Described).paths).flatMap((methods) =>
     Object.values(methods).map(({ operationId }) => operationId),
   );
   assert.ok(names.length > 15 && names.every((name) => name !== undefined));

@@ -1,0 +1,50 @@
+import fastifySwagger from "@fastify/swagger";
+import type { SwaggerTransform } from "@fastify/swagger";
+import Fastify from "fastify";
+import type { RouteOptions } from "fastify";
+import type { TSchema } from "typebox";
+import { version } from "../model/version.ts";
+import { compilers } from "./validation.ts";
+
+/** What the description of an API is made from. */
+export interface ApiOutline {
+  readonly title: string;
+  readonly description: string;
+  /** Schemas with a name, which routes refer to. */
+  readonly components: readonly TSchema[];
+  readonly routes: readonly Pick<RouteOptions, "method" | "url" | "schema">[];
+}
+
+/**
+ * The API in OpenAPI 3.1. The library that writes it must be in a server before its routes are, so it gets a server of
+ * its own: the one that answers need not carry it.
+ */
+export async function describeApi({ title, description, components, routes }: ApiOutline): Promise<object> {
+  const server = Fastify({ exposeHeadRoutes: false, schemaController: { compilersFactory: compilers } });
+  await server.register(fastifySwagger, {
+    openapi: {
+      openapi: "3.1.0",
+      info: { title, version, description },
+      components: { securitySchemes: { token: { type: "http", scheme: "bearer" } } },
+      security: [{ token: [] }],
+    },
+    transform: withNamedRest,
+    refResolver: { buildLocalReference: (schema, _baseUri, _fragment, index) => String(schema["$id"] ?? index) },
+  });
+  for (const schema of components) server.addSchema(schema);
+  for (const route of routes) server.route({ ...route, handler: () => null });
+  await server.ready();
+  return server.swagger();
+}
+
+/** The rest of a path has no name in a route, and generators of clients cannot do without one. */
+const withNamedRest: SwaggerTransform = ({ schema, url }) => {
+  const { "*": rest } =
+    (schema?.params as { readonly properties?: Readonly<Record<string, unknown>> })?.properties ?? {};
+  return rest === undefined
+    ? { schema, url }
+    : {
+        schema: { ...schema, params: { type: "object", properties: { key: rest }, required: ["key"] } },
+        url: url.replace("*", ":key"),
+      };
+};

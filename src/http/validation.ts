@@ -1,0 +1,35 @@
+import { Ajv } from "ajv";
+import type { AnySchema, ValidateFunction } from "ajv";
+import type { FastifyServerOptions } from "fastify";
+
+type Compilers = NonNullable<NonNullable<FastifyServerOptions["schemaController"]>["compilersFactory"]>;
+
+/**
+ * What Fastify makes of the schemas of routes. A check is compiled for the first request that needs it: most routes of
+ * a node are never asked, and to compile all of them takes most of its start. Answers are written as they are.
+ */
+export const compilers = {
+  buildValidator: (named: Readonly<Record<string, AnySchema>>) => {
+    let ajv: Ajv | undefined;
+    return ({ schema }: { readonly schema: AnySchema }) => onFirstUse(() => (ajv ??= createAjv(named)).compile(schema));
+  },
+  buildSerializer: () => () => (value: unknown) => JSON.stringify(value),
+  // Fastify's types describe its own compilers, and not what it needs of others.
+} as unknown as Compilers;
+
+/** Wrong types and unknown fields are errors with a name, not silently mended. */
+function createAjv(named: Readonly<Record<string, AnySchema>>): Ajv {
+  return new Ajv({
+    schemas: Object.values(named),
+    useDefaults: true,
+    addUsedSchema: false,
+    // They are our own, and a test checks them.
+    meta: false,
+    validateSchema: false,
+  });
+}
+
+function onFirstUse(compile: () => ValidateFunction): (value: unknown) => true | { readonly error: unknown } {
+  let isValid: ValidateFunction | undefined;
+  return (value) => (isValid ??= compile())(value) || { error: isValid.errors };
+}
