@@ -117,7 +117,8 @@ function places(): Plugin {
 function withoutFacades(source: string): string {
   return source.replaceAll(
     /^import \{([^}]+)\} from ("node:[^"]+");$/gm,
-    (_, names: string, module: string) => `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
+    (_, names: string, module: string) =>
+      `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
   );
 }
 

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { createLocalServer, createPublicServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { MusterError } from "../model/errors.ts";
+import { returnFreeMemory } from "../platform/free-memory.ts";
 import { LineWriter } from "../platform/line-writer.ts";
 import { peerUser } from "../platform/peer-user.ts";
 import { preferThisProcess } from "../platform/priority.ts";
@@ -49,6 +50,7 @@ export type NodeProcessMessage =
  */
 export async function runNode(options: NodeProcessOptions): Promise<void> {
   preferThisProcess();
+  returnFreeMemory();
   const node = new NodeProcess(options);
   try {
     await node.start();

@@ -44,7 +44,8 @@ interface RoleInTime extends InTime {
 export class HistoryFile {
   readonly #database: DatabaseSync;
   readonly #limits: HistoryLimits;
-  #sincePrune = 0;
+  /** The file may be closed again after a few entries, each time. */
+  #sincePrune = PRUNE_EVERY - 1;
 
   constructor(path: string, limits: HistoryLimits) {
     this.#database = new DatabaseSync(path);

@@ -1,15 +1,14 @@
 import { dirname, join } from "node:path";
-import { Worker } from "node:worker_threads";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { Failover } from "../model/failovers.ts";
 import type { HistoryEntry, HistoryLine } from "../model/history.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { programUrl } from "../platform/programs.ts";
 import { EVENT_LIMITS, HISTORY_LIMITS, WAITING_MAX } from "./contract.ts";
 import type { HistoryLimits, HistoryQuery, HistoryStore, Replayable } from "./contract.ts";
 import type { EventQuery } from "./events.ts";
 import type { Answer, FromWorker, Question, ToWorker, WorkerOptions } from "./messages.ts";
+import { HistoryThread } from "./thread.ts";
 import type { FailoverQuery } from "./waterfall.ts";
 
 export interface HistoryOptions {
@@ -20,11 +19,15 @@ export interface HistoryOptions {
   readonly onFailure: (problem: string) => void;
   /** After a failure, such as a full disk, it is tried again. */
   readonly retryMs?: number;
+  /** After so long without work its thread ends, until there is some again. */
+  readonly restMs?: number;
 }
 
 /** Entries that come together go over together. */
 const GATHER_MS = 50;
-const CLOSE_MS = 2_000;
+/** What wakes the thread is often a failover, which has the processor first. */
+const WAKE_MS = 500;
+const REST_MS = 15_000;
 const ANSWER_MS = 10_000;
 const RETRY_MS = 60_000;
 
@@ -39,7 +42,7 @@ class ThreadedHistory implements HistoryStore {
     number,
     { readonly resolve: (answer: Answer) => void; readonly reject: (error: Error) => void }
   >();
-  #worker: Worker | null = null;
+  #thread: HistoryThread | null = null;
   #failure: string | null = null;
   #failedAtMs = 0;
   /**
@@ -53,7 +56,6 @@ class ThreadedHistory implements HistoryStore {
   #under = 0;
   #timer: NodeJS.Timeout | null = null;
   #lastNumber = 0;
-  #exited: Promise<void> = Promise.resolve();
 
   constructor(options: HistoryOptions) {
     this.#options = options;
@@ -62,26 +64,14 @@ class ThreadedHistory implements HistoryStore {
   open(): Promise<void> {
     const { path, limits = HISTORY_LIMITS, eventLimits = EVENT_LIMITS } = this.#options;
     const data: WorkerOptions = { path, limits, eventPath: join(dirname(path), "events.sqlite"), eventLimits };
-    const worker = new Worker(programUrl("historyWorker"), {
-      workerData: data,
-      execArgv: ["--disable-warning=ExperimentalWarning"],
+    const thread: HistoryThread = new HistoryThread({
+      worker: data,
+      restMs: this.#options.restMs ?? REST_MS,
+      onMessage: (message) => this.#thread === thread && this.#onMessage(message),
+      onFailure: (problem) => this.#thread === thread && this.#fail(problem),
     });
-    this.#worker = worker;
-    this.#exited = new Promise((resolve) => worker.once("exit", () => resolve()));
-    return new Promise((resolve) => {
-      const fail = (problem: string): void => {
-        if (this.#worker === worker) this.#fail(problem);
-      };
-      worker.on("message", (message: FromWorker) => {
-        if (message.type === "opened") resolve();
-        if (this.#worker === worker) this.#onMessage(message);
-      });
-      worker.on("error", (error) => fail(error.message));
-      worker.on("exit", () => {
-        fail("its thread ended");
-        resolve();
-      });
-    });
+    this.#thread = thread;
+    return thread.open();
   }
 
   #onMessage(message: FromWorker): void {
@@ -111,15 +101,15 @@ class ThreadedHistory implements HistoryStore {
     this.#unsentEvents = [];
     for (const { reject } of this.#questions.values()) reject(unavailable(problem));
     this.#questions.clear();
-    if (this.#worker !== null) this.#options.onFailure(problem);
+    if (this.#thread !== null) this.#options.onFailure(problem);
   }
 
   /** Whether nothing can be kept now. */
   #isDown(): boolean {
     if (this.#failure === null) return false;
     const { retryMs = RETRY_MS } = this.#options;
-    if (this.#worker === null || monotonicMs() - this.#failedAtMs < retryMs) return true;
-    void this.#worker.terminate();
+    if (this.#thread === null || monotonicMs() - this.#failedAtMs < retryMs) return true;
+    void this.#thread.terminate();
     this.#failure = null;
     this.#under = 0;
     void this.open();
@@ -136,13 +126,13 @@ class ThreadedHistory implements HistoryStore {
     // A disk that is too slow costs history, never memory without end.
     if (this.#under + this.#unsent.length > WAITING_MAX)
       return this.#fail(`more than ${WAITING_MAX} entries wait for the disk`);
-    this.#timer ??= setTimeout(() => this.#send(null), GATHER_MS);
+    this.#sendSoon();
   }
 
   recordEvents(events: readonly ClusterEvent[]): void {
     if (this.#isDown()) return;
     this.#unsentEvents.push(...events);
-    this.#timer ??= setTimeout(() => this.#send(null), GATHER_MS);
+    this.#sendSoon();
   }
 
   keepState(snapshot: string): void {
@@ -150,6 +140,10 @@ class ThreadedHistory implements HistoryStore {
     if (this.#gap?.last != null) this.#unsent.push(this.#gap.last);
     this.#gap = null;
     this.#send(snapshot);
+  }
+
+  #sendSoon(): void {
+    this.#timer ??= setTimeout(() => this.#send(null), this.#thread?.isAwake === true ? GATHER_MS : WAKE_MS);
   }
 
   #send(snapshot: string | null): void {
@@ -163,11 +157,11 @@ class ThreadedHistory implements HistoryStore {
   }
 
   #post(message: ToWorker): void {
-    if (this.#failure === null) this.#worker?.postMessage(message);
+    if (this.#failure === null) this.#thread?.post(message);
   }
 
   async #ask(question: Question): Promise<Answer> {
-    if (this.#failure !== null || this.#worker === null) throw unavailable(this.#failure ?? "the history is not open");
+    if (this.#failure !== null || this.#thread === null) throw unavailable(this.#failure ?? "the history is not open");
     this.#send(null);
     const number = (this.#lastNumber += 1);
     let timer: NodeJS.Timeout | undefined;
@@ -209,15 +203,11 @@ class ThreadedHistory implements HistoryStore {
   }
 
   async close(): Promise<void> {
-    const worker = this.#worker;
-    if (worker === null) return;
+    const thread = this.#thread;
+    if (thread === null) return;
     this.#send(null);
-    this.#post({ type: "close" });
-    this.#worker = null;
-    const timer = setTimeout(() => void worker.terminate(), CLOSE_MS);
-    if (this.#failure !== null) await worker.terminate();
-    await this.#exited;
-    clearTimeout(timer);
+    this.#thread = null;
+    await (this.#failure === null ? thread.close() : thread.terminate());
   }
 }
 

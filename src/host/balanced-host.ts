@@ -20,9 +20,9 @@ import {
   readBalancedHost,
 } from "../nlb/host/files.ts";
 import type { BalancedHost } from "../nlb/host/files.ts";
+import { programPath } from "../platform/programs.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { parseJoinToken } from "../security/join-token.ts";
-import { programPath } from "../platform/programs.ts";
 import { Daemon } from "./daemon.ts";
 import { openTeller } from "./notify.ts";
 

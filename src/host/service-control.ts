@@ -29,7 +29,11 @@ export function ownMembership(directory: string): ClusterConfiguration & { reado
  */
 export async function runService(directory: string, how: StartHow): Promise<void> {
   await daemonOf(directory).refuseRunning();
-  process.execve!(process.execPath, [process.execPath, ...LEAN_NODE_OPTIONS, ...serviceWords(directory, how)], process.env);
+  process.execve!(
+    process.execPath,
+    [process.execPath, ...LEAN_NODE_OPTIONS, ...serviceWords(directory, how)],
+    process.env,
+  );
 }
 
 /** The words of the command stay in it: administrators and their scripts find the process by them. */

@@ -38,4 +38,3 @@ async function serve(directory: string, how: StartHow): Promise<void> {
     observer,
   });
 }
-

@@ -92,7 +92,7 @@ export function noteDirectTick(
   return true;
 }
 
-/** Half a tick, while the view has nothing under way and everybody is heard. */
+/** Until the next tick is due, while the view has nothing under way and everybody is heard. */
 export function restMs(state: LogState): number {
   const { view, requests, reads, tickets, clock } = state;
   if (view === null || requests.size + reads.size + tickets.size + view.outbox.length > 0) return 0;
@@ -101,5 +101,5 @@ export function restMs(state: LogState): number {
   const isLate = [...view.heardAtMs].some(
     ([node, atMs]) => node !== state.options.self.node && clock.nowMs - atMs > QUIET_TICKS * tickMs,
   );
-  return isLate ? 0 : tickMs / 2;
+  return isLate ? 0 : view.tickedAtMs + tickMs - clock.nowMs;
 }

@@ -1,6 +1,8 @@
 import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";
+import { Chore } from "../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
+import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { closeJournal, openJournal } from "./call-journal.ts";
 import type { LastCalls } from "./call-journal.ts";
@@ -28,8 +30,6 @@ export interface MonitorProcessOptions {
 
 const HANG_TIMEOUT_MS = 3_000;
 const PING_MS = 500;
-/** Options of this process that its monitor needs as well: a small heap is one of them. */
-const HANDED_ON = /^--(import|disable-warning|max-semi-space-size|optimize-for-size)\b/;
 /** A monitor must say "ready" within this time; loading users' modules is in it. */
 const READY_LIMIT_MS = 15_000;
 /** Failed starts in a row after which `start` gives up. After a first success there is no such limit. */
@@ -61,7 +61,7 @@ export class MonitorProcess {
   #silentMs = 0;
   #pingedMs = 0;
   #pingNumber = 0;
-  #pingTimer: NodeJS.Timeout | null = null;
+  #pinging: Chore | null = null;
   #startedMs = 0;
   #backoffMs = BACKOFF_FIRST_MS;
   #deathReason: string | null = null;
@@ -152,7 +152,7 @@ export class MonitorProcess {
       if (!hasExited(monitor)) monitor.kill("SIGKILL");
       await exited;
     }
-    if (this.#pingTimer !== null) clearInterval(this.#pingTimer);
+    this.#pinging?.stop();
     this.#process = null;
     this.#ready = false;
     this.#closeJournal();
@@ -201,7 +201,7 @@ export class MonitorProcess {
     void exitOf(monitor).then((text) => this.#onExit(monitor, text));
     this.#silentMs = 0;
     this.#pingedMs = monotonicMs();
-    this.#pingTimer = setInterval(() => this.#ping(), PING_MS);
+    this.#pinging = new Chore(PING_MS, () => this.#ping());
     const untilMs = this.#options.permitMs();
     if (untilMs !== null) this.#send({ kind: "permit", untilMs });
     this.#pump();
@@ -249,7 +249,7 @@ export class MonitorProcess {
   }
 
   #onExit(monitor: ChildProcess, text: string): void {
-    if (this.#pingTimer !== null) clearInterval(this.#pingTimer);
+    this.#pinging?.stop();
     if (monitor !== this.#process) return;
     this.#ready = false;
     this.#process = null;
@@ -295,7 +295,8 @@ export class MonitorProcess {
 }
 
 function launch(options: MonitorOptions, journal: number | null, diesWithParent: boolean): ChildProcess {
-  const handedOn = process.execArgv.filter((one, at, all) => HANDED_ON.test(one) || all[at - 1] === "--import");
+  const preloads = process.execArgv.filter((one, at, all) => one.startsWith("--import") || all[at - 1] === "--import");
+  const handedOn = [...LEAN_NODE_OPTIONS, ...preloads];
   return fork(programPath("monitor"), [JSON.stringify(options)], {
     execPath: diesWithParent ? "setpriv" : process.execPath,
     // Its own session: what a terminal sends to the service's group does not reach it.

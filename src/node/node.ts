@@ -193,6 +193,13 @@ export class ClusterNode {
     if (this.#levels.isTimeToSend) this.#sendLevels();
   }
 
+  /** For how long {@link tick} need not be called, unless something happens. */
+  get restMs(): number {
+    const deadlineMs = this.machine.nextDeadline();
+    if (deadlineMs === null) return this.#replica.restMs;
+    return Math.min(this.#replica.restMs, deadlineMs - (this.clusterNowMs() ?? deadlineMs));
+  }
+
   end(): void {
     this.#replica.end();
   }

@@ -10,6 +10,7 @@ import type { MonitorOptions } from "../monitor/options.ts";
 import { OwnedAddresses } from "../monitor/owned-addresses.ts";
 import { loadResourceTypes } from "../monitor/type-loader.ts";
 import type { LoadedTypes } from "../monitor/type-loader.ts";
+import { returnFreeMemory } from "../platform/free-memory.ts";
 import { preferThisProcess } from "../platform/priority.ts";
 import { builtInTypes, endStaleAddresses, prepareAddresses } from "./index.ts";
 import { agentType } from "./ocf/index.ts";
@@ -19,6 +20,7 @@ import { agentType } from "./ocf/index.ts";
  * over Node's IPC channel, and ends every role at once when that channel ends.
  */
 preferThisProcess();
+returnFreeMemory();
 let ending = false;
 const options = readOptions();
 const guard = new Guard(options.token);

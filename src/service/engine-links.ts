@@ -1,4 +1,4 @@
-import type { LinkState } from "../engine/corosync/cmap.ts";
+import type { LinkName, LinkState } from "../engine/corosync/cmap.ts";
 import { linksOf } from "../engine/corosync/configuration.ts";
 import { LINKS_MAX } from "../model/identifiers.ts";
 import type { NodeId } from "../model/identifiers.ts";
@@ -24,6 +24,14 @@ export class EngineLinks {
   /** Where the other nodes reach this one, one address in each link. */
   own(): readonly string[] {
     return this.#nodes().find((node) => node.id === this.#self)?.addresses ?? [];
+  }
+
+  /** All links to other nodes that corosync is to have, by node and number. */
+  names(): readonly LinkName[] {
+    return this.#nodes()
+      .filter(({ id }) => id !== this.#self)
+      .flatMap((node) => linksOf(node).map((link) => ({ node: node.id, link })))
+      .sort((a, b) => a.node - b.node || a.link - b.link);
   }
 
   /** Those first that corosync has a link to. */

@@ -231,7 +231,9 @@ export class HostEngines implements EngineSource {
         key: readKey(this.#directory),
         port: this.#host.transferPort,
         addressesOf: (id) => this.#links.addressesOf(id),
+        onHeard: (id) => this.#heartbeat.onDatagram(id),
       },
+      linkNames: () => this.#links.names(),
       onNotice: this.#log,
       onLinks: () => this.#leaseWays.follow(),
     });

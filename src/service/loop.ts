@@ -1,3 +1,4 @@
+import { Chore } from "../platform/chores.ts";
 import { monotonicMs } from "../platform/clock.ts";
 
 export interface ServiceLoopOptions {
@@ -8,8 +9,8 @@ export interface ServiceLoopOptions {
   readonly run: () => void;
 }
 
-/** Deadlines of roles and what people ask for are never later by more than this. */
-const REST_MS_MAX = 150;
+/** However long the token is, what looks at the time is never later by more than this. */
+const REST_MS_MAX = 300;
 /** After the last event things are still under way. */
 const STIRRED_MS = 10_000;
 
@@ -48,6 +49,7 @@ export class ServiceLoop {
           run();
         } finally {
           this.#next();
+          Chore.runDue();
         }
       },
       this.#isResting ? Math.min(Math.max(stepMs, restMs()), REST_MS_MAX) : stepMs,

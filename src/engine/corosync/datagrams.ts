@@ -1,7 +1,7 @@
-import { createSocket } from "node:dgram";
 import type { Socket } from "node:dgram";
-import { isIPv6 } from "node:net";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import { FAMILIES, familyOf, udpSocket } from "../../platform/udp.ts";
+import type { Family } from "../../platform/udp.ts";
 import { DATAGRAM_BYTES_MAX } from "../contract.ts";
 import { DatagramCipher } from "./datagram-cipher.ts";
 
@@ -12,6 +12,8 @@ export interface DatagramOptions {
   readonly port: number;
   /** Where a node is reached, the best way first; none = not known. */
   readonly addressesOf: (node: NodeId) => readonly string[];
+  /** An authentic one came from the node. */
+  readonly onHeard?: (node: NodeId) => void;
 }
 
 interface Surroundings {
@@ -28,7 +30,7 @@ const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 export class Datagrams {
   readonly #options: DatagramOptions & Surroundings;
   readonly #cipher: DatagramCipher;
-  readonly #sockets = new Map<"IPv4" | "IPv6", Socket>();
+  readonly #sockets = new Map<Family, Socket>();
   #members: readonly Member[] = [];
 
   constructor(options: DatagramOptions & Surroundings) {
@@ -39,8 +41,8 @@ export class Datagrams {
   /** Without its port this node sends and hears no datagrams; corosync carries everything then. */
   start(): void {
     const { port, onNotice } = this.#options;
-    for (const family of ["IPv4", "IPv6"] as const) {
-      const socket = createSocket(family === "IPv4" ? { type: "udp4" } : { type: "udp6", ipv6Only: true });
+    for (const family of FAMILIES) {
+      const socket = udpSocket(family);
       this.#sockets.set(family, socket);
       socket.on("error", (error) => {
         onNotice(`datagrams (${family}, port ${port}): ${error.message}`);
@@ -69,7 +71,7 @@ export class Datagrams {
   /** What the machine refuses to send one way goes the next; what gets lost on its way is lost. */
   #sendTo([address, ...others]: readonly string[], message: Buffer): void {
     if (address === undefined) return;
-    this.#sockets.get(isIPv6(address) ? "IPv6" : "IPv4")?.send(message, this.#options.port, address, (error) => {
+    this.#sockets.get(familyOf(address))?.send(message, this.#options.port, address, (error) => {
       if (error !== null) this.#sendTo(others, message);
     });
   }
@@ -84,6 +86,8 @@ export class Datagrams {
     const from = this.#cipher.senderOf(message, this.#members);
     if (from === null || from.node === this.#options.self.node) return;
     const payload = this.#cipher.open(from, message);
-    if (payload !== null) this.#options.onDatagram(from, payload);
+    if (payload === null) return;
+    this.#options.onHeard?.(from.node);
+    this.#options.onDatagram(from, payload);
   }
 }

@@ -3,7 +3,7 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { Engine, EngineListener } from "../contract.ts";
 import { MESSAGE_BYTES_MAX } from "../contract.ts";
-import type { LinkState } from "./cmap.ts";
+import type { LinkName, LinkState } from "./cmap.ts";
 import { Datagrams } from "./datagrams.ts";
 import type { DatagramOptions } from "./datagrams.ts";
 import { CorosyncThread } from "./thread.ts";
@@ -29,6 +29,8 @@ export interface CorosyncEngineOptions {
   readonly hangTimeoutMs?: number;
   /** Between two readings of {@link CorosyncEngine.links}. Default 2000 ms. */
   readonly linkIntervalMs?: number;
+  /** Which links are read; asked each time. Default: none. */
+  readonly linkNames?: () => readonly LinkName[];
   /** Its links to the other nodes were looked at again. */
   readonly onLinks?: () => void;
   /** Told what an operator may want to know. */
@@ -202,8 +204,9 @@ class CorosyncGroupEngine implements CorosyncEngine {
         self: this.self,
         protocolVersion: this.#options.protocolVersion,
         group: `muster-${clusterId}${purpose === undefined ? "" : `-${purpose}`}`,
-        linkIntervalMs,
       },
+      linkIntervalMs,
+      linkNames: this.#options.linkNames ?? (() => []),
       hangTimeoutMs,
       onMembers: (members) => this.#onMembers(members),
       onMessage: (from, payload) => this.#listener?.onMessage(from, payload),

@@ -1,12 +1,14 @@
 import type { KeyObject } from "node:crypto";
 import { createHash, createHmac, createSecretKey, timingSafeEqual } from "node:crypto";
-import { createSocket } from "node:dgram";
-import type { Socket, SocketOptions } from "node:dgram";
-import { isIPv6 } from "node:net";
+import type { Socket } from "node:dgram";
 import type { NodeId } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import { Chore } from "../../platform/chores.ts";
+import { FAMILIES, familyOf, udpSocket } from "../../platform/udp.ts";
+import type { Family } from "../../platform/udp.ts";
 import { StandingAside, whoStandsAside } from "./connectivity.ts";
 import type { KnownVotes, Row } from "./connectivity.ts";
+import { HeartbeatPace } from "./heartbeat-pace.ts";
 
 export interface HeartbeatOptions {
   readonly self: NodeId;
@@ -62,6 +64,7 @@ type Beat = [
   listHash?: string,
   hasView?: boolean,
   machine?: string,
+  isCalm?: boolean,
 ];
 /**
  * Answers to a node with another list and to a machine that is not a node; `incarnation` is that of what it sent, so
@@ -104,14 +107,16 @@ export class Heartbeat {
   readonly #standing: StandingAside;
   /** Newest row of each node, told by itself or passed on. */
   readonly #rows = new Map<NodeId, Known>();
-  readonly #heardAtMs = new Map<NodeId, number>();
+  readonly #pace = new HeartbeatPace();
   /** The newest address of each node: it may have got another one while this node was down. */
   readonly #heardFrom = new Map<NodeId, string>();
   readonly #addressAtMs = new Map<string, number>();
-  #sockets: Socket[] = [];
+  readonly #sockets = new Map<Family, Socket>();
   readonly #retries = new Set<NodeJS.Timeout>();
   readonly #problems = new Map<string, string>();
-  #timer: NodeJS.Timeout | null = null;
+  #looking: Chore | null = null;
+  #periodMs = 0;
+  #list = { text: "", hash: "" };
   #votes: KnownVotes = { version: 0, votes: [] };
   #sequence = 0;
 
@@ -124,56 +129,71 @@ export class Heartbeat {
 
   /** Without its port it exchanges nothing: then corosync alone decides, as it does without partial cuts. */
   start(): void {
-    for (const type of ["udp4", "udp6"] as const) this.#open(type);
-    this.#timer = setTimeout(() => this.#beat(), FIRST_MS);
+    for (const family of FAMILIES) this.#open(family);
+    this.#lookEvery(FIRST_MS);
   }
 
-  #open(type: "udp4" | "udp6"): void {
+  #open(family: Family): void {
     const { port, onNotice } = this.#options;
-    const socket = createSocket({
-      type,
-      reuseAddr: false,
-      lookup: asItIs,
-      ...(type === "udp6" ? { ipv6Only: true } : {}),
-    });
+    const socket = udpSocket(family);
     socket.on("error", (error) => {
       // Once: a machine without IPv6 stays one.
-      if (this.#problems.get(type) !== error.message) onNotice(`heartbeats (${type}, port ${port}): ${error.message}`);
-      this.#problems.set(type, error.message);
-      this.#sockets = this.#sockets.filter((one) => one !== socket);
+      if (this.#problems.get(family) !== error.message)
+        onNotice(`heartbeats (${family}, port ${port}): ${error.message}`);
+      this.#problems.set(family, error.message);
+      this.#sockets.delete(family);
       socket.close();
       const retry = setTimeout(() => {
         this.#retries.delete(retry);
-        this.#open(type);
+        this.#open(family);
       }, OPEN_RETRY_MS);
       this.#retries.add(retry);
     });
     socket.on("message", (message, { address }) => this.#receive(message, address));
-    socket.bind(port, () => this.#sockets.push(socket));
+    socket.bind(port, () => this.#sockets.set(family, socket));
   }
 
   stop(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#looking?.stop();
     for (const retry of this.#retries) clearTimeout(retry);
-    for (const socket of this.#sockets) socket.close();
-    this.#sockets = [];
+    for (const socket of this.#sockets.values()) socket.close();
+    this.#sockets.clear();
   }
 
   /** Whether the node itself says something, in a view or not. */
   hears(node: NodeId): boolean {
-    return this.#options.nowMs() - (this.#heardAtMs.get(node) ?? Number.NEGATIVE_INFINITY) < HEARD_MS;
+    return this.#options.nowMs() - this.#pace.heartbeatAtMs(node) < HEARD_MS;
   }
 
-  #beat(): void {
+  /** An authentic datagram came straight from the node: it is heard. */
+  onDatagram(node: NodeId): void {
+    this.#pace.onDatagram(node, this.#options.nowMs());
+  }
+
+  #look(): void {
     const { self, nodes, nowMs } = this.#options;
     const now = nowMs();
     const all = nodes();
     const periodMs = all.length > MANY_NODES ? PERIOD_OF_MANY_MS : PERIOD_MS;
-    this.#timer = setTimeout(() => this.#beat(), periodMs);
-    const heard = [...this.#heardAtMs]
-      .filter(([, atMs]) => now - atMs < HEARD_PERIODS * periodMs)
-      .map(([node]) => node);
+    if (periodMs !== this.#periodMs) this.#lookEvery(periodMs);
+    const others = all.map(({ id }) => id).filter((id) => id !== self);
+    const due = this.#pace.next(others, now);
+    if (due === null) return;
+    const heard = others.filter((node) => now - this.#pace.heardAtMs(node) < HEARD_PERIODS * periodMs);
+    this.#beat(heard, due.isCalm, now);
+    this.#decide(now);
+  }
+
+  #lookEvery(periodMs: number): void {
+    this.#periodMs = periodMs;
+    this.#looking?.stop();
+    this.#looking = new Chore(periodMs, () => this.#look());
+  }
+
+  #beat(heard: readonly NodeId[], isCalm: boolean, now: number): void {
+    const { self, nodes } = this.#options;
+    const all = nodes();
+    const periodMs = this.#periodMs;
     this.#sequence++;
     this.#learn(this.#options.votes());
     this.#rows.set(self, {
@@ -184,14 +204,13 @@ export class Heartbeat {
     });
     for (const [node, known] of this.#rows)
       if (now - known.atMs > ROW_PERIODS * periodMs || !all.some((one) => one.id === node)) this.#rows.delete(node);
-    const message = this.#encode([...this.#rows.values()]);
+    const message = this.#encode([...this.#rows.values()], isCalm);
     for (const { id, addresses } of all) {
       if (id === self) continue;
       const newest = this.#heardFrom.get(id);
-      for (const address of this.#waysTo(addresses, now, periodMs)) this.#send(message, address);
+      for (const address of isCalm ? addresses : this.#waysTo(addresses, now, periodMs)) this.#send(message, address);
       if (newest !== undefined && !addresses.includes(newest)) this.#send(message, newest);
     }
-    this.#decide(now);
   }
 
   /** One link after the other while all of them work: each is silent for longer then, and the node is not. */
@@ -202,10 +221,8 @@ export class Heartbeat {
   }
 
   #send(message: Buffer, address: string): void {
-    const wanted = address.includes(":") ? "IPv6" : "IPv4";
-    const socket = this.#sockets.find((one) => one.address().family === wanted);
     // What cannot be sent is not heard: that is all there is to it.
-    socket?.send(message, this.#options.port, address, () => undefined);
+    this.#sockets.get(familyOf(address))?.send(message, this.#options.port, address, () => undefined);
   }
 
   #decide(nowMs: number): void {
@@ -229,16 +246,19 @@ export class Heartbeat {
     if (votes.version > this.#votes.version) this.#votes = votes;
   }
 
-  #encode(rows: readonly Known[]): Buffer {
+  #encode(rows: readonly Known[], isCalm: boolean): Buffer {
     const { self, machine, nodeList, hasView } = this.#options;
+    const text = nodeList();
+    if (text !== this.#list.text) this.#list = { text, hash: hashOf(text) };
     return this.#signed([
       self,
       this.#votes.version,
       this.#votes.votes,
       rows.map(({ row, incarnation, sequence }) => [row.node, incarnation, sequence, row.heard]),
-      hashOf(nodeList()),
+      this.#list.hash,
       hasView(),
       machine,
+      isCalm,
     ]);
   }
 
@@ -288,7 +308,7 @@ export class Heartbeat {
     if (!timingSafeEqual(message.subarray(0, SIGNATURE_BYTES), this.#sign(body))) return;
     const said = JSON.parse(body.toString()) as Beat | News | Stranger;
     if (!Array.isArray(said)) return this.#onAnswer(said);
-    const [from, version, votes, rows, , , machine] = said;
+    const [from, version, votes, rows, , , machine, isCalm = false] = said;
     const sender = this.#options.nodes().find((node) => node.id === from);
     const isOther = machine !== undefined && sender?.machine !== undefined && sender.machine !== machine;
     if (sender === undefined || isOther) return this.#answerStranger(said, sender?.name ?? null, address);
@@ -307,15 +327,11 @@ export class Heartbeat {
         continue;
       this.#rows.set(node, { row: { node, heard }, incarnation, sequence, atMs: now });
       if (node !== from) continue;
-      this.#heardAtMs.set(from, now);
+      this.#pace.onHeartbeat(from, isCalm, now);
       this.#heardFrom.set(from, address);
     }
   }
 }
-
-/** Nodes have addresses, never names: Node would ask for each of them each time. */
-const asItIs: NonNullable<SocketOptions["lookup"]> = (address, _options, done) =>
-  done(null, address, isIPv6(address) ? 6 : 4);
 
 function hashOf(text: string): string {
   return createHash("sha256").update(text).digest("base64url").slice(0, HASH_CHARACTERS);

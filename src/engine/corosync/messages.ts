@@ -1,6 +1,6 @@
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import type { LinkState } from "./cmap.ts";
+import type { LinkName, LinkState } from "./cmap.ts";
 
 /** What the engine and its thread say to each other. A session is one connection to corosync; they are numbered. */
 
@@ -9,7 +9,6 @@ export interface WorkerOptions {
   readonly protocolVersion: number;
   readonly group: string;
   readonly words: Int32Array;
-  readonly linkIntervalMs: number;
 }
 
 export type ToWorker =
@@ -17,6 +16,7 @@ export type ToWorker =
   | { readonly type: "send"; readonly session: number; readonly frames: Uint8Array }
   /** Ends this session if it is still the present one, and begins another. */
   | { readonly type: "drop"; readonly session: number; readonly problem: string }
+  | { readonly type: "readLinks"; readonly names: readonly LinkName[] }
   | { readonly type: "stop" };
 
 export type FromWorker =

@@ -4,24 +4,23 @@
  */
 
 export const Word = {
-  /** Counted up by the thread as long as it is not held up. */
+  /** Messages of the engine that the thread has done with. */
   beat: 0,
   /** What the thread waits for: see {@link Waits}. */
   waits: 1,
   /** Descriptors of its connections, -1 without one. */
   groupDescriptor: 2,
-  configurationDescriptor: 3,
-  statisticsDescriptor: 4,
+  statisticsDescriptor: 3,
   /** Bytes of the engine's messages that the thread has done with. */
-  sent: 5,
+  sent: 4,
   /** Bytes of the thread's batches that the engine has done with. */
-  taken: 6,
+  taken: 5,
   /** 1 when the thread has closed everything. */
-  closed: 7,
+  closed: 6,
 } as const;
 
-const WORDS = 8;
-export const DESCRIPTORS = [Word.groupDescriptor, Word.configurationDescriptor, Word.statisticsDescriptor] as const;
+const WORDS = 7;
+export const DESCRIPTORS = [Word.groupDescriptor, Word.statisticsDescriptor] as const;
 
 /** Calls that wait for corosync's answer. */
 export const Waits = { nothing: 0, connecting: 1, leaving: 2, readingLinks: 3 } as const;

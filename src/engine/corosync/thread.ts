@@ -2,9 +2,10 @@ import { Worker } from "node:worker_threads";
 import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import { Chore } from "../../platform/chores.ts";
 import { programUrl } from "../../platform/programs.ts";
 import { decodeMembers, Frame, FrameReader, HEADER_BYTES, MEMBER_BYTES, readMember } from "../local/frames.ts";
-import type { LinkState } from "./cmap.ts";
+import type { LinkName, LinkState } from "./cmap.ts";
 import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 import { createWords, DESCRIPTORS, distance, Waits, Word } from "./shared.ts";
 
@@ -17,6 +18,8 @@ import { createWords, DESCRIPTORS, distance, Waits, Word } from "./shared.ts";
 export interface CorosyncThreadOptions {
   readonly worker: Omit<WorkerOptions, "words">;
   readonly hangTimeoutMs: number;
+  readonly linkIntervalMs: number;
+  readonly linkNames: () => readonly LinkName[];
   /** Another thread in place of worker.ts, to try its failures. */
   readonly workerUrl?: URL;
   readonly onMembers: (members: readonly Member[]) => void;
@@ -70,7 +73,7 @@ function callLibc(): Libc {
 
 export class CorosyncThread {
   readonly #options: CorosyncThreadOptions;
-  readonly #watching: NodeJS.Timeout;
+  readonly #chores: readonly Chore[];
   readonly #onExit: (code: number) => void;
   #words = createWords();
   #worker: Worker;
@@ -89,6 +92,8 @@ export class CorosyncThread {
   /** Runs until the listener knows a membership. */
   #forming: NodeJS.Timeout | null;
   #isCurrentGone = false;
+  /** Messages handed to the thread. */
+  #posted = 0;
   #lastBeat = 0;
   #missedLooks = 0;
 
@@ -97,7 +102,10 @@ export class CorosyncThread {
     const { worker, exited } = this.#start();
     this.#worker = worker;
     this.#exited = exited;
-    this.#watching = setInterval(() => this.#look(), options.hangTimeoutMs / LOOKS);
+    this.#chores = [
+      new Chore(options.hangTimeoutMs / LOOKS, () => this.#look()),
+      new Chore(options.linkIntervalMs, () => this.#askForLinks()),
+    ];
     this.#forming = setTimeout(
       () => this.#becomeAlone("corosync has not formed a membership yet"),
       options.hangTimeoutMs,
@@ -128,7 +136,7 @@ export class CorosyncThread {
     if (this.#isOver) return;
     this.#flush();
     this.#isOver = true;
-    clearInterval(this.#watching);
+    for (const chore of this.#chores) chore.stop();
     if (this.#restarting !== null) clearTimeout(this.#restarting);
     this.#hasFormed();
     this.#post({ type: "stop" });
@@ -220,7 +228,13 @@ export class CorosyncThread {
   }
 
   #post(message: ToWorker, handedOver: ArrayBuffer[] = []): void {
+    this.#posted = (this.#posted + 1) >>> 0;
     this.#worker.postMessage(message, handedOver);
+  }
+
+  /** This is also all that an idle thread is woken for. Questions do not pile up before one that hangs. */
+  #askForLinks(): void {
+    if (this.#missedLooks < LOOKS) this.#post({ type: "readLinks", names: this.#options.linkNames() });
   }
 
   /** Gives the present connection up: the thread makes another one when it can. */
@@ -246,10 +260,10 @@ export class CorosyncThread {
     if (!this.#isOver) this.#options.onAlone(problem);
   }
 
-  /** While this process itself stands still nothing is counted; the thread beats again before the next look. */
+  /** It is held up when it has work and finishes none. While this process itself stands still nothing is counted. */
   #look(): void {
     const beat = Atomics.load(this.#words, Word.beat);
-    if (beat !== this.#lastBeat) {
+    if (beat !== this.#lastBeat || distance(this.#posted, this.#words, Word.beat) === 0) {
       this.#lastBeat = beat;
       this.#missedLooks = 0;
       return;
@@ -299,6 +313,7 @@ export class CorosyncThread {
     this.#given = 0;
     this.#dropped = 0;
     this.#session = null;
+    this.#posted = 0;
     this.#lastBeat = 0;
     this.#missedLooks = 0;
     const { worker, exited } = this.#start();

@@ -1,6 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import { LinkReader } from "./cmap.ts";
+import type { LinkName } from "./cmap.ts";
 import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 import { Session } from "./session.ts";
 import { DESCRIPTORS, distance, Waits, Word } from "./shared.ts";
@@ -11,9 +12,6 @@ import { DESCRIPTORS, distance, Waits, Word } from "./shared.ts";
  */
 
 const RECONNECT_MS = 250;
-const BEAT_MS = 250;
-/** Between two looks at which links there are. */
-const LOOK_MS = 10_000;
 /** Most bytes that wait for the engine: as much as the embedded engine keeps for a member. */
 const BATCHES_BYTES_MAX = 32 * 1024 * 1024;
 /** A connection that was given up for that is created again when the engine has caught up to here. */
@@ -31,10 +29,14 @@ let isOver = false;
 let reconnecting: NodeJS.Timeout | null = null;
 let wasTold = false;
 let links: LinkReader | null = null;
-let lookedAt = Number.NEGATIVE_INFINITY;
 let lastLinkProblem = "";
 
 port.on("message", (message: ToWorker) => {
+  handle(message);
+  Atomics.add(words, Word.beat, 1);
+});
+
+function handle(message: ToWorker): void {
   switch (message.type) {
     case "send":
       if (session !== null && message.session === sessionNumber) session.send(message.frames);
@@ -43,18 +45,18 @@ port.on("message", (message: ToWorker) => {
     case "drop":
       if (session !== null && message.session === sessionNumber) lose(message.problem);
       return;
+    case "readLinks":
+      return readLinks(message.names);
     case "stop":
       return end(() => {});
   }
-});
+}
 
 // Ending with a descriptor that is still watched would end the process: see CpgConnection.
 process.on("uncaughtException", (error) => {
   end(() => tell({ type: "over", error: MusterError.from(error).toBody() }));
 });
 
-const beat = setInterval(() => Atomics.add(words, Word.beat, 1), BEAT_MS);
-const reading = setInterval(readLinks, options.linkIntervalMs);
 connect();
 
 function tell(message: FromWorker, handedOver: ArrayBuffer[] = []): void {
@@ -126,17 +128,12 @@ function lose(problem: string): void {
   reconnect();
 }
 
-function readLinks(): void {
+function readLinks(names: readonly LinkName[]): void {
   if (session === null) return closeLinks();
   try {
     waiting(Waits.readingLinks, () => {
       links ??= openLinks();
-      // One that does not work may have been replaced.
-      if (performance.now() - lookedAt >= LOOK_MS || links.read().some((link) => !link.isConnected)) {
-        links.look();
-        lookedAt = performance.now();
-      }
-      tell({ type: "links", links: links.read() });
+      tell({ type: "links", links: links.read(names) });
     });
     lastLinkProblem = "";
   } catch (error) {
@@ -149,17 +146,13 @@ function readLinks(): void {
 }
 
 function openLinks(): LinkReader {
-  lookedAt = Number.NEGATIVE_INFINITY;
-  const opened = new LinkReader(options.self.node);
-  const [configuration, statistics] = opened.descriptors;
-  Atomics.store(words, Word.configurationDescriptor, configuration);
-  Atomics.store(words, Word.statisticsDescriptor, statistics);
+  const opened = new LinkReader();
+  Atomics.store(words, Word.statisticsDescriptor, opened.descriptor);
   return opened;
 }
 
 function closeLinks(): void {
   if (links === null) return;
-  Atomics.store(words, Word.configurationDescriptor, -1);
   Atomics.store(words, Word.statisticsDescriptor, -1);
   links.close();
   links = null;
@@ -170,8 +163,6 @@ function closeLinks(): void {
 function end(last: () => void): void {
   if (isOver) return;
   isOver = true;
-  clearInterval(beat);
-  clearInterval(reading);
   if (reconnecting !== null) clearTimeout(reconnecting);
   waiting(Waits.leaving, () => session?.leave());
   session = null;

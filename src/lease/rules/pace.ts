@@ -51,7 +51,10 @@ export class TickPace {
 
   /** Whether it is time for a tick: asked every {@link beatMs}, which may be a little early. */
   isDue(nowMs: number, tickMs: number): boolean {
-    if (nowMs - this.#armedAtMs >= 2 * tickMs - tickMs / 4) return true;
+    // Who owns nothing and has answered out of turn waits for that peer's next tick. Otherwise the two would take turns
+    // for ever, with twice the messages.
+    const lastMs = this.#owns ? this.#armedAtMs : Math.max(this.#armedAtMs, this.#sentAtMs);
+    if (nowMs - lastMs >= 2 * tickMs - tickMs / 4) return true;
     const isPressing =
       this.#owns || nowMs < this.#pressedUntilMs || nowMs - this.#evidencedAtMs > EVIDENCE_OLD * tickMs;
     return isPressing && !this.#isEvidenced;

@@ -34,7 +34,7 @@ function follow(
     () => now,
     () =>
       Object.entries(connected).flatMap(([node, all]) =>
-        all.map((link) => ({ node: Number(node), link, isConnected: true, latencyUs: 1, downCount: 0 })),
+        all.map((link) => ({ node: Number(node), link, isConnected: true })),
       ),
   );
   return moments.map((moment) => {

@@ -60,10 +60,7 @@ test("two nodes form over two links, whose states are told", { skip }, async () 
     }),
   );
   await Promise.all(members.map((member) => member.membership([1, 2])));
-  const found = await untilLinks(
-    members[0]!,
-    (all) => all.length === 2 && all.every((link) => link.isConnected && link.latencyUs > 0),
-  );
+  const found = await untilLinks(members[0]!, (all) => all.length === 2 && all.every((link) => link.isConnected));
   assert.deepEqual(
     found.map(({ node, link }) => [node, link]),
     [
@@ -86,7 +83,6 @@ test("one link is cut: no membership change, its state is told; fetch takes the 
     found.map((link) => link.isConnected),
     [false, true],
   );
-  assert.ok((found[0]?.downCount ?? 0) > 0);
 
   const to = { node: 2, incarnation: incarnationOf(2) };
   const fetched = await members[0]!.ask({ do: "fetch", from: to, request: "hello" }, "fetched");

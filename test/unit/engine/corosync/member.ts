@@ -21,6 +21,10 @@ const { transfer, ...settings } = JSON.parse(process.argv[2] ?? "{}") as MemberS
 const engine = createCorosyncEngine({
   ...settings,
   transfer: transfer === null ? null : { ...transfer, peerOf: (node) => transfer.peers[node] ?? null },
+  linkNames: () =>
+    Object.entries(transfer?.peers ?? {})
+      .flatMap(([node, { addresses }]) => addresses.map((_, link) => ({ node: Number(node), link })))
+      .filter(({ node }) => node !== settings.self.node),
   onNotice: (text) => tell({ event: "notice", text }),
 });
 const delay = monitorEventLoopDelay({ resolution: 10 });

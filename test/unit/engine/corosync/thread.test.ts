@@ -18,7 +18,9 @@ interface Told {
 function start(failure: string, hangTimeoutMs: number): { thread: CorosyncThread; told: Told } {
   const told: Told = { alone: [], notices: [], over: [] };
   const thread = new CorosyncThread({
-    worker: { self: { node: 1, incarnation: 1 }, protocolVersion: 1, group: failure, linkIntervalMs: 1_000 },
+    worker: { self: { node: 1, incarnation: 1 }, protocolVersion: 1, group: failure },
+    linkIntervalMs: 50,
+    linkNames: () => [],
     workerUrl: new URL("./broken-worker.ts", import.meta.url),
     hangTimeoutMs,
     onMembers: () => {},
