@@ -35,6 +35,11 @@ export function addressBytes(text: string, field = "Address"): Uint8Array {
   return Uint8Array.from(address.toByteArray());
 }
 
+/** Of a text that is known to be an address. Node's `isIPv6` compiles a pattern first, for milliseconds. */
+export function isVersion6(address: string): boolean {
+  return address.includes(":");
+}
+
 /** One form for each address, so that two ways to write it compare as equal (RFC 5952). */
 export function addressText(bytes: Uint8Array): string {
   return ipaddr.fromByteArray([...bytes]).toString();

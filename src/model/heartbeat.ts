@@ -22,7 +22,7 @@ export const TOKEN_MS_MIN = 100;
 export const TOKEN_MS_MAX = 60_000;
 
 /** corosync: token + consensus (1.2 × token). */
-const DETECTION_PER_TOKEN = 2.2;
+export const DETECTION_PER_TOKEN = 2.2;
 const FORMING_MS = 100;
 const FORMING_PER_NODE_MS = 5;
 

@@ -87,6 +87,8 @@ export interface ConnectivityInput {
   readonly interfaces: readonly {
     readonly interface: string;
     readonly linkUp: boolean;
+    /** It has had no carrier for longer than a cut that roles continue through. */
+    readonly isUnplugged?: true;
     readonly hears: readonly NodeId[];
     /**
      * Whether a gateway or another machine outside of the cluster answers. Absent = not known, or not needed because it

@@ -155,6 +155,7 @@ export class ResourceLife {
         token: formatRoleToken({ clusterId: monitor.clusterId, resource: this.#resource.id, generation }),
       },
       END_LIMIT_MS,
+      type.startsNoPrograms !== true,
     );
     this.#lock = await this.#acquiring;
     if (this.#lock.ended.length > 0)
@@ -330,6 +331,7 @@ export class ResourceLife {
   }
 
   #spawn(command: string, words: readonly string[], options: SpawnOptions): RoleProcess {
+    if (this.#options.type.startsNoPrograms === true) throw new Error("its type has startsNoPrograms");
     // An end with grace may need a program, and so may what is left after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");

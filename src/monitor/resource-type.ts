@@ -184,6 +184,8 @@ export interface ResourceTypeDefinition<State = unknown> {
    * were started before `online` returned; a hung monitor then does not stand in the way of a new owner.
    */
   readonly lockHolder?: "monitor" | "processes";
+  /** `spawn` is refused then, and a start need not search the machine for processes of an earlier copy. */
+  readonly startsNoPrograms?: boolean;
   /**
    * What keeps two hosts from running it at once, where hosts are apart (docs/safety.md, "The lease"); default: its
    * process is ended.

@@ -49,16 +49,22 @@ export function lockPath(directory: string, resource: ResourceId): string {
  * processes, and a hung monitor of an excluded node. Proves that nothing of the role runs.
  *
  * @param limitMs longest time for all of it
+ * @param hasPrograms false = the lock alone is the proof
  * @throws SupersededError when a higher generation was here; Error naming the processes that would not end
  */
-export async function takeRoleLock(directory: string, record: RoleLockRecord, limitMs: number): Promise<RoleLock> {
+export async function takeRoleLock(
+  directory: string,
+  record: RoleLockRecord,
+  limitMs: number,
+  hasPrograms = true,
+): Promise<RoleLock> {
   mkdirSync(join(directory, "locks"), { recursive: true, mode: 0o700 });
   const path = lockPath(directory, record.resource);
   const descriptor = openSync(path, "a+", 0o600);
   closeSync(descriptor);
   const own = openSync(path, "r+");
   try {
-    const ended = await acquire(own, realpathSync(path), record, monotonicMs() + limitMs);
+    const ended = await acquire(own, realpathSync(path), record, monotonicMs() + limitMs, hasPrograms);
     let open = true;
     return {
       get descriptor() {
@@ -81,6 +87,7 @@ async function acquire(
   path: string,
   record: RoleLockRecord,
   deadlineMs: number,
+  hasPrograms: boolean,
 ): Promise<number[]> {
   const ended = new Set<number>();
   const selector = { clusterId: record.clusterId, resource: record.resource, generationMax: record.generation };
@@ -99,6 +106,7 @@ async function acquire(
 
   // From here on, orders of lower generations are refused even if this process dies at once.
   writeRecord(descriptor, record);
+  if (!hasPrograms) return [...ended];
   const result = await endRoleProcesses(selector, Math.max(deadlineMs - monotonicMs(), 100));
   if (result.newerGeneration !== null) throw superseded(result.newerGeneration, record);
   if (result.remaining.length > 0) throw stillHeld(result.remaining);

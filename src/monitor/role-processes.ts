@@ -1,4 +1,4 @@
-import { sleepMs } from "../platform/clock.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { ProcessEntry } from "../platform/process-table.ts";
 import { hasEnded, ownLineage, readFileLocksLimit, readProcesses, readVariable } from "../platform/process-table.ts";
 import { endRoleUnits } from "./role-units.ts";
@@ -128,7 +128,7 @@ export interface EndResult {
  */
 export async function endRoleProcesses(selector: RoleSelector, limitMs: number): Promise<EndResult> {
   const ended = new Set<number>();
-  const startedMs = performance.now();
+  const startedMs = monotonicMs();
   const { clusterId, resource, generationMax } = selector;
   let newerGeneration: number | null = null;
   let unitsRemain = true;
@@ -154,7 +154,7 @@ export async function endRoleProcesses(selector: RoleSelector, limitMs: number):
     }
     if (emptyScans >= 2) return { ended: [...ended], remaining: [], newerGeneration };
     if (remaining.length === 0) continue;
-    if (scans >= 1 && performance.now() - startedMs > limitMs) return { ended: [...ended], remaining, newerGeneration };
+    if (scans >= 1 && monotonicMs() - startedMs > limitMs) return { ended: [...ended], remaining, newerGeneration };
     await sleepMs(Math.min(2 + scans, 20));
   }
 }

@@ -1,4 +1,4 @@
-import { isIPv6 } from "node:net";
+import { isVersion6 } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import { isInSubnet } from "../model/subnets.ts";
 import type { Link, LinkAddress } from "./netlink-messages.ts";
@@ -35,14 +35,14 @@ export function chooseAdapter(
     .sort((a, b) => Number(b.isUp) - Number(a.isUp) || (a.name < b.name ? -1 : 1));
   for (const link of outside) {
     const own = addresses.filter(
-      (one) => one.link === link.index && one.address !== address && isIPv6(one.address) === isIPv6(address),
+      (one) => one.link === link.index && one.address !== address && isVersion6(one.address) === isVersion6(address),
     );
     const match = own.find((one) => isInSubnet(address, one.address, prefixLength ?? one.prefixLength));
     const near = own.find((one) => isInSubnet(address, one.address, one.prefixLength));
     // With another mask than the rest of that network it would not be reached by some, or keep others from being
     // reached.
     if (
-      !isIPv6(address) &&
+      !isVersion6(address) &&
       prefixLength !== null &&
       !anyNetwork &&
       near !== undefined &&
@@ -54,7 +54,7 @@ export function chooseAdapter(
       });
     }
     // An address that is alone in its subnet says nothing of the network it is in.
-    if (match !== undefined && match.prefixLength < (isIPv6(address) ? 128 : 32))
+    if (match !== undefined && match.prefixLength < (isVersion6(address) ? 128 : 32))
       return checked(address, link, prefixLength ?? match.prefixLength);
   }
   const [only] = outside;

@@ -24,6 +24,8 @@ export interface AdapterReader {
   glance?(): readonly Adapter[];
   /** It is there, but nothing is plugged in: such a one has no addresses to show. */
   isLinkDown(adapter: string): boolean;
+  /** Since when each adapter has had no carrier, by the clock of the node. Costs nothing: the kernel tells changes. */
+  withoutCarrier?(): ReadonlyMap<string, number>;
   /**
    * Whether a machine outside of the cluster answers over it: a gateway, or any neighbour. null = not known. Nothing is
    * sent unless this is asked.

@@ -2,6 +2,7 @@ import { normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import { isInSubnet } from "../model/subnets.ts";
 import type { Subnet } from "../model/subnets.ts";
+import { monotonicMs } from "../platform/clock.ts";
 import { putU16, putU32 } from "./native-numbers.ts";
 import {
   ADDRESS_PROTOCOL,
@@ -55,6 +56,7 @@ export class AddressTable {
   /** While all is read: what there is. */
   #seen: Set<string> | null = null;
   readonly #protocol: number;
+  #withoutCarrier = new Map<string, number>();
   #sequence = 0;
   #problem: string | null = null;
 
@@ -115,7 +117,12 @@ export class AddressTable {
     return this.addresses().find((one) => one.address === wanted) ?? null;
   }
 
-  /** Why the address does not serve now; null = it is there, on a link that is up. */
+  /** Names of adapters, and since when each has had no carrier without a break (CLOCK_MONOTONIC, ms). */
+  get withoutCarrier(): ReadonlyMap<string, number> {
+    return this.#withoutCarrier;
+  }
+
+  /** Why the address is lost; null = it is there, and serves whenever its adapter has a carrier. */
   problemOf({ address, adapter }: WantedAddress): string | null {
     if (this.#problem !== null) return this.#problem;
     const link = this.link(adapter);
@@ -123,7 +130,7 @@ export class AddressTable {
     const found = this.find(address);
     if (found === null || found.link !== link.index) return `it is no longer on the adapter ${adapter}`;
     if ((found.flags & AddressFlag.duplicate) !== 0) return "the kernel reports that another machine has it";
-    return link.isUp ? null : `the adapter ${adapter} has no link`;
+    return link.isUp || link.lacksCarrier === true ? null : `the adapter ${adapter} has no link`;
   }
 
   /** @returns what ends it */
@@ -319,6 +326,8 @@ export class AddressTable {
   }
 
   #tell(): void {
+    const lacking = [...this.#links.values()].filter((link) => link.lacksCarrier === true);
+    this.#withoutCarrier = new Map(lacking.map(({ name }) => [name, this.#withoutCarrier.get(name) ?? monotonicMs()]));
     for (const listener of this.#listeners) listener();
   }
 

@@ -1,5 +1,4 @@
-import { isIPv6 } from "node:net";
-import { addressBytes } from "../model/addresses.ts";
+import { addressBytes, isVersion6 } from "../model/addresses.ts";
 import { openPacketSocket, packetError } from "./duplicates.ts";
 import { arpAnnouncements, neighbourAdvertisement } from "./frames.ts";
 import { putU16, putU32 } from "./native-numbers.ts";
@@ -44,7 +43,16 @@ export class Announcer {
   constructor(announced: Announced, onProblem: (problem: string) => void) {
     this.#announced = announced;
     this.#onProblem = onProblem;
-    this.#socket = isIPv6(announced.address) ? openAdvertisementSocket(announced) : openPacketSocket(announced.adapter);
+    this.#socket = isVersion6(announced.address)
+      ? openAdvertisementSocket(announced)
+      : openPacketSocket(announced.adapter);
+    this.#next();
+  }
+
+  /** Begins with the burst again. */
+  again(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#sent = 0;
     this.#next();
   }
 
@@ -64,7 +72,7 @@ export class Announcer {
   #announce(): void {
     const { address, hardwareAddress, adapter } = this.#announced;
     try {
-      if (isIPv6(address))
+      if (isVersion6(address))
         this.#socket.send(
           neighbourAdvertisement(hardwareAddress, address),
           socketAddress(ALL_NODES, adapterIndex(adapter)),

@@ -1,6 +1,6 @@
 import { addressBytes } from "../model/addresses.ts";
 import type { SlotFamily } from "./lease-slots.ts";
-import { armedSlots, closeSlots, pointedSlots, slotLines } from "./lease-slots.ts";
+import { armedSlots, pointedSlots, slotLines } from "./lease-slots.ts";
 import { replaceBatch } from "./nftables-batch.ts";
 import { chain, hook } from "./ruleset-text.ts";
 
@@ -76,8 +76,22 @@ export function pointBatch(table: string, slot: number): Buffer {
   return replaceBatch(pointedSlots(FAMILIES, table, slot));
 }
 
-export function closeText(table: string): string {
-  return closeSlots(FAMILIES, table);
+/** For {@link NftablesSocket}. */
+export function closeBatch(table: string): Buffer {
+  return replaceBatch(FAMILIES.map(({ name }) => ({ family: name, table, set: "pointed", elements: [] })));
+}
+
+/** What {@link ownText} says, for {@link NftablesSocket}: clients wait for it in every failover. */
+export function ownBatch(table: string, addresses: readonly string[]): Buffer {
+  const all = addresses.map((address) => ({ key: addressBytes(address) }));
+  const four = all.filter(({ key }) => key.length === 4);
+  const six = all.filter(({ key }) => key.length !== 4);
+  return replaceBatch([
+    { family: "inet", table, set: "owned4", elements: four },
+    { family: "inet", table, set: "owned6", elements: six },
+    { family: "inet", table, set: "owned_target", elements: six },
+    { family: "arp", table, set: "owned4", elements: four },
+  ]);
 }
 
 /** Replaces the addresses that the gate is for. */

@@ -1,9 +1,21 @@
 import { normalizeAddress } from "../model/addresses.ts";
-import { armBatch, closeText, clusteredText, installText, ownText, pointBatch, removeText } from "./gate-rules.ts";
+import {
+  armBatch,
+  closeBatch,
+  clusteredText,
+  installText,
+  ownBatch,
+  ownText,
+  pointBatch,
+  removeText,
+} from "./gate-rules.ts";
 import type { GateState } from "./gate-state.ts";
 import { parseGateState } from "./gate-state.ts";
 import { NftablesSocket } from "./nftables-batch.ts";
 import type { Nftables } from "./nftables.ts";
+
+/** So many fit into one message to the kernel, with room to spare. */
+const BATCH_ADDRESSES_MAX = 1_024;
 
 /**
  * The gate in the kernel. It does what `GateModel` of the lease does: an armed slot opens nothing,
@@ -14,7 +26,7 @@ import type { Nftables } from "./nftables.ts";
 export class KernelGate {
   readonly #nftables: Nftables;
   readonly #table: string;
-  /** Opened when a slot is armed for the first time. */
+  /** Opened when it is needed for the first time. */
   #socket: NftablesSocket | null = null;
   /** What arms a slot and what points at it is always the same, and is needed several times a second. */
   readonly #armBatches = new Map<number, { readonly timeoutMs: number; readonly batch: Buffer }>();
@@ -78,7 +90,7 @@ export class KernelGate {
   }
 
   close(): void {
-    this.#nftables.run(closeText(this.#table));
+    this.#run(closeBatch(this.#table));
   }
 
   /** The addresses that pass while the gate is open. They are clustered ones from then on. */
@@ -87,11 +99,9 @@ export class KernelGate {
     const missing = owned.some((address) => !this.#clustered.includes(address));
     const clustered = missing ? unite(this.#clustered, owned) : this.#clustered;
     // What the gate does not know passes it: so it must know an address before a node owns it.
-    this.#nftables.run(
-      missing
-        ? `${clusteredText(this.#table, clustered)}\n${ownText(this.#table, owned)}`
-        : ownText(this.#table, owned),
-    );
+    if (missing || owned.length > BATCH_ADDRESSES_MAX)
+      this.#nftables.run(`${clusteredText(this.#table, clustered)}\n${ownText(this.#table, owned)}`);
+    else this.#run(ownBatch(this.#table, owned));
     this.#clustered = clustered;
     this.#owned = owned;
   }

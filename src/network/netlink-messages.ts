@@ -44,6 +44,8 @@ export interface Link {
   readonly loopback: boolean;
   /** Switched on, and something is plugged in. */
   readonly isUp: boolean;
+  /** It is switched on, and nothing is at the other end of its cable. */
+  readonly lacksCarrier?: true;
 }
 
 export interface LinkAddress {
@@ -223,6 +225,7 @@ function decodeLink(body: Buffer): Link {
     hardwareAddress: hardware?.length === 6 ? hardwareAddressText(hardware) : "",
     loopback: (flags & LinkFlag.loopback) !== 0,
     isUp: (flags & LinkFlag.up) !== 0 && (flags & LinkFlag.lowerUp) !== 0,
+    ...((flags & (LinkFlag.up | LinkFlag.lowerUp)) === LinkFlag.up ? { lacksCarrier: true } : {}),
   };
 }
 

@@ -149,9 +149,9 @@ export class KernelSocket {
   receive(): Buffer | null {
     const bytes = kernel().recv(this.#descriptor, this.#buffer, this.#buffer.length, 0);
     if (bytes >= 0) return this.#buffer.subarray(0, bytes);
-    const error = new SystemCallError("receive", koffi.errno());
-    if (error.code === "EAGAIN" || error.code === "EWOULDBLOCK" || error.code === "EINTR") return null;
-    throw error;
+    const errno = koffi.errno();
+    if (["EAGAIN", "EWOULDBLOCK", "EINTR"].includes(errorName(errno))) return null;
+    throw new SystemCallError("receive", errno);
   }
 
   #read(onMessage: (bytes: Buffer) => void, onError: (error: SystemCallError) => void): void {

@@ -55,7 +55,10 @@ export class Levels {
       ...(exceeded === undefined ? {} : { exceeded }),
     };
     this.#reports.set(resource, level);
-    this.#way.submit(level);
+    // All know that it was ordered to start, and its entry would be in the way of the next one: it can wait for the
+    // next repetition, if it still holds then.
+    const isOnlyBegun = state === "onlinePending" && processId === null && status === undefined && waits === undefined;
+    if (!isOnlyBegun) this.#way.submit(level);
   }
 
   /** Nothing is left of a life of another node: no node needs to wait for it. @returns whether it is news */
@@ -83,6 +86,7 @@ export class Levels {
 
   /** Every view begins with an inventory of each node. */
   viewActive(): void {
+    this.#releases.viewActive();
     this.#inventories = { sent: 0, seen: 0, outdated: 0 };
     this.#inventoryWanted = true;
   }

@@ -12,16 +12,20 @@ import type { Command, ConnectivityInput } from "../model/inputs.ts";
 import type { NetworkInterfaceRecord } from "../model/objects.ts";
 import type { Adapter, AdapterReader } from "../network/adapters.ts";
 
-/** The machine is asked this often; at once when a view begins. */
+/** The machine is asked this often; also when a view begins, and when a carrier comes or goes. */
 const READ_MS = 5_000;
 /** A level that the state does not show is told again after that long. */
 const TELL_MS = 500;
+/** The roles of a node that was lost have the log and the processor first. */
+const AFTER_LOSS_MS = 250;
 
 type Discovery = Extract<Command, { readonly verb: "network.discover" }>;
 
 export interface NetworkReportOptions {
   readonly self: Member;
   readonly reader: AdapterReader;
+  /** A carrier that is back within this time moves no role. */
+  readonly flapMs: () => number;
   readonly status: () => LogStatus;
   readonly state: () => ClusterState;
   readonly send: (command: Discovery) => void;
@@ -42,6 +46,9 @@ export interface NetworkReportOptions {
 export class NetworkReport {
   readonly #options: NetworkReportOptions;
   #epoch: number | null = null;
+  #members = 0;
+  /** Adapters without a carrier, and whether that is more than a flap. */
+  #carriers = new Map<string, boolean>();
   #readAtMs = 0;
   #tellAtMs = 0;
   /** Names of the adapters that had a link when the machine was asked last. */
@@ -54,8 +61,12 @@ export class NetworkReport {
   tick(nowMs: number): void {
     const status = this.#options.status();
     if (status.phase !== "active") return void (this.#epoch = null);
-    if (status.epoch !== this.#epoch || nowMs >= this.#readAtMs) {
+    if (status.epoch !== this.#epoch) {
+      this.#readAtMs = this.#tellAtMs = nowMs + (status.members.length < this.#members ? AFTER_LOSS_MS : 0);
       this.#epoch = status.epoch;
+      this.#members = status.members.length;
+    }
+    if (this.#followCarriers(nowMs) || nowMs >= this.#readAtMs) {
       this.#readAtMs = nowMs + READ_MS;
       this.#tellAtMs = nowMs;
       this.#look();
@@ -63,6 +74,24 @@ export class NetworkReport {
     if (nowMs < this.#tellAtMs) return;
     this.#tellAtMs = nowMs + TELL_MS;
     this.#tell(status.members);
+  }
+
+  /** When the next lost carrier is no flap any more; infinite = never. */
+  get dueAtMs(): number {
+    const { reader, flapMs } = this.#options;
+    const flapping = [...(reader.withoutCarrier?.() ?? [])].filter(([name]) => this.#carriers.get(name) !== true);
+    return Math.min(...flapping.map(([, sinceMs]) => sinceMs + flapMs()));
+  }
+
+  /** @returns whether there is news of an interface of this node */
+  #followCarriers(nowMs: number): boolean {
+    const { reader, flapMs } = this.#options;
+    const before = this.#carriers;
+    const lost = [...(reader.withoutCarrier?.() ?? [])];
+    const now = new Map(lost.map(([name, sinceMs]) => [name, nowMs >= sinceMs + flapMs()]));
+    this.#carriers = now;
+    const changed = [...before.keys(), ...now.keys()].filter((name) => before.get(name) !== now.get(name));
+    return changed.length > 0 && this.#own().some(({ adapter }) => changed.includes(adapter));
   }
 
   #own(): readonly NetworkInterfaceRecord[] {
@@ -184,7 +213,13 @@ export class NetworkReport {
       const heard = !linkUp || isCut ? [] : through === null ? hears : hears.filter((node) => through.includes(node));
       const isAsked = linkUp && hears.length > 0 && one.isLocal !== true;
       const isAnswered = isAsked ? this.#isAnswered(one.adapter, through === null ? null : heard) : null;
-      return { interface: one.id, linkUp, hears: heard, ...(isAnswered === null ? {} : { isAnswered }) };
+      return {
+        interface: one.id,
+        linkUp,
+        ...(!linkUp && this.#carriers.get(one.adapter) === true ? { isUnplugged: true as const } : {}),
+        hears: heard,
+        ...(isAnswered === null ? {} : { isAnswered }),
+      };
     });
     const shown = connectivityOf(state(), self.node);
     if (

@@ -3,6 +3,7 @@ import type { DurableState } from "../database/contract.ts";
 import type { LogEntry, LogOptions, LogStatus } from "../log/types.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
+import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { Command, CommandInput, CoreInput, InventoryItem } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
@@ -104,6 +105,7 @@ export class ClusterNode {
         : new NetworkReport({
             self: options.self,
             reader: environment.adapters,
+            flapMs: () => waitingTokenMs(this.#replica.weights, options.profileTokenMs ?? 0),
             status: () => this.#replica.status,
             state: () => this.#machine.state,
             send: (command) => this.#askFor(command),
@@ -191,6 +193,12 @@ export class ClusterNode {
     this.#findings.tick(nowMs);
     if (this.#replica.status.phase === "active") this.#hold.follow();
     if (this.#levels.isTimeToSend) this.#sendLevels();
+    this.#replica.flush();
+  }
+
+  /** When {@link tick} is to be called at the latest, because clients wait; infinite = at no certain moment. */
+  get dueAtMs(): number {
+    return this.#networks?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** For how long {@link tick} need not be called, unless something happens. */

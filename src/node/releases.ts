@@ -10,6 +10,8 @@ const RELEASES_MAX = 256;
 export class Releases {
   readonly #self: number;
   readonly #untilMs = new Map<string, { readonly released: Member; readonly untilMs: number }>();
+  /** By node: the life whose end an entry of this view has told. Its monitor says it several times, to all. */
+  readonly #seen = new Map<number, number>();
 
   /** @param self the own node: of its lives nobody else knows more */
   constructor(self: number) {
@@ -19,12 +21,19 @@ export class Releases {
   /** @returns whether it is to be said */
   add(released: Member, nowMs: number): boolean {
     if (released.node === this.#self || this.#untilMs.size >= RELEASES_MAX) return false;
+    if (this.#untilMs.has(keyOf(released)) || this.#seen.get(released.node) === released.incarnation) return false;
     this.#untilMs.set(keyOf(released), { released, untilMs: nowMs + SAID_MS });
     return true;
   }
 
   seen(released: Member): void {
     this.#untilMs.delete(keyOf(released));
+    this.#seen.set(released.node, released.incarnation);
+  }
+
+  /** Members of a new view may have missed the entry. */
+  viewActive(): void {
+    this.#seen.clear();
   }
 
   toSay(nowMs: number): Member[] {

@@ -1,6 +1,7 @@
 import type { ProgramLimit } from "../model/inputs.ts";
 import { writeSize } from "../model/sizes.ts";
 import type { PrivateValues, ProgramLimits, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
+import { monotonicMs } from "../platform/clock.ts";
 
 /** What bounds a program (MemoryMax, CPUQuota, TasksMax, LimitNOFILE), and how to see that it reached a bound. */
 
@@ -46,7 +47,7 @@ export class LimitWatch {
     const reached = this.#program.reachedLimits();
     const limit = reached.includes("memoryBytes") ? "MemoryMax" : reached.includes("tasks") ? "TasksMax" : null;
     if (limit === null) return;
-    this.#last = { limit, atMs: performance.now() };
+    this.#last = { limit, atMs: monotonicMs() };
     if (this.#told.has(limit)) return;
     this.#told.add(limit);
     const what = limit === "MemoryMax" ? "a process of it was killed" : "it was refused another process";
@@ -61,7 +62,7 @@ export class LimitWatch {
     this.look();
     const line = this.#context.lastOutputLine() ?? "";
     const { values } = this.#context;
-    const recent = this.#last !== null && performance.now() - this.#last.atMs < LINGERS_MS ? this.#last.limit : null;
+    const recent = this.#last !== null && monotonicMs() - this.#last.atMs < LINGERS_MS ? this.#last.limit : null;
     const limit = recent ?? COMPLAINTS.find(([name, words]) => Number(values[name]) > 0 && words.test(line))?.[0];
     return limit === undefined ? null : { limit, value: this.#valueOf(limit) };
   }

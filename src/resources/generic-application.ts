@@ -3,7 +3,7 @@ import { invalid } from "../model/errors.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { LimitExceededError, defineResourceType, describeExit } from "../monitor/resource-type.ts";
 import { findRoleProcesses } from "../monitor/role-processes.ts";
-import { sleepMs, withinMs } from "../platform/clock.ts";
+import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { readProcess, readProcesses, hasEnded } from "../platform/process-table.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { LimitWatch, limitsOf } from "./application-limits.ts";
@@ -72,7 +72,7 @@ export const genericApplication = defineResourceType<Application>({
     });
     application.process = child;
     application.limits = new LimitWatch(context, child);
-    application.startedMs = performance.now();
+    application.startedMs = monotonicMs();
     void child.exited.then((exit) => {
       application.exit = exit;
       if (application.isStopping || context.signal.aborted) return;
@@ -98,7 +98,7 @@ export const genericApplication = defineResourceType<Application>({
     if (application.process === null || application.exit !== null) return;
     application.isStopping = true;
     const limitMs = Number(context.values["StopTimeout"]);
-    const deadlineMs = performance.now() + limitMs;
+    const deadlineMs = monotonicMs() + limitMs;
     // The time is bounded by StopTimeout, which may be longer than PendingTimeout.
     const progress = setInterval(() => context.progress(), 1000);
     try {
@@ -119,7 +119,7 @@ async function stopByCommand(context: ResourceContext, application: Application,
   // A stopped program cannot handle anything before it goes on.
   application.process?.signalGroup("SIGCONT");
   const problem = await application.health
-    .runBeside(line, deadlineMs - performance.now())
+    .runBeside(line, deadlineMs - monotonicMs())
     .catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
   if (problem !== null) context.log(`StopCommand: ${problem}. StopSignal is sent instead`);
   return problem === null;
@@ -136,7 +136,7 @@ async function hasStopped(context: ResourceContext, application: Application, de
   const child = application.process;
   while (child !== null && groupRuns(child.processId)) {
     if (context.signal.aborted) return true;
-    const leftMs = deadlineMs - performance.now();
+    const leftMs = deadlineMs - monotonicMs();
     if (leftMs <= 0) return false;
     const news = application.exit === null ? child.exited : sleepMs(STOP_CHECK_MS);
     await withinMs<unknown, null>(news, Math.min(leftMs, 200), null);

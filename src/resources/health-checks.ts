@@ -2,7 +2,7 @@ import { parseCommandLine } from "../model/command-line.ts";
 import type { PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { describeExit } from "../monitor/resource-type.ts";
 import { findRoleProcesses } from "../monitor/role-processes.ts";
-import { sleepMs, withinMs } from "../platform/clock.ts";
+import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { listeningPorts } from "../platform/listening-ports.ts";
 import { readProcess } from "../platform/process-table.ts";
 import { checkUrl, parseHealthCheckUrl } from "./health-check.ts";
@@ -67,7 +67,7 @@ export class HealthChecks {
     while (!context.signal.aborted && !hasEnded()) {
       const problem = await this.problem();
       if (problem === null) return;
-      const ageMs = performance.now() - startedMs;
+      const ageMs = monotonicMs() - startedMs;
       if (ageMs < Number(context.values["HealthCheckDelay"])) context.progress();
       if (ageMs > portsAtMs) {
         ports = this.#otherPorts();
@@ -130,7 +130,7 @@ export async function untilSettled(
   while (!signal.aborted && !hasEnded()) {
     const entry = readProcess(processId);
     if (entry?.state === "S" || (entry?.computedMs ?? 0) > SETTLE_COMPUTED_MS) return;
-    if (performance.now() - startedMs > SETTLE_MAX_MS) return;
+    if (monotonicMs() - startedMs > SETTLE_MAX_MS) return;
     await sleepMs(START_CHECK_MS, signal);
   }
 }

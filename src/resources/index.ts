@@ -32,4 +32,6 @@ export async function endStaleAddresses(only: readonly string[] | null): Promise
 /** Loads what taking an address needs, where nodes have gates: when it is needed, clients wait for it. */
 export async function prepareAddresses(): Promise<void> {
   await import("./network-claim.ts");
+  // Never given back: the kernel keeps it up to date.
+  await (await import("./shared-address-table.ts")).SharedAddressTable.acquire();
 }

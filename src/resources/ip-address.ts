@@ -19,6 +19,7 @@ export const ipAddress = defineResourceType<AddressState>({
   ...builtIn("IP Address"),
   // The claim is this process's: a hung monitor of an excluded node is fenced through the lock.
   lockHolder: "monitor",
+  startsNoPrograms: true,
 
   validate(values, { isGated }) {
     const address = String(values["Address"]);

@@ -15,6 +15,7 @@ import { builtIn } from "./built-in.ts";
 export const ipv6Address = defineResourceType<AddressState>({
   ...builtIn("IPv6 Address"),
   lockHolder: "monitor",
+  startsNoPrograms: true,
 
   validate(values, { isGated }) {
     const address = String(values["Address"]);

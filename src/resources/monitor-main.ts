@@ -91,9 +91,10 @@ async function endWith(code: number, reason: string): Promise<void> {
   calls.tellNow();
   try {
     if (isOrphaned) closeTheGate();
-    await monitor.endAll(false, reason);
+    const ended = monitor.endAll(false, reason);
     const opened = isOrphaned ? leasing?.openRelease(options.release as ReleaseOptions) : undefined;
     opened?.catch(() => undefined);
+    await ended;
     await guard.stop();
     if (!options.isCommon) forgetMonitor(options.directory, options.token);
     else if (isOrphaned) await othersEnded(options);

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { isIPv6 } from "node:net";
+import { isVersion6 } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Subnet } from "../model/subnets.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
@@ -20,6 +20,8 @@ import { SharedAddressTable } from "./shared-address-table.ts";
 
 /** The kernel's own test of an IPv6 address takes one to two seconds. */
 const DUPLICATE_TEST_LIMIT_MS = 10_000;
+/** A carrier that is back by then ends nothing. Where another node is better, the cluster moves the role sooner. */
+const CARRIER_LIMIT_MS = 3_000;
 
 /** Of this process: which role has what. Two resources of one node cannot have the same address. */
 const claimed = new Map<string, string>();
@@ -31,6 +33,7 @@ export class NetworkClaim {
   /** The kernel was asked to put it there: what is found of it is this claim's. */
   #isAdded = false;
   #announcer: Announcer | null = null;
+  #carrierTimer: NodeJS.Timeout | undefined;
   #unsubscribe: (() => void) | null = null;
   #released: Promise<void> | null = null;
 
@@ -75,25 +78,16 @@ export class NetworkClaim {
 
   async #take(): Promise<void> {
     const { address, adapter } = this.#wanted;
-    const { signal } = this.#context;
-    const hardwareAddress = this.#table.link(adapter)?.hardwareAddress ?? "";
-    // An adapter without hardware addresses (a tunnel) has nobody to ask, or to tell.
-    const isEthernet = hardwareAddress !== "";
-    if (!isIPv6(address) && isEthernet) {
-      const holder = await findOtherHolder(
-        adapter,
-        hardwareAddress,
-        address,
-        signal,
-        this.#context.isHandover ? HANDOVER_PROBING : FIRST_PROBING,
-      );
-      if (holder !== null) throw inUse(address, holder, adapter);
+    // Before it is there: what the gate does not know passes it. What was the cluster's a moment ago is let through
+    // while the network is asked: nothing answers at it yet.
+    if (this.#context.isHandover) await Promise.all([this.#context.ownAddress(address), this.#refuseIfInUse()]);
+    else {
+      await this.#refuseIfInUse();
+      this.#throwIfEnded();
+      await this.#context.ownAddress(address);
     }
     this.#throwIfEnded();
-    // Before it is there: what the gate does not know passes it.
-    await this.#context.ownAddress(address);
-    this.#throwIfEnded();
-    const watch = isIPv6(address) && this.#wanted.untested !== true ? new AdvertisementWatch(address) : null;
+    const watch = isVersion6(address) && this.#wanted.untested !== true ? new AdvertisementWatch(address) : null;
     try {
       if (watch === null) keepOtherAddresses(adapter);
       await this.#table.add(this.#wanted);
@@ -103,12 +97,32 @@ export class NetworkClaim {
       watch?.close();
     }
     this.#throwIfEnded();
-    if (isEthernet)
-      this.#announcer = new Announcer({ adapter, hardwareAddress, address }, (problem) =>
-        this.#context.log(`${address} could not be announced: ${problem}`),
-      );
+    this.#announce();
     this.#unsubscribe = this.#table.subscribe(() => this.#look());
-    this.#context.log(`${address}/${this.#wanted.prefixLength} is on ${adapter} (${hardwareAddress})`);
+    this.#followCarrier();
+    this.#context.log(`${address}/${this.#wanted.prefixLength} is on ${adapter} (${this.#hardwareAddress})`);
+  }
+
+  /** Empty for a tunnel: it has nobody to ask, or to tell. */
+  get #hardwareAddress(): string {
+    return this.#table.link(this.#wanted.adapter)?.hardwareAddress ?? "";
+  }
+
+  async #refuseIfInUse(): Promise<void> {
+    const { address, adapter } = this.#wanted;
+    const { signal, isHandover } = this.#context;
+    if (isVersion6(address) || this.#hardwareAddress === "") return;
+    const probing = isHandover ? HANDOVER_PROBING : FIRST_PROBING;
+    const holder = await findOtherHolder(adapter, this.#hardwareAddress, address, signal, probing);
+    if (holder !== null) throw inUse(address, holder, adapter);
+  }
+
+  #announce(): void {
+    const { address, adapter } = this.#wanted;
+    if (this.#hardwareAddress === "") return;
+    this.#announcer = new Announcer({ adapter, hardwareAddress: this.#hardwareAddress, address }, (problem) =>
+      this.#context.log(`${address} could not be announced: ${problem}`),
+    );
   }
 
   /** Until the kernel has asked the network whether somebody else has the IPv6 address. */
@@ -136,6 +150,20 @@ export class NetworkClaim {
   #look(): void {
     const problem = this.problem();
     if (problem !== null) this.#context.signalFailure(problem);
+    else this.#followCarrier();
+  }
+
+  #followCarrier(): void {
+    const { address, adapter } = this.#wanted;
+    if (this.#table.withoutCarrier.has(adapter)) {
+      const problem = `${address}: the adapter ${adapter} has no link`;
+      this.#carrierTimer ??= setTimeout(() => this.#context.signalFailure(problem), CARRIER_LIMIT_MS);
+    } else if (this.#carrierTimer !== undefined) {
+      clearTimeout(this.#carrierTimer);
+      this.#carrierTimer = undefined;
+      // The cable may be in another port now.
+      this.#announcer?.again();
+    }
   }
 
   /** Why it does not serve; null = it does. */
@@ -153,6 +181,7 @@ export class NetworkClaim {
   async #release(): Promise<void> {
     const { address } = this.#wanted;
     this.#unsubscribe?.();
+    clearTimeout(this.#carrierTimer);
     this.#announcer?.stop();
     try {
       await this.#context
@@ -182,7 +211,7 @@ export async function whyNotHere(wish: Wish): Promise<string | null> {
     if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(address).message;
     const { adapter } = chooseAdapter(wish, table.links(), table.addresses());
     const hardwareAddress = table.link(adapter)?.hardwareAddress ?? "";
-    if (isIPv6(address) || hardwareAddress === "") return null;
+    if (isVersion6(address) || hardwareAddress === "") return null;
     const holder = await findOtherHolder(adapter, hardwareAddress, address, new AbortController().signal, ASKING);
     return holder === null ? null : inUse(address, holder, adapter).message;
   } finally {

@@ -45,6 +45,7 @@ export class GatedAddresses {
   readonly adapters: AdapterReader = {
     ...machineAdapters,
     glance: () => machineAdapters.adapters(),
+    withoutCarrier: () => this.#table?.withoutCarrier ?? new Map(),
     isAnswered: (adapter, by) => this.#outside.isAnswered(adapter, by),
     adapters: () => {
       const gated = this.#gated();

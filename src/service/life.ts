@@ -180,7 +180,12 @@ async function runLife(options: LifeOptions, listener: LifeListener, opened: Ope
     if (life.node.replica.status.phase === "active") life.files.tick(monotonicMs());
     if (life.lease !== null) watchdog.tick(life);
   };
-  life.loop = new ServiceLoop({ stepMs: engines.loopMs, restMs: () => life.node.restMs, run });
+  life.loop = new ServiceLoop({
+    stepMs: engines.loopMs,
+    restMs: () => life.node.restMs,
+    dueAtMs: () => life.node.dueAtMs,
+    run,
+  });
   try {
     await startParts(options, listener, life);
   } catch (error) {

@@ -6,6 +6,8 @@ export interface ServiceLoopOptions {
   readonly stepMs: number;
   /** While nothing does; less than the above = something does. */
   readonly restMs: () => number;
+  /** A moment that is not to be missed by a step (CLOCK_MONOTONIC, ms). */
+  readonly dueAtMs?: () => number;
   readonly run: () => void;
 }
 
@@ -41,8 +43,11 @@ export class ServiceLoop {
   #next(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#isOver) return;
-    const { stepMs, restMs, run } = this.#options;
+    const { stepMs, restMs, dueAtMs, run } = this.#options;
     this.#isResting = monotonicMs() - this.#stirredAtMs > STIRRED_MS;
+    const pauseMs = this.#isResting ? Math.min(Math.max(stepMs, restMs()), REST_MS_MAX) : stepMs;
+    // A timer may be a millisecond early.
+    const dueInMs = Math.ceil((dueAtMs?.() ?? Number.POSITIVE_INFINITY) - monotonicMs()) + 1;
     this.#timer = setTimeout(
       () => {
         try {
@@ -52,7 +57,7 @@ export class ServiceLoop {
           Chore.runDue();
         }
       },
-      this.#isResting ? Math.min(Math.max(stepMs, restMs()), REST_MS_MAX) : stepMs,
+      dueInMs > 0 ? Math.min(pauseMs, dueInMs) : pauseMs,
     );
   }
 }

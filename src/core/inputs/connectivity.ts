@@ -22,9 +22,10 @@ export function reactToConnectivity(context: StepContext, input: ConnectivityInp
   const { node, incarnation } = input.from;
   const interfaces = input.interfaces
     .slice(0, INTERFACES_PER_NODE_MAX)
-    .map(({ interface: id, linkUp, hears, isAnswered }) => ({
+    .map(({ interface: id, linkUp, isUnplugged, hears, isAnswered }) => ({
       interface: id,
       linkUp,
+      ...(isUnplugged === undefined ? {} : { isUnplugged }),
       hears: [...new Set(hears)].sort((left, right) => left - right),
       ...(isAnswered === undefined ? {} : { isAnswered }),
     }));
@@ -99,6 +100,10 @@ function lookAt(context: StepContext, network: NetworkRecord): void {
   }
   for (const one of derived.interfaces) settleInterface(context, network, records.get(one.id)!, one);
   settleNetwork(context, network, derived, records);
+  // Its own machine knows, and has waited: no report of another node can change that.
+  for (const { id, report } of seen)
+    if (report?.isUnplugged === true && context.state.tables.interfaceRuntime.get(id)?.settlesAtMs !== null)
+      interfaceSettled(context, id);
 }
 
 function settleInterface(

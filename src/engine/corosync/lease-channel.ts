@@ -3,6 +3,7 @@ import { copyMessage, CpgConnection } from "./cpg.ts";
 import { LeaseDatagrams } from "./lease-datagrams.ts";
 import type { LeaseDatagramOptions, NodeAddresses, TickCare } from "./lease-datagrams.ts";
 import { CorosyncCallError, Result } from "./native.ts";
+import type { Handle } from "./native.ts";
 
 /**
  * How the ticks of the lease travel (docs/safety.md, "The lease"): as datagrams, and in a closed process group of their
@@ -11,6 +12,7 @@ import { CorosyncCallError, Result } from "./native.ts";
  * and the gate closes.
  */
 export interface CorosyncLeaseChannel {
+  prepare(): Promise<void>;
   start(onMessage: (bytes: Uint8Array) => void): void;
   /** @param care absent = every way there is */
   send(bytes: Uint8Array, care?: TickCare): void;
@@ -40,12 +42,17 @@ class Channel implements CorosyncLeaseChannel {
   readonly #buffer = new Uint8Array(MESSAGE_BYTES_MAX);
   #onMessage: (bytes: Uint8Array) => void = () => undefined;
   #connection: CpgConnection | null = null;
+  #prepared: Handle | undefined;
   #isJoined = false;
   #retry: NodeJS.Timeout | null = null;
   #isClosed = false;
 
   constructor(description: LeaseChannelDescription) {
     this.#description = description;
+  }
+
+  async prepare(): Promise<void> {
+    this.#prepared = await CpgConnection.prepare();
   }
 
   start(onMessage: (bytes: Uint8Array) => void): void {
@@ -86,13 +93,18 @@ class Channel implements CorosyncLeaseChannel {
   #connect(): void {
     this.#retry = null;
     if (this.#isClosed) return;
+    const prepared = this.#prepared;
+    this.#prepared = undefined;
     try {
-      this.#connection ??= CpgConnection.connect({
-        onMessage: (_node, _process, source, bytes) => this.#receive(source, bytes),
-        onChange: () => undefined,
-        onRound: () => undefined,
-        onLost: (problem) => this.#lose(new Error(problem)),
-      });
+      this.#connection ??= CpgConnection.connect(
+        {
+          onMessage: (_node, _process, source, bytes) => this.#receive(source, bytes),
+          onChange: () => undefined,
+          onRound: () => undefined,
+          onLost: (problem) => this.#lose(new Error(problem)),
+        },
+        prepared,
+      );
       this.#connection.join(this.#description.group);
       this.#isJoined = true;
     } catch (error) {

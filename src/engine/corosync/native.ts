@@ -57,7 +57,11 @@ export function check(call: string, result: number): void {
 /** Numbers of 64 bits come as number or bigint and are handed back as they came. */
 export type Handle = number | bigint;
 
-export type Native = (...values: unknown[]) => unknown;
+export interface Native {
+  (...values: unknown[]): unknown;
+  /** The same in one of koffi's threads; the last value is called with an error and the result. */
+  readonly async: (...values: unknown[]) => void;
+}
 
 /** The functions of one library by name, from their C declarations. */
 export function bind<Name extends string>(

@@ -7,6 +7,8 @@ import type { TickCare } from "../rules/steps.ts";
  * their order, and it may bring a node its own; it must not wait for anybody.
  */
 export interface LeaseChannel {
+  /** Does the slow part of `start` in advance, while this thread goes on. What fails is left to `start`. */
+  prepare?(): Promise<void>;
   /** @param onMessage called in the worker's loop, one message at a time; the bytes are not used after it returns */
   start(onMessage: (bytes: Uint8Array) => void): void | Promise<void>;
   /** To all others. Never throws for what the network does. @param care absent = every way there is */

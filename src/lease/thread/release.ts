@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Member } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
-import { KernelGate } from "../../network/gate.ts";
-import { Nftables } from "../../network/nftables.ts";
+import { closeBatch } from "../../network/gate-rules.ts";
+import { NftablesSocket } from "../../network/nftables-batch.ts";
 import type { ChannelDescription, LeaseChannel } from "./channel.ts";
 import { openChannel, prepareChannel } from "./open-channel.ts";
 
@@ -55,29 +55,24 @@ function markOf(clusterId: string): Buffer {
 }
 
 /**
- * Loads what closing the gate and telling the others need: when they are needed, clients wait.
+ * Loads what telling the others needs: when it is needed, clients wait.
  *
  * @throws MusterError, Error when a library or module is not there
  */
 export async function prepareRelease({ channel }: ReleaseOptions): Promise<void> {
-  new Nftables().close();
   await prepareChannel(channel);
 }
 
 /** Nothing of a clustered address passes any more, whatever is left of the lease. @throws MusterError */
 export function closeGate(table: string): void {
-  new KernelGate(new Nftables(), table).close();
+  // The socket goes with this process: to close it now would wait for the kernel to tidy up.
+  new NftablesSocket().run(closeBatch(table));
 }
 
-/** Opens the way on which the others are told, which can go on while the last of this life ends. @throws Error */
+/** Opens the way on which the others are told, without holding up the end of the roles. @throws Error */
 export async function openRelease({ channel: description }: ReleaseOptions): Promise<LeaseChannel> {
   const channel = await openChannel(description);
-  try {
-    await channel.start(() => undefined);
-  } catch (error) {
-    channel.close();
-    throw error;
-  }
+  await channel.prepare?.();
   return channel;
 }
 
@@ -93,6 +88,7 @@ export async function announceRelease(
   const { clusterId, self } = options;
   const channel = await opened;
   try {
+    await channel.start(() => undefined);
     const message = encodeRelease(clusterId, self);
     for (let times = 0; times < SEND_TIMES; times++) {
       channel.send(message);

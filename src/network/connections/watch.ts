@@ -9,6 +9,12 @@ export interface ConnectionWatchOptions {
 }
 
 /**
+ * To start the thread takes more processor time than all the rest of a failover, so the role comes first. A client that
+ * is freed before its program runs would only be refused.
+ */
+const THREAD_AFTER_MS = 300;
+
+/**
  * Frees clients that wait for a node that is gone: nodes tell each other the connections of their roles' addresses, and
  * who takes an address over makes the clients of its former owner notice. A node without an address has no thread for
  * it.
@@ -17,6 +23,9 @@ export class ConnectionWatch {
   readonly #thread: ConnectionsThread;
   readonly #known = new KnownConnections();
   #own: readonly string[] = [];
+  /** What the thread knows of them. */
+  #told: readonly string[] = [];
+  #starting: NodeJS.Timeout | undefined;
 
   constructor({ send, log }: ConnectionWatchOptions) {
     this.#thread = new ConnectionsThread({
@@ -30,8 +39,16 @@ export class ConnectionWatch {
 
   /** All addresses that roles of this node have or are about to have. */
   own(addresses: readonly string[]): void {
-    const added = addresses.filter((address) => !this.#own.includes(address));
     this.#own = addresses;
+    if (this.#thread.isRunning) this.#tell();
+    else this.#starting ??= setTimeout(() => this.#tell(), THREAD_AFTER_MS).unref();
+  }
+
+  #tell(): void {
+    const addresses = this.#own;
+    const added = addresses.filter((address) => !this.#told.includes(address));
+    this.#told = addresses;
+    this.#starting = undefined;
     if (!this.#thread.isRunning && addresses.length === 0) return;
     this.#thread.tell({ kind: "own", addresses });
     for (const address of added) {
@@ -46,6 +63,7 @@ export class ConnectionWatch {
   }
 
   close(): Promise<void> {
+    clearTimeout(this.#starting);
     return this.#thread.close();
   }
 }

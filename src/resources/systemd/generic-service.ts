@@ -8,7 +8,7 @@ import { claimOf, claimUnit } from "../../monitor/role-units.ts";
 import type { RoleUnit } from "../../monitor/role-units.ts";
 import type { RoleToken } from "../../monitor/token.ts";
 import { formatRoleToken, roleMark } from "../../monitor/token.ts";
-import { sleepMs, withinMs } from "../../platform/clock.ts";
+import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
 import { hasEnded, readProcess } from "../../platform/process-table.ts";
 import { environmentOf, text } from "../application-place.ts";
 import { builtIn } from "../built-in.ts";
@@ -86,7 +86,7 @@ export const genericService = defineResourceType<Service>({
     service.unit = before.name;
     await claim(context, service, manager, before);
     await attach(context, service);
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     await start(context, service, manager);
     const { health } = service;
     const isOver = (): boolean => service.hasEnded;
@@ -243,8 +243,8 @@ async function look(context: ResourceContext, service: Service): Promise<Health>
     return { reason: judgement.reason };
   }
   if (judgement.kind === "changing") {
-    service.changingSinceMs ??= performance.now();
-    if (performance.now() - service.changingSinceMs < RESTART_LIMIT_MS) return true;
+    service.changingSinceMs ??= monotonicMs();
+    if (monotonicMs() - service.changingSinceMs < RESTART_LIMIT_MS) return true;
     return { reason: `${view.name} is being restarted, and has not come back for ${RESTART_LIMIT_MS / 1_000} s` };
   }
   if (service.changingSinceMs !== null)

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { hasFailed } from "../../../src/core/state/placement-indices.ts";
 import type { LogStatus } from "../../../src/log/types.ts";
 import { adaptersFrom } from "../../../src/network/adapters.ts";
 import type { Adapter } from "../../../src/network/adapters.ts";
@@ -22,6 +23,8 @@ class Machine {
   readonly down = new Set<string>();
   /** What one node sees, where it is another machine. */
   readonly own = new Map<number, Adapter[]>();
+  /** Of the last node. */
+  readonly withoutCarrier = new Map<string, number>();
   forbidden = false;
   reads = 0;
   sent: string[] = [];
@@ -44,7 +47,9 @@ class Machine {
                 heardThrough: (addresses) =>
                   addresses.some((one) => one.startsWith("192.0.2.")) ? members.map(({ node }) => node) : null,
               }),
+          flapMs: () => 500,
           reader: {
+            withoutCarrier: () => (self.node === nodes ? this.withoutCarrier : new Map()),
             adapters: () => {
               this.reads += 1;
               if (this.forbidden) throw new Error("EPERM");
@@ -157,6 +162,34 @@ test("an address that the engine uses is missed at once when it, its route or it
     machine.pass(6_000);
     assert.deepEqual(machine.states(), up);
   }
+});
+
+test("a lost carrier is told at once, and counts when it has lasted without a break", () => {
+  const machine = new Machine(3);
+  machine.pass(6_100);
+  const counts = (): boolean => {
+    const { interfaceRuntime } = machine.driver.state.tables;
+    return interfaceRuntime.keys().some((id) => hasFailed(interfaceRuntime.get(id)));
+  };
+  machine.withoutCarrier.set("docker0", machine.nowMs);
+  assert.deepEqual(machine.pass(1_000), []);
+  machine.own.set(3, []);
+  machine.down.add("eth0");
+  machine.withoutCarrier.set("eth0", machine.nowMs);
+  assert.deepEqual(machine.pass(100), ["connectivity"]);
+  machine.pass(300);
+  // It was back between two ticks.
+  machine.withoutCarrier.set("eth0", machine.nowMs);
+  machine.pass(500);
+  assert.equal(counts(), false);
+  assert.equal(machine.reports[2]!.dueAtMs, machine.nowMs);
+  machine.pass(100);
+  assert.equal(counts(), true);
+  assert.deepEqual(machine.pass(10_000), []);
+  machine.own.clear();
+  machine.withoutCarrier.clear();
+  machine.pass(100);
+  assert.equal(machine.states().at(-1), "node3 - eth0: Up");
 });
 
 test("loopback counts only where there is nothing else", () => {
