@@ -4,19 +4,20 @@ import { withLab } from "../test/lab/support/with-lab.ts";
 import { Asker } from "./failover/asker.ts";
 import { FAULTS } from "./failover/contender.ts";
 import type { Contender, ContenderKind, FaultName } from "./failover/contender.ts";
-import { KINDS } from "./failover/kinds.ts";
+import { KINDS, withEarlier } from "./failover/kinds.ts";
 import { report } from "./failover/report.ts";
 import { Results } from "./failover/results.ts";
-import { SERVER, START_TIME, START_TIME_PORT } from "./failover/role.ts";
+import { SERVER } from "./failover/role.ts";
 import { trial } from "./failover/trial.ts";
+import { earlierBuild } from "./support/builds.ts";
 import { busyPercent, memoryMb, processesOf } from "./support/cost.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
-import { succeed } from "./support/run.ts";
 import { pause, until } from "./support/wait.ts";
 
 /**
  * What a client sees of failures and moves, for Muster and its peers in one run: `sudo npm run bench:failover`
- * [-- --trials 10] [-- --only muster] [-- --only "link cut"] [-- --json]. See docs/benchmarks.md.
+ * [-- --trials 10] [-- --only muster] [-- --only "link cut"] [-- --against COMMIT] [-- --json]. See
+ * docs/benchmarks.md.
  *
  * One contender at a time has the machine; they take turns, each round in another order, with a fresh cluster each
  * time.
@@ -27,39 +28,43 @@ const TRIALS = 10;
 const TRIALS_PER_VISIT = 4;
 const HOSTS = 3;
 const START_LIMIT_MS = 120_000;
-const QUIET_MS = 5_000;
+/** What only the start needed is given back by then. */
+const QUIET_MS = 20_000;
 const IDLE_SECONDS = 15;
-const START_TIME_LIMIT_MS = 30_000;
 const ATTEMPTS_MAX = 3;
 
 needRoot();
 const options = readOptions();
 const trials = options.trials ?? TRIALS;
-const isCostOnly = options.only.includes("cost");
-const kinds = KINDS.filter(({ name }) =>
+const parts = chosen([...FAULTS, "cost"], options.only);
+const wanted = KINDS.filter(({ name }) =>
   chosen(
     KINDS.map((kind) => kind.name),
     options.only,
   ).includes(name),
 );
-const faults = isCostOnly ? [] : FAULTS.filter((fault) => chosen(FAULTS, options.only).includes(fault));
+const kinds = options.against === null ? wanted : withEarlier(wanted, earlierBuild(options.against));
+const faults = FAULTS.filter((fault) => parts.includes(fault));
 const results = new Results();
 const rounds = Math.ceil(trials / TRIALS_PER_VISIT);
 
 for (let round = 0; round < rounds; round++) {
   const turn = [...kinds.slice(round % kinds.length), ...kinds.slice(0, round % kinds.length)];
-  for (const kind of turn) await visit(kind, Math.min(TRIALS_PER_VISIT, trials - round * TRIALS_PER_VISIT), round);
+  const count = Math.min(TRIALS_PER_VISIT, trials - round * TRIALS_PER_VISIT);
+  for (const kind of turn) for (const networks of [1, 2]) await visit(kind, networks, count, round);
 }
 process.stdout.write(report(results, kinds, faults, options.json));
 
 /** A fresh cluster of one contender, and some trials with it. What fails is counted and does not end the run. */
-async function visit(kind: ContenderKind, count: number, round: number): Promise<void> {
-  const waiting = Array.from({ length: count }, () => faults.filter((fault) => kind.faults.includes(fault))).flat();
-  let isCostMeasured = !kind.hasCost;
+async function visit(kind: ContenderKind, networks: number, count: number, round: number): Promise<void> {
+  // With one network, a node that has lost its carrier can tell nobody: that is "link cut".
+  const here = faults.filter((fault) => kind.faults.includes(fault) && networks === (fault === "carrier lost" ? 2 : 1));
+  const waiting = Array.from({ length: count }, () => here).flat();
+  let isCostMeasured = !kind.hasCost || !parts.includes("cost") || networks > 1;
   for (let attempt = 1; attempt <= ATTEMPTS_MAX && (waiting.length > 0 || !isCostMeasured); attempt++) {
     talk(`round ${round + 1} of ${rounds}: ${kind.name}`);
     try {
-      await withLab({ hosts: HOSTS, networks: standardNetworks(1) }, async (lab) => {
+      await withLab({ hosts: HOSTS, networks: standardNetworks(networks) }, async (lab) => {
         const contender = kind.make(lab);
         await contender.start();
         await until("the cluster is whole for the first time", START_LIMIT_MS, () => contender.isWhole(), 200);
@@ -83,11 +88,6 @@ async function measureFaults(lab: Lab, kind: ContenderKind, contender: Contender
   asker.start();
   try {
     await asker.current();
-    results.programStart(
-      Number(
-        await succeed(lab.hosts[0]!, [process.execPath, START_TIME, String(START_TIME_PORT)], START_TIME_LIMIT_MS),
-      ),
-    );
     while (waiting.length > 0) {
       const fault = waiting[0]!;
       const result = await trial(lab, contender, asker, fault);

@@ -1,10 +1,13 @@
 import type { Lab } from "../../src/lab/lab.ts";
+import type { Build } from "../support/builds.ts";
 import { SERVER } from "./role.ts";
+import type { Gap } from "./steps.ts";
 
 /** What can happen to the node that has the role. */
 export const FAULTS = [
   "node killed",
   "link cut",
+  "carrier lost",
   "program crashed",
   "service crashed",
   "clean stop",
@@ -12,7 +15,7 @@ export const FAULTS = [
 ] as const;
 export type FaultName = (typeof FAULTS)[number];
 /** What is done to the host, and needs nothing of whoever keeps the role available. */
-type HostFault = "node killed" | "link cut" | "program crashed";
+type HostFault = "node killed" | "link cut" | "carrier lost" | "program crashed";
 export type OwnFault = Exclude<FaultName, HostFault>;
 
 /** One way of keeping the role available, on three hosts of a lab. */
@@ -30,6 +33,8 @@ export interface Contender {
    * Undoes it and starts what was ended, as systemd or an administrator does. The cluster may take its time afterwards.
    */
   mend(fault: FaultName, node: string): Promise<void>;
+  /** Where the time went in which the role came to this node; null = not known. */
+  steps?(node: string, gap: Gap): Promise<readonly number[] | null>;
 }
 
 /** Does it to the node that has the role; see {@link Contender.inject}. */
@@ -45,6 +50,8 @@ export async function inject(
       return lab.powerOff(node);
     case "link cut":
       return lab.cut(node);
+    case "carrier lost":
+      return lab.cut(node, { network: lab.networks[0]!.name, unplug: true });
     case "program crashed":
       return void lab.host(node).kill(SERVER, "SIGKILL");
     default:
@@ -59,5 +66,9 @@ export interface ContenderKind {
   readonly faults: readonly FaultName[];
   /** True for what may be compared of memory and idle time: what a node runs for the cluster. */
   readonly hasCost: boolean;
+  /** Of Muster: the same set-up with another build. */
+  readonly withBuild?: (build: Build) => ContenderKind;
+  /** Names of those that its figures are divided by. */
+  readonly comparedWith?: readonly string[];
   make(lab: Lab): Contender;
 }

@@ -1,39 +1,47 @@
 import { PROFILES } from "../../src/model/heartbeat.ts";
+import { THIS_BUILD } from "../support/builds.ts";
+import type { Build } from "../support/builds.ts";
 import { FAULTS } from "./contender.ts";
 import type { ContenderKind } from "./contender.ts";
 import { Keepalived } from "./keepalived.ts";
 import { Muster } from "./muster.ts";
+import type { MusterOptions } from "./muster.ts";
 import { Pacemaker } from "./pacemaker.ts";
+
+/** It looks at a carrier only with another agent and a rule. */
+const PACEMAKER_FAULTS = FAULTS.filter((fault) => fault !== "carrier lost");
 
 /** Everybody who is compared, in the order in which the first round visits them. */
 export const KINDS: readonly ContenderKind[] = [
-  {
-    name: "muster standard",
-    setup:
-      `Muster, profile standard (token ${PROFILES.standard} ms); the program's type says that it is reached by ` +
-      "its address only",
-    faults: FAULTS,
-    hasCost: true,
-    make: (lab) => new Muster(lab, { profile: "standard", programType: "Gated Program" }),
-  },
+  musterKind(
+    {
+      name: "muster standard",
+      setup: `Muster, profile standard (token ${PROFILES.standard} ms); the program has ServedByAddressOnly=1`,
+      faults: FAULTS,
+      hasCost: true,
+    },
+    { profile: "standard", isServedByAddressOnly: true, build: THIS_BUILD },
+  ),
   {
     name: `pacemaker token ${PROFILES.standard}`,
     setup: `Pacemaker with the token and link timers of Muster standard; monitors every second`,
-    faults: FAULTS,
+    faults: PACEMAKER_FAULTS,
     hasCost: true,
     make: (lab) => new Pacemaker(lab, { tokenMs: PROFILES.standard, monitorSeconds: 1 }),
   },
-  {
-    name: "muster fast",
-    setup: `Muster, profile fast (token ${PROFILES.fast} ms); otherwise the same`,
-    faults: FAULTS,
-    hasCost: true,
-    make: (lab) => new Muster(lab, { profile: "fast", programType: "Gated Program" }),
-  },
+  musterKind(
+    {
+      name: "muster fast",
+      setup: `Muster, profile fast (token ${PROFILES.fast} ms); otherwise the same`,
+      faults: FAULTS,
+      hasCost: true,
+    },
+    { profile: "fast", isServedByAddressOnly: true, build: THIS_BUILD },
+  ),
   {
     name: `pacemaker token ${PROFILES.fast}`,
     setup: `Pacemaker with the token and link timers of Muster fast; monitors every second`,
-    faults: FAULTS,
+    faults: PACEMAKER_FAULTS,
     hasCost: true,
     make: (lab) => new Pacemaker(lab, { tokenMs: PROFILES.fast, monitorSeconds: 1 }),
   },
@@ -56,17 +64,42 @@ export const KINDS: readonly ContenderKind[] = [
   {
     name: "pacemaker defaults",
     setup: "Pacemaker with corosync's defaults (token 3000 ms + 650 ms for the third node); monitors every 10 s",
-    faults: FAULTS,
+    faults: PACEMAKER_FAULTS,
     hasCost: true,
     make: (lab) => new Pacemaker(lab, { tokenMs: null, monitorSeconds: 10 }),
   },
-  {
-    name: "muster standard, generic",
-    setup:
-      "Muster, profile standard, the program as a Generic Application: a taker must also wait until its " +
-      "processes have certainly ended",
-    faults: ["node killed", "link cut"],
-    hasCost: false,
-    make: (lab) => new Muster(lab, { profile: "standard", programType: "Generic Application" }),
-  },
+  musterKind(
+    {
+      name: "muster standard, generic",
+      setup:
+        "Muster, profile standard, without ServedByAddressOnly: a taker must also wait until its " +
+        "processes have certainly ended",
+      faults: ["node killed", "link cut"],
+      hasCost: false,
+    },
+    { profile: "standard", isServedByAddressOnly: false, build: THIS_BUILD },
+  ),
 ];
+
+/** Those kinds, and behind each one of Muster the same with an earlier build. */
+export function withEarlier(kinds: readonly ContenderKind[], build: Build): readonly ContenderKind[] {
+  return kinds.flatMap((kind) => {
+    const earlier = kind.withBuild?.(build);
+    if (earlier === undefined) return [kind];
+    return [{ ...kind, comparedWith: [earlier.name, ...(kind.comparedWith ?? [])] }, earlier];
+  });
+}
+
+function musterKind(kind: Omit<ContenderKind, "make">, options: MusterOptions): ContenderKind {
+  return {
+    ...kind,
+    comparedWith: [`pacemaker token ${PROFILES[options.profile]}`, "keepalived 0.1 s"],
+    make: (lab) => new Muster(lab, options),
+    withBuild: (build) => ({
+      ...kind,
+      name: kind.name.replace(THIS_BUILD.name, build.name),
+      setup: "the same with the build of that commit",
+      make: (lab) => new Muster(lab, { ...options, build }),
+    }),
+  };
+}

@@ -1,9 +1,10 @@
-import { cpSync, existsSync, mkdirSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ApiClient } from "../../src/client/api-client.ts";
 import type { Lab } from "../../src/lab/lab.ts";
 import { quoteCommandLine } from "../../src/model/command-line.ts";
+import type { Failover } from "../../src/model/failovers.ts";
 import type { ClusterView } from "../../src/model/views.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
@@ -11,10 +12,11 @@ import { succeed } from "../support/run.ts";
 import { until } from "../support/wait.ts";
 import type { Contender, FaultName, OwnFault } from "./contender.ts";
 import { ADDRESS, PORT, SERVER } from "./role.ts";
+import { stepsOf } from "./steps.ts";
+import type { Gap } from "./steps.ts";
 
 /** What is installed with the package: compiled, not the sources. */
 export const COMPILED = fileURLToPath(new URL("../../dist/src/cli/main.js", import.meta.url));
-const GATED_TYPE = fileURLToPath(new URL("./programs/gated-program.mjs", import.meta.url));
 const SERVICE = /main\.js service run/;
 const COMMAND_LIMIT_MS = 90_000;
 const WHOLE_LIMIT_MS = 90_000;
@@ -27,8 +29,9 @@ const builds = new WeakMap<Lab, Build>();
 
 export interface MusterOptions {
   readonly profile: "standard" | "fast";
-  /** The type of the resource that runs the program. */
-  readonly programType: "Gated Program" | "Generic Application";
+  /** Otherwise a new owner also waits until the processes of a lost node have certainly ended. */
+  readonly isServedByAddressOnly: boolean;
+  readonly build: Build;
 }
 
 export class Muster implements Contender {
@@ -42,20 +45,10 @@ export class Muster implements Contender {
 
   async start(): Promise<void> {
     if (!existsSync(COMPILED)) throw new Error("dist/ is missing: npm run build");
-    for (const host of this.#lab.hosts) {
-      const directory = join(host.stateDirectory, "resource-types");
-      mkdirSync(directory, { recursive: true });
-      cpSync(GATED_TYPE, join(directory, "gated-program.mjs"));
-    }
-    await formCluster(this.#lab, this.#options.profile);
+    const { profile, build, isServedByAddressOnly } = this.#options;
+    await formCluster(this.#lab, profile, build);
     const api = apiOf(this.#lab, "n1");
     await api.send("PATCH", "/v1/cluster", { body: { properties: { QuarantineThreshold: 0 } } });
-    const { programType } = this.#options;
-    await until(`the type '${programType}' is known`, WHOLE_LIMIT_MS, async () =>
-      (await api.get<readonly { readonly name: string }[]>("/v1/resource-types")).some(
-        ({ name }) => name === programType,
-      ),
-    );
     await api.send("POST", "/v1/groups", { body: { name: "web" } });
     await api.send("PATCH", "/v1/groups/web", { body: { properties: { FailoverThreshold: FAILURES_ALLOWED } } });
     await api.send("POST", "/v1/resources", {
@@ -70,10 +63,13 @@ export class Muster implements Contender {
       body: {
         name: "server",
         group: "web",
-        type: programType,
+        type: "Generic Application",
         dependency: "[address]",
         properties: { RestartThreshold: FAILURES_ALLOWED, RestartDelay: 0 },
-        privateProperties: { CommandLine: quoteCommandLine([process.execPath, SERVER, String(PORT)]) },
+        privateProperties: {
+          CommandLine: quoteCommandLine([process.execPath, SERVER, String(PORT)]),
+          ServedByAddressOnly: Number(isServedByAddressOnly),
+        },
       },
     });
     await api.send("POST", "/v1/groups/web/online", { body: {} });
@@ -102,10 +98,18 @@ export class Muster implements Contender {
     }
   }
 
+  async steps(node: string, gap: Gap): Promise<readonly number[] | null> {
+    // An earlier build may not have the command.
+    const told = await muster(this.#lab, node, "history", "failovers", "--role", "web", "--json").catch(() => "[]");
+    const last = (JSON.parse(told) as readonly Failover[]).at(-1);
+    const log = join(this.#lab.host(node).stateDirectory, "corosync", "corosync.log");
+    return last === undefined ? null : stepsOf(gap, last, readFileSync(log, "utf8"));
+  }
+
   async mend(fault: FaultName, node: string): Promise<void> {
     const host = this.#lab.host(node);
     if (fault === "node killed") await this.#lab.powerOn(node);
-    if (fault === "link cut") await this.#lab.heal(node);
+    if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
       await until("the service has ended", WHOLE_LIMIT_MS, async () => host.processId(SERVICE) === null);
     if (fault === "node killed" || fault === "service crashed" || fault === "clean stop")

@@ -166,7 +166,7 @@ export class Pacemaker implements Contender {
   async mend(fault: FaultName, node: string): Promise<void> {
     const host = this.#lab.host(node);
     if (fault === "node killed") await this.#lab.powerOn(node);
-    if (fault === "link cut") await this.#lab.heal(node);
+    if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
       await until("Pacemaker has stopped", LIMIT_MS, async () => host.processId(DAEMONS) === null, 100);
     if (fault === "planned move") await succeed(host, ["crm_resource", "--clear", "--resource", "web"], TOOL_LIMIT_MS);

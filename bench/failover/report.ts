@@ -2,7 +2,9 @@ import { spreadOf } from "../support/statistics.ts";
 import { figure, isMet, table, goalLines } from "../support/table.ts";
 import type { ContenderKind, FaultName } from "./contender.ts";
 import { failoverGoals } from "./goals.ts";
+import { ratioOf } from "./results.ts";
 import type { Results } from "./results.ts";
+import { STEPS } from "./steps.ts";
 import { WAITED_MS_MAX } from "./waiter.ts";
 
 const SPREAD_HEADING = ["trials", "min", "quarter", "median", "3 quarters", "max"];
@@ -20,6 +22,7 @@ export function report(
   asJson: boolean,
 ): string {
   const goals = failoverGoals(results);
+  const ratios = ratiosOf(results, kinds, faults);
   if (asJson) {
     const outages = kinds
       .flatMap((kind) => faults.map((fault) => ({ contender: kind.name, fault, trials: results.of(kind.name, fault) })))
@@ -30,6 +33,7 @@ export function report(
       programStartMs: results.starts,
       memoryMb: Object.fromEntries(results.memory),
       idlePercent: Object.fromEntries(results.idle),
+      ratios,
       failures: results.failures,
       goals: goals.map((goal) => ({ ...goal, met: isMet(goal) })),
     };
@@ -54,9 +58,52 @@ export function report(
     ),
     "\n",
     `${costTable("Idle: processor time of a node, per cent of one core", results.idle, kinds)}\n`,
+    `${stepsTable(results, kinds, faults)}\n`,
+    table(
+      "Ratios of the medians",
+      ["", "to", "ratio"],
+      ratios.map(({ contender, what, to, ratio }) => [`${contender}, ${what}`, to, figure(ratio)]),
+    ),
+    "\n",
     goalLines(goals),
     ...results.failures.map(({ contender, what, problem }) => `FAILED        ${contender}, ${what}: ${problem}\n`),
   ].join("");
+}
+
+interface Ratio {
+  readonly contender: string;
+  readonly what: string;
+  readonly to: string;
+  readonly ratio: number;
+}
+
+function ratiosOf(results: Results, kinds: readonly ContenderKind[], faults: readonly FaultName[]): readonly Ratio[] {
+  const measured = [
+    ...faults.map((fault) => ({ what: fault, of: (name: string) => results.outages(name, fault) })),
+    { what: "memory", of: (name: string) => results.memory.get(name) ?? [] },
+    { what: "idle", of: (name: string) => results.idle.get(name) ?? [] },
+  ];
+  return kinds.flatMap(({ name, comparedWith = [] }) =>
+    comparedWith.flatMap((to) =>
+      measured.flatMap(({ what, of }) => {
+        const ratio = ratioOf(of(name), of(to));
+        return ratio === null ? [] : [{ contender: name, what, to, ratio }];
+      }),
+    ),
+  );
+}
+
+function stepsTable(results: Results, kinds: readonly ContenderKind[], faults: readonly FaultName[]): string {
+  const rows = faults.flatMap((fault) =>
+    kinds.flatMap(({ name }) => {
+      const all = results
+        .of(name, fault)
+        .flatMap(({ stepsMs, startMs }) => (stepsMs === null ? [] : [[...stepsMs, startMs]]));
+      const medians = all[0]?.map((_, step) => spreadOf(all.map((one) => one[step]!)).median.toFixed(0));
+      return medians === undefined ? [] : [[`${name}, ${fault}`, ...medians]];
+    }),
+  );
+  return table("Where the time goes, medians, ms (docs/benchmarks.md)", ["", ...STEPS, "its own start"], rows);
 }
 
 function faultTable(results: Results, kinds: readonly ContenderKind[], fault: FaultName): string {

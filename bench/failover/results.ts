@@ -1,3 +1,4 @@
+import { spreadOf } from "../support/statistics.ts";
 import type { FaultName } from "./contender.ts";
 import type { TrialResult } from "./trial.ts";
 
@@ -17,10 +18,7 @@ export class Results {
 
   trial(contender: string, fault: FaultName, result: TrialResult): void {
     push(this.#trials, key(contender, fault), result);
-  }
-
-  programStart(timeMs: number): void {
-    this.starts.push(timeMs);
+    this.starts.push(result.startMs);
   }
 
   cost(contender: string, memory: readonly number[], idle: readonly number[]): void {
@@ -36,9 +34,25 @@ export class Results {
     return this.#trials.get(key(contender, fault)) ?? [];
   }
 
+  /** Each without the start of the program that was measured just before. */
+  beyondStart(contender: string, fault: FaultName): readonly number[] {
+    return this.of(contender, fault).map(({ outageMs, startMs }) => outageMs - startMs);
+  }
+
   outages(contender: string, fault: FaultName): readonly number[] {
     return this.of(contender, fault).map((result) => result.outageMs);
   }
+}
+
+/** null = nothing was measured. */
+export function medianOf(values: readonly number[]): number | null {
+  return values.length === 0 ? null : spreadOf(values).median;
+}
+
+/** Of the medians; null = one of the two was not measured. */
+export function ratioOf(own: readonly number[], other: readonly number[]): number | null {
+  const [above, below] = [medianOf(own), medianOf(other)];
+  return above === null || below === null ? null : above / below;
 }
 
 function key(contender: string, fault: FaultName): string {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { outageMs } from "../../../bench/failover/outage.ts";
+import { stepsOf } from "../../../bench/failover/steps.ts";
 import { chosen } from "../../../bench/support/options.ts";
 import { quantile, spreadOf } from "../../../bench/support/statistics.ts";
 import { goalLines, isMet } from "../../../bench/support/table.ts";
@@ -18,6 +19,22 @@ const reply = (
 });
 
 describe("outage", () => {
+  test("is divided by the history and by corosync's log", () => {
+    const fromMs = new Date(2026, 11, 5, 1, 2, 3).getTime();
+    const steps = [
+      { what: "address", resource: "a", fromMs: fromMs + 475, untilMs: null },
+      { what: "start", resource: "b", fromMs: fromMs + 500, untilMs: null },
+    ] as const;
+    const at = (time: string): unknown =>
+      stepsOf(
+        { fromMs, untilMs: fromMs + 600 },
+        { steps, decidedMs: fromMs + 470 },
+        `Dec 05 ${time} [7] n1 corosync notice  [MAIN  ] Completed service synchronization`,
+      );
+    assert.deepEqual(at("01:02:03.450"), [450, 20, 5, 25, 100]);
+    assert.deepEqual(at("01:01:00.000"), [0, 470, 5, 25, 100]);
+  });
+
   test("begins with the last answer before the fault", () => {
     assert.equal(outageMs([reply(80), reply(95), reply(600, "n2"), reply(610, "n2")], 100, 620), 505);
   });

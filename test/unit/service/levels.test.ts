@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { CoreInput } from "../../../src/model/inputs.ts";
+import { Levels } from "../../../src/node/levels.ts";
+
+function levelsOf(sent: CoreInput[]): Levels {
+  return new Levels(
+    { node: 1, incarnation: 1 },
+    { nowMs: () => 0, inventory: () => [], holdOver: () => null, submit: (input) => sent.push(input) },
+  );
+}
+
+test("the end of a life that is heard several times is one entry in a view, and is repeated until it is one", () => {
+  const sent: CoreInput[] = [];
+  const levels = levelsOf(sent);
+  const dead = { node: 2, incarnation: 7 };
+  levels.release(dead);
+  levels.release(dead);
+  assert.equal(sent.length, 1);
+  levels.sendAgain(true);
+  assert.equal(sent.length, 2);
+  levels.seen(sent[0]!);
+  levels.release(dead);
+  levels.sendAgain(true);
+  assert.equal(sent.length, 2);
+  levels.viewActive();
+  levels.release(dead);
+  assert.equal(sent.length, 3);
+});
+
+test("that a start has begun is told only if it lasts", () => {
+  const sent: CoreInput[] = [];
+  const levels = levelsOf(sent);
+  const report = { kind: "state", generation: 1, effect: "1.1.0", reason: "", processId: null } as const;
+  const told = (): unknown[] => sent.map((one) => one.kind === "report" && `${one.resource} ${one.state}`);
+  for (const resource of ["quick", "slow"]) levels.report({ ...report, resource, state: "onlinePending" });
+  levels.report({ ...report, resource: "quick", state: "online" });
+  assert.deepEqual(told(), ["quick online"]);
+  levels.seen(sent[0]!);
+  levels.sendAgain(true);
+  assert.deepEqual(told(), ["quick online", "slow onlinePending"]);
+});
