@@ -1,10 +1,13 @@
+import type { Lab } from "../src/lab/lab.ts";
 import { standardNetworks } from "../src/lab/plan.ts";
 import { activityOf, sumOf } from "../test/lab/support/activity.ts";
 import type { HostActivity } from "../test/lab/support/activity.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
 import { SERVER } from "./failover/role.ts";
-import { COROSYNC_ALONE, IDLE_KINDS } from "./idle/kinds.ts";
+import { COROSYNC_ALONE, EMBEDDED, IDLE_KINDS, musterKind } from "./idle/kinds.ts";
 import type { IdleKind } from "./idle/kinds.ts";
+import { statusTimes } from "./idle/status-command.ts";
+import { earlierBuild } from "./support/builds.ts";
 import { memoryMb, processesOf } from "./support/cost.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
 import { figure, goalLines, isMet, table } from "./support/table.ts";
@@ -13,14 +16,14 @@ import { pause } from "./support/wait.ts";
 
 /**
  * What a node costs when nothing happens, beside its peers in the same run: `sudo npm run bench:idle` [-- --only
- * muster] [-- --json]. See docs/benchmarks.md. Processor time and wake-ups can be compared on a busy machine, too.
+ * muster] [-- --against COMMIT] [-- --json]. See docs/benchmarks.md.
  */
 
 const HOSTS = 3;
 const LINKS = 2;
-/** After a start some things are looked at more often. */
-const SETTLE_MS = 20_000;
-const SECONDS = 20;
+/** In its first minutes, Node still compiles what a node does all the time. */
+const SETTLE_MS = 150_000;
+const SECONDS = 40;
 /** Threads that are hardly ever there are one line. */
 const SHOWN_PERCENT = 0.02;
 const SHOWN_WAKE_UPS = 0.5;
@@ -36,34 +39,50 @@ const names = chosen(
   IDLE_KINDS.map(({ name }) => name),
   options.only,
 );
+const kinds = IDLE_KINDS.filter(({ name }) => names.includes(name));
+if (options.against !== null) kinds.unshift(musterKind(earlierBuild(options.against)));
 const measured = new Map<string, Measured>();
 const failures: string[] = [];
-for (const kind of IDLE_KINDS.filter(({ name }) => names.includes(name))) {
-  talk(kind.name);
-  try {
-    measured.set(kind.name, await measure(kind));
-  } catch (error) {
-    failures.push(`${kind.name}: ${(error as Error).message}`);
-    talk(failures.at(-1)!);
-  }
-}
+let status: Awaited<ReturnType<typeof statusTimes>> | null = null;
+await startAndMeasure(kinds, new Map());
 process.stdout.write(options.json ? json() : report());
 if (failures.length > 0) process.exitCode = 1;
 
-function measure(kind: IdleKind): Promise<Measured> {
-  return withLab({ hosts: HOSTS, networks: standardNetworks(LINKS) }, async (lab) => {
-    await kind.start(lab);
-    await pause(SETTLE_MS);
-    const hosts = await activityOf(lab.hosts, SECONDS, nameOf);
-    return { hosts, memoryMb: lab.hosts.map((host) => memoryMb(processesOf(host, SERVER))) };
+/** Each gets a lab, one after the other, and keeps it until all were measured. */
+async function startAndMeasure([kind, ...others]: readonly IdleKind[], labs: Map<string, Lab>): Promise<void> {
+  if (kind === undefined) return measure(labs);
+  talk(kind.name);
+  await withLab({ hosts: kind.hosts ?? HOSTS, networks: standardNetworks(LINKS) }, async (lab) => {
+    try {
+      await kind.start(lab);
+      labs.set(kind.name, lab);
+    } catch (error) {
+      failures.push(`${kind.name}: ${(error as Error).message}`);
+      talk(failures.at(-1)!);
+    }
+    await startAndMeasure(others, labs);
   });
+}
+
+/** All in the same seconds: what a wake-up costs changes from minute to minute on a virtual machine. */
+async function measure(labs: ReadonlyMap<string, Lab>): Promise<void> {
+  talk(`waiting for ${SETTLE_MS / 1_000} s, then counting for ${SECONDS} s`);
+  await pause(SETTLE_MS);
+  const activities = await Promise.all([...labs.values()].map((lab) => activityOf(lab.hosts, SECONDS, nameOf)));
+  for (const [place, [name, lab]] of [...labs].entries())
+    measured.set(name, {
+      hosts: activities[place]!,
+      memoryMb: lab.hosts.map((host) => memoryMb(processesOf(host, SERVER))),
+    });
+  const node = labs.get("muster")?.hosts[0];
+  if (node !== undefined) status = await statusTimes(node);
 }
 
 /** The last part of the program's name, without what only Node needs; the role's program is not the cluster's. */
 function nameOf(line: string): string | null {
   if (line === "" || line.includes(SERVER)) return null;
   const [program = "", ...words] = line.split(" ");
-  const script = words.find((word) => /\.[jt]s$/.test(word));
+  const script = words.find((word) => /\.c?[jt]s$/.test(word));
   return (script ?? program).replace(/^.*\//, "");
 }
 
@@ -98,18 +117,25 @@ function goals(): readonly Goal[] {
     times("wake-ups", (name) => average(name, ({ wakeUps }) => wakeUps), 1.6),
     times("packets on each link", packetsOf, 1.4),
     { name: "muster, memory of a node", value: memoryOf("muster"), unit: " MB", limit: 170 },
+    { name: "muster, memory of a node on the embedded engine", value: memoryOf(EMBEDDED), unit: " MB", limit: 100 },
+    {
+      name: "muster status, processor time, beside an empty Node process",
+      value: status === null ? null : status.statusMs / status.emptyMs,
+      unit: " x",
+      limit: 1.6,
+    },
   ];
 }
 
 function json(): string {
-  const kinds = IDLE_KINDS.flatMap((kind) => {
-    const found = measured.get(kind.name);
-    if (found === undefined) return [];
-    const hosts = found.hosts.map((host) => ({ ...host, threads: Object.fromEntries(host.threads) }));
-    return [{ name: kind.name, setup: kind.setup, hosts, memoryMb: found.memoryMb }];
+  const found = kinds.flatMap((kind) => {
+    const one = measured.get(kind.name);
+    if (one === undefined) return [];
+    const hosts = one.hosts.map((host) => ({ ...host, threads: Object.fromEntries(host.threads) }));
+    return [{ name: kind.name, setup: kind.setup, hosts, memoryMb: one.memoryMb }];
   });
   const judged = goals().map((goal) => ({ ...goal, met: isMet(goal) }));
-  return `${JSON.stringify({ bench: "idle", kinds, goals: judged, failures }, null, 2)}\n`;
+  return `${JSON.stringify({ bench: "idle", kinds: found, status, goals: judged, failures }, null, 2)}\n`;
 }
 
 function report(): string {

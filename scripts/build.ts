@@ -112,14 +112,16 @@ function places(): Plugin {
 
 /**
  * To import a module of Node reads all its exports, also those that load more when they are read: `node:http` loads a
- * whole client for WebSockets. This takes only what is named.
+ * whole client for WebSockets. This takes only what is named, and of koffi the variant that imports nothing.
  */
 function withoutFacades(source: string): string {
-  return source.replaceAll(
-    /^import \{([^}]+)\} from ("node:[^"]+");$/gm,
-    (_, names: string, module: string) =>
-      `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
-  );
+  return source
+    .replace('import koffi from "koffi";', 'const koffi = require("koffi");')
+    .replaceAll(
+      /^import \{([^}]+)\} from ("node:[^"]+");$/gm,
+      (_, names: string, module: string) =>
+        `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
+    );
 }
 
 /** commander could run each verb as a program of its own. There are none, and all would load what starts them. */

@@ -1,19 +1,31 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
+import { COROSYNC_ENVIRONMENT } from "../../src/engine/corosync/daemon.ts";
 import type { Lab } from "../../src/lab/lab.ts";
+import { LeaseLengths } from "../../src/lease/rules/lengths.ts";
+import { TickPace } from "../../src/lease/rules/pace.ts";
+import { leaseParameters } from "../../src/lease/rules/parameters.ts";
 import { PROFILES } from "../../src/model/heartbeat.ts";
+import { LEAN_NODE_OPTIONS } from "../../src/platform/lean-process.ts";
+import { tokenTimes } from "../../src/service/token-times.ts";
 import { ETCD_STORE } from "../database/stores.ts";
 import { Keepalived } from "../failover/keepalived.ts";
-import { formCluster } from "../failover/muster.ts";
+import { formCluster, muster } from "../failover/muster.ts";
 import { Pacemaker } from "../failover/pacemaker.ts";
+import { ADDRESS, PORT, SERVER } from "../failover/role.ts";
+import { THIS_BUILD, commandOf } from "../support/builds.ts";
+import type { Build } from "../support/builds.ts";
 import { until } from "../support/wait.ts";
 
 /** What is compared when nothing happens: each on three hosts with two links, as installed. */
 export interface IdleKind {
   readonly name: string;
   readonly setup: string;
+  /** Default 3. */
+  readonly hosts?: number;
   start(lab: Lab): Promise<void>;
 }
 
@@ -22,7 +34,16 @@ const TOOL_LIMIT_MS = 10_000;
 const KEY_BYTES = 256;
 const TOKEN_MS = PROFILES.standard;
 
+const BARE_NODE = [
+  process.execPath,
+  ...LEAN_NODE_OPTIONS,
+  fileURLToPath(new URL("./programs/bare-node.cjs", import.meta.url)),
+];
+const PROGRAM = [process.execPath, SERVER, String(PORT)];
+const DETACHED = { detached: true, stdio: "ignore" } as const;
+
 export const COROSYNC_ALONE = "corosync alone";
+export const EMBEDDED = "muster embedded";
 
 export const IDLE_KINDS: readonly IdleKind[] = [
   {
@@ -30,10 +51,26 @@ export const IDLE_KINDS: readonly IdleKind[] = [
     setup: "corosync with the configuration that Muster writes for the profile standard, and no clients",
     start: startCorosync,
   },
+  musterKind(THIS_BUILD),
   {
-    name: "muster",
-    setup: `Muster, profile standard (token ${TOKEN_MS} ms), without roles`,
-    start: (lab) => formCluster(lab, "standard"),
+    name: "muster with a role",
+    setup: "the same with one role: an address and a program",
+    start: async (lab) => {
+      await formCluster(lab, "standard");
+      await muster(lab, "n1", "role", "create", "web", "--address", ADDRESS, "--", ...PROGRAM);
+    },
+  },
+  {
+    name: "bare node",
+    setup: "corosync, and the processes and threads of a node with nothing in them but its encrypted ticks",
+    start: startBareNodes,
+  },
+  { name: EMBEDDED, setup: "one node of `muster try` with its role", hosts: 1, start: startEmbedded },
+  {
+    name: "bare embedded",
+    setup: "its two processes and the thread of its database, empty",
+    hosts: 1,
+    start: async (lab) => lab.hosts[0]!.spawn([...BARE_NODE, "embedded"], DETACHED).unref(),
   },
   {
     name: "pacemaker",
@@ -56,6 +93,32 @@ export const IDLE_KINDS: readonly IdleKind[] = [
   },
 ];
 
+/** A cluster of this build, or of an earlier one. */
+export function musterKind(build: Build): IdleKind {
+  return {
+    name: build.name,
+    setup: `Muster, profile standard (token ${TOKEN_MS} ms), without roles`,
+    start: (lab) => formCluster(lab, "standard", build),
+  };
+}
+
+async function startBareNodes(lab: Lab): Promise<void> {
+  await startCorosync(lab);
+  const lease = leaseParameters({ tokenMs: TOKEN_MS });
+  const logMs = tokenTimes(new LeaseLengths(lease), []).tickMs;
+  const leaseMs = 2 * new TickPace().beatMs(lease.tickMs);
+  for (const host of lab.hosts) {
+    const peers = lab.hosts.filter((other) => other !== host).map(({ addresses }) => addresses[0]!.ipv4);
+    host.spawn([...BARE_NODE, JSON.stringify({ peers, logMs, leaseMs })], DETACHED).unref();
+  }
+}
+
+async function startEmbedded(lab: Lab): Promise<void> {
+  const host = lab.hosts[0]!;
+  host.spawn([...commandOf(THIS_BUILD), "try", "--nodes", "1", "--", ...PROGRAM], DETACHED).unref();
+  await until("the role runs", LIMIT_MS, async () => host.processId(/^\S+ \S+server\.mjs/) !== null, 200);
+}
+
 async function startCorosync(lab: Lab): Promise<void> {
   const key = randomBytes(KEY_BYTES);
   const text = corosyncConfiguration({
@@ -76,7 +139,7 @@ async function startCorosync(lab: Lab): Promise<void> {
     mkdirSync(directory, { recursive: true });
     writeFileSync(join(directory, "corosync.conf"), text);
     writeFileSync(join(directory, "authkey"), key, { mode: 0o400 });
-    host.spawn(["corosync", "-f"], { detached: true, stdio: "ignore" }).unref();
+    host.spawn(["corosync", "-f"], { ...DETACHED, environment: COROSYNC_ENVIRONMENT }).unref();
   }
   for (const host of lab.hosts)
     await until(

@@ -158,8 +158,11 @@ function offerDescription(server: ApiServer, { title, description, ...options }:
   const components = [ErrorSchema, ...options.components];
   for (const schema of components) server.addSchema(schema);
   const routes: ApiOutline["routes"][number][] = [];
-  server.addHook("onRoute", ({ method, url, schema }) => {
+  server.addHook("onRoute", (route) => {
+    const { method, url, schema } = route;
     if (method !== "HEAD") routes.push({ method, url, schema });
+    // Answers are written as they are: their schemas only describe them.
+    if (schema !== undefined) route.schema = { ...schema, response: undefined };
   });
   let described: Promise<object> | undefined;
   server.decorate("describe", async () => {

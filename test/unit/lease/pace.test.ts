@@ -85,3 +85,32 @@ test("under new terms the answer is a tick of its own: an older number is nobody
   assert.equal(bench.isOpen, false);
   assert.deepEqual([bench.sent.at(-1)!.number, bench.sent.at(-1)!.epoch], [2, 6]);
 });
+
+test("two that own nothing and tick out of turn find together, whatever lies between their ticks", () => {
+  const endMs = 100 * tickMs;
+  for (let apartMs = 1; apartMs < 2 * tickMs; apartMs++) {
+    const nodes = [0, apartMs].map((armedMs) => {
+      const pace = new TickPace();
+      pace.armed(armedMs);
+      pace.sent(armedMs);
+      pace.evidenced(armedMs, true);
+      return { pace, armedMs };
+    });
+    let messages = 0;
+    const say = (from: number, isTick: boolean, nowMs: number): void => {
+      const [own, other] = [nodes[from]!, nodes[1 - from]!];
+      messages++;
+      own.pace.sent(nowMs);
+      other.pace.evidenced(other.armedMs, true);
+      if (!isTick) return;
+      own.pace.armed((own.armedMs = nowMs));
+      const answer = other.pace.answer(nowMs, tickMs);
+      if (answer !== "nothing") say(1 - from, answer === "tick", nowMs);
+    };
+    for (let nowMs = apartMs + 1; nowMs < endMs; nowMs++)
+      for (const [from, { pace, armedMs }] of nodes.entries())
+        if (nowMs > armedMs && (nowMs - armedMs) % pace.beatMs(tickMs) === 0 && pace.isDue(nowMs, tickMs))
+          say(from, true, nowMs);
+    assert.ok(messages <= endMs / tickMs, `${apartMs} ms apart: ${messages} messages`);
+  }
+});
