@@ -331,7 +331,6 @@ export class ResourceLife {
   }
 
   #spawn(command: string, words: readonly string[], options: SpawnOptions): RoleProcess {
-    if (this.#options.type.startsNoPrograms === true) throw new Error("its type has startsNoPrograms");
     // An end with grace may need a program, and so may what is left after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");

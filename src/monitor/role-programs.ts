@@ -3,12 +3,13 @@ import type { ResourceRecord } from "../model/objects.ts";
 import type { InstanceInfo } from "./contract.ts";
 import type { Guard } from "./guard.ts";
 import type { MonitorOptions } from "./options.ts";
-import type { RoleProcess, SpawnOptions } from "./resource-type.ts";
+import type { ResourceType, RoleProcess, SpawnOptions } from "./resource-type.ts";
 import type { RoleOutput } from "./role-output.ts";
 import { RoleTree } from "./role-tree.ts";
 
 export interface RoleProgramsOptions {
   readonly monitor: MonitorOptions;
+  readonly type: Pick<ResourceType, "startsNoPrograms">;
   readonly resource: ResourceRecord;
   readonly groupName: string;
   readonly instance: InstanceInfo | null;
@@ -49,7 +50,8 @@ export class RolePrograms {
     options: SpawnOptions,
     { output, resourceName, lockDescriptor }: Surrounding,
   ): RoleProcess {
-    const { monitor, groupName, instance, generation } = this.#options;
+    const { monitor, type, groupName, instance, generation } = this.#options;
+    if (type.startsNoPrograms === true) throw new Error("a type with startsNoPrograms cannot start programs");
     const child = this.#tree.spawn({
       command,
       words,

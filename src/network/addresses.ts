@@ -100,6 +100,11 @@ export class AddressTable {
 
   // ---- looking -----------------------------------------------------------------
 
+  /** False when the kernel no longer reports changes. */
+  get isCurrent(): boolean {
+    return this.#problem === null;
+  }
+
   links(): readonly Link[] {
     return [...this.#links.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }

@@ -111,6 +111,8 @@ export class KernelSocket {
    *   at the moment
    */
   send(data: Uint8Array, address: Uint8Array = new Uint8Array(0)): void {
+    // Its number may be that of another file by now.
+    if (this.#isClosed) throw new SystemCallError("send", koffi.os.errno["EBADF"]!);
     const sent = kernel().sendto(
       this.#descriptor,
       data,

@@ -55,10 +55,10 @@ export class Levels {
       ...(exceeded === undefined ? {} : { exceeded }),
     };
     this.#reports.set(resource, level);
-    // All know that it was ordered to start, and its entry would be in the way of the next one: it can wait for the
+    // All know the order, and an entry that it has begun would be in the way of the next one: it can wait for the
     // next repetition, if it still holds then.
-    const isOnlyBegun = state === "onlinePending" && processId === null && status === undefined && waits === undefined;
-    if (!isOnlyBegun) this.#way.submit(level);
+    const isOnlyBegun = state === "offlinePending" || (state === "onlinePending" && processId === null);
+    if (!isOnlyBegun || status !== undefined || waits !== undefined) this.#way.submit(level);
   }
 
   /** Nothing is left of a life of another node: no node needs to wait for it. @returns whether it is news */

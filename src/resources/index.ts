@@ -1,6 +1,6 @@
 import type { ResourceType } from "../monitor/resource-type.ts";
 import { genericApplication } from "./generic-application.ts";
-import { ipAddress } from "./ip-address.ts";
+import { ipAddress, networkClaims } from "./ip-address.ts";
 import { ipv6Address } from "./ipv6-address.ts";
 import { networkName } from "./network-name.ts";
 import { scheduledTask } from "./scheduled-task.ts";
@@ -31,7 +31,5 @@ export async function endStaleAddresses(only: readonly string[] | null): Promise
 
 /** Loads what taking an address needs, where nodes have gates: when it is needed, clients wait for it. */
 export async function prepareAddresses(): Promise<void> {
-  await import("./network-claim.ts");
-  // Never given back: the kernel keeps it up to date.
-  await (await import("./shared-address-table.ts")).SharedAddressTable.acquire();
+  await networkClaims();
 }

@@ -50,7 +50,7 @@ export const ipAddress = defineResourceType<AddressState>({
 
   async whyNotHere(values) {
     const wish = wishOf(values);
-    return isLoopback(wish.address) ? null : (await import("./network-claim.ts")).whyNotHere(wish);
+    return isLoopback(wish.address) ? null : (await networkClaims()).whyNotHere(wish);
   },
 
   open: () => ({ taking: null, claim: null }),
@@ -63,10 +63,19 @@ export const ipAddress = defineResourceType<AddressState>({
   close: releaseClaim,
 });
 
+/** Kept, because even to import what is loaded already takes milliseconds. */
+let claims: Promise<typeof import("./network-claim.ts")> | undefined;
+
+/** What addresses on adapters need; it is loaded only where nodes have gates. */
+export function networkClaims(): NonNullable<typeof claims> {
+  claims ??= import("./network-claim.ts");
+  return claims;
+}
+
 async function take(context: ResourceContext): Promise<AddressClaim> {
   const wish = wishOf(context.values);
   if (isLoopback(wish.address)) return LoopbackClaim.take(context, wish.address);
-  const { NetworkClaim } = await import("./network-claim.ts");
+  const { NetworkClaim } = await networkClaims();
   const sourceFor = (context.values["SourceFor"] as readonly string[]).map((text) => parseSubnet(text)!);
   return NetworkClaim.take(context, { ...wish, sourceFor });
 }

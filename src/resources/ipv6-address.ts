@@ -7,6 +7,7 @@ import type { Wish } from "../network/adapter-choice.ts";
 import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
 import { builtIn } from "./built-in.ts";
+import { networkClaims } from "./ip-address.ts";
 
 /**
  * IPv6 Address (Windows: resource types, private properties): the same as IP Address, for the other version, and only
@@ -27,7 +28,7 @@ export const ipv6Address = defineResourceType<AddressState>({
       });
   },
 
-  whyNotHere: async (values) => (await import("./network-claim.ts")).whyNotHere(wishOf(values)),
+  whyNotHere: async (values) => (await networkClaims()).whyNotHere(wishOf(values)),
 
   open: () => ({ taking: null, claim: null }),
   online: (context, state) => takeClaim(state, take(context)),
@@ -40,7 +41,7 @@ export const ipv6Address = defineResourceType<AddressState>({
 });
 
 async function take(context: ResourceContext): Promise<AddressClaim> {
-  const { NetworkClaim } = await import("./network-claim.ts");
+  const { NetworkClaim } = await networkClaims();
   return NetworkClaim.take(context, wishOf(context.values));
 }
 

@@ -10,7 +10,7 @@ import { AdvertisementWatch } from "../network/advertisement-watch.ts";
 import { Announcer } from "../network/announcements.ts";
 import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../network/duplicates.ts";
 import { ADDRESS_PROTOCOL, AddressFlag } from "../network/netlink-messages.ts";
-import { SharedAddressTable } from "./shared-address-table.ts";
+import { sharedAddressTable } from "./shared-address-table.ts";
 
 /**
  * An address on an adapter of this node (Windows: resource types): seen to be nobody else's, let through the
@@ -51,7 +51,7 @@ export class NetworkClaim {
     claimed.set(address, `role '${context.groupName}' on this node`);
     let claim: NetworkClaim | null = null;
     try {
-      const table = await SharedAddressTable.acquire();
+      const table = await sharedAddressTable();
       const { adapter, prefixLength } = await chosen(wish, table);
       // The kernel's own test takes one to two seconds, which clients would wait at every move.
       claim = new NetworkClaim(context, table, {
@@ -193,7 +193,6 @@ export class NetworkClaim {
       if (found !== null && (this.#isAdded || found.protocol === ADDRESS_PROTOCOL)) await this.#table.remove(found);
     } finally {
       forget(address);
-      SharedAddressTable.release();
     }
   }
 
@@ -205,31 +204,22 @@ export class NetworkClaim {
 /** Why this node cannot have an address now, as far as that is seen without taking it; null = nothing is known. */
 export async function whyNotHere(wish: Wish): Promise<string | null> {
   const { address } = wish;
-  const table = await SharedAddressTable.acquire();
-  try {
-    const there = table.find(address);
-    if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(address).message;
-    const { adapter } = chooseAdapter(wish, table.links(), table.addresses());
-    const hardwareAddress = table.link(adapter)?.hardwareAddress ?? "";
-    if (isVersion6(address) || hardwareAddress === "") return null;
-    const holder = await findOtherHolder(adapter, hardwareAddress, address, new AbortController().signal, ASKING);
-    return holder === null ? null : inUse(address, holder, adapter).message;
-  } finally {
-    SharedAddressTable.release();
-  }
+  const table = await sharedAddressTable();
+  const there = table.find(address);
+  if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(address).message;
+  const { adapter } = chooseAdapter(wish, table.links(), table.addresses());
+  const hardwareAddress = table.link(adapter)?.hardwareAddress ?? "";
+  if (isVersion6(address) || hardwareAddress === "") return null;
+  const holder = await findOtherHolder(adapter, hardwareAddress, address, new AbortController().signal, ASKING);
+  return holder === null ? null : inUse(address, holder, adapter).message;
 }
 
 /** What is left of an earlier start here is taken away; what is not Muster's is not touched. */
 async function chosen(wish: Wish, table: AddressTable): Promise<{ adapter: string; prefixLength: number }> {
-  try {
-    const left = table.find(wish.address);
-    if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(wish.address);
-    if (left !== null) await table.remove(left);
-    return chooseAdapter(wish, table.links(), table.addresses());
-  } catch (error) {
-    SharedAddressTable.release();
-    throw error;
-  }
+  const left = table.find(wish.address);
+  if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(wish.address);
+  if (left !== null) await table.remove(left);
+  return chooseAdapter(wish, table.links(), table.addresses());
 }
 
 function onThisNode(address: string): MusterError {
