@@ -23,6 +23,13 @@ const ENTRIES = [...DOORS.map((door) => `${door}.ts`), ...Object.values(programs
 const QUICK = "cli/status-main";
 /** Has a part that is no JavaScript, or is no library. */
 const EXTERNAL = ["koffi", "node"];
+/** What libraries bring for features that are switched off here. Every process would carry it. */
+const UNUSED: Readonly<Record<string, readonly string[]>> = {
+  // Verbs that are programs of their own.
+  commander: ["node:child_process"],
+  // Its log, HTTP/2, and its own compilers (src/http/validation.ts).
+  fastify: ["./logger-pino.js", "node:http2", "@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler"],
+};
 const NOTICES = "THIRD-PARTY-NOTICES.txt";
 
 rmSync(output, { recursive: true, force: true });
@@ -44,7 +51,7 @@ const OPTIONS = {
   target: "node24",
   external: EXTERNAL,
   legalComments: "none",
-  plugins: [places(), withoutPrograms()],
+  plugins: [places(), withoutUnused()],
   logLevel: "warning",
 } as const satisfies BuildOptions;
 const { metafile } = await build({
@@ -124,15 +131,15 @@ function withoutFacades(source: string): string {
     );
 }
 
-/** commander could run each verb as a program of its own. There are none, and all would load what starts them. */
-function withoutPrograms(): Plugin {
+/** An empty module stands in for each of {@link UNUSED}. */
+function withoutUnused(): Plugin {
   return {
-    name: "without programs",
+    name: "without unused",
     setup(context) {
-      context.onResolve({ filter: /^node:child_process$/ }, ({ importer }) =>
-        importer.includes("/node_modules/commander/") ? { path: "none", namespace: "without-programs" } : null,
+      context.onResolve({ filter: /.*/ }, ({ importer, path }) =>
+        UNUSED[/\/node_modules\/([^/]+)\/lib\//.exec(importer)?.[1] ?? ""]?.includes(path) ? { path: "none", namespace: "unused" } : null,
       );
-      context.onLoad({ filter: /.*/, namespace: "without-programs" }, () => ({ contents: "module.exports = {};" }));
+      context.onLoad({ filter: /.*/, namespace: "unused" }, () => ({ contents: "module.exports = {};" }));
     },
   };
 }

@@ -7,8 +7,7 @@ import { createHttpServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { pageRoutes } from "../http/pages.ts";
 import { toolRoutes } from "../providers/routes.ts";
-import { failoverCluster } from "../providers/schema/cluster/index.ts";
-import { interop } from "../providers/schema/interop.ts";
+import type { Namespace } from "../providers/schema/definition.ts";
 import { clusterPaths } from "../service/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { callerOf, writeDownChanges } from "./callers.ts";
@@ -100,8 +99,14 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
   );
   metricsRoutes(server, facade);
   pageRoutes(server, consolePages(filesOfConsole(facade)));
-  await toolRoutes(server, { namespaces: [failoverCluster, interop([failoverCluster])], prefix: "/v1" });
+  await toolRoutes(server, { namespaces, prefix: "/v1" });
   return server;
+}
+
+async function namespaces(): Promise<readonly Namespace[]> {
+  const { failoverCluster } = await import("../providers/schema/cluster/index.ts");
+  const { interop } = await import("../providers/schema/interop.ts");
+  return [failoverCluster, interop([failoverCluster])];
 }
 
 function filesOfConsole(facade: ServiceFacade): ConsoleFiles {

@@ -1,12 +1,25 @@
-/** How Node is started for a process of Muster that stays. docs/benchmarks.md has what each of these saves. */
-export const LEAN_NODE_OPTIONS = [
+/** V8's own options come and go, and Node refuses to start with one that it does not know. */
+const IS_MEASURED = process.versions.node.startsWith("24.");
+
+const MEASURED = [
+  // To wake helpers takes longer than to collect a young generation of this size.
+  "--no-parallel-scavenge",
+  // With the snapshot, every thread keeps the compiled form of all modules of Node, used or not.
+  "--no-node-snapshot",
+  // Code that only the start needed goes within a minute. V8 would keep it for six collections, which take hours.
+  "--flush-code-based-on-time",
+  "--bytecode-old-time=30",
+  "--flush-baseline-code",
+  "--gc-memory-reducer-start-delay-ms=45000",
+  "--no-opt",
+];
+
+/** How Node is started for a process of Muster that stays. docs/benchmarks.md has what these save. */
+export const LEAN_NODE_OPTIONS: readonly string[] = [
   "--disable-warning=ExperimentalWarning",
   // Garbage is small and frequent, and heaps shrink again.
   "--max-semi-space-size=1",
   "--optimize-for-size",
-  // To wake four helpers takes longer than to collect a young generation of this size.
-  "--no-parallel-scavenge",
   "--v8-pool-size=1",
-  // With the snapshot, every thread keeps the compiled form of all modules of Node, used or not.
-  "--no-node-snapshot",
-] as const;
+  ...(IS_MEASURED ? MEASURED : []),
+];

@@ -5,11 +5,9 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { askFor } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { MusterError } from "../model/errors.ts";
-import { answerCimXml } from "./cim-xml/answer.ts";
-import { Provider } from "./core/provider.ts";
+import type { Provider } from "./core/provider.ts";
 import type { Namespace } from "./schema/definition.ts";
-import { answerWsManagement } from "./ws-management/answer.ts";
-import { Lists } from "./ws-management/lists.ts";
+import type { Lists } from "./ws-management/lists.ts";
 
 /** More than any tool sends: one object with all its properties. */
 const REQUEST_BYTES_MAX = 512 * 1_024;
@@ -17,7 +15,8 @@ const REQUEST_BYTES_MAX = 512 * 1_024;
 const PIECE_LENGTH = 64 * 1_024;
 
 export interface ToolOptions {
-  readonly namespaces: readonly Namespace[];
+  /** Asked once, when the first tool asks. Most nodes never see one, and carry neither classes nor protocols. */
+  readonly namespaces: () => Promise<readonly Namespace[]>;
   /** Where the API has the paths that the classes ask for. */
   readonly prefix: string;
 }
@@ -27,6 +26,7 @@ export interface ToolOptions {
  * whoever sent the request, so that there is one check of rights and one record of changes.
  */
 export async function toolRoutes(server: ApiServer, options: ToolOptions): Promise<void> {
+  const providerFor = providers(server, options);
   await server.register(async (scope) => {
     scope.removeAllContentTypeParsers();
     const parser = { parseAs: "buffer", bodyLimit: REQUEST_BYTES_MAX } as const;
@@ -46,15 +46,19 @@ export async function toolRoutes(server: ApiServer, options: ToolOptions): Promi
     // Everybody who is known may ask. What is asked for is checked where it is carried out.
     const config = { needs: "Read", takesPassword: true } as const;
     scope.post("/cimom", { config, schema: { hide: true } }, async (request, reply) => {
-      const provider = providerFor(server, request, options);
+      const { answerCimXml } = await import("./cim-xml/answer.ts");
+      const provider = await providerFor(request);
       const pieces = await answerCimXml(provider, String(request.body ?? ""), request.host);
       void reply.header("cimoperation", "MethodResponse");
       return sendPieces(reply.type('application/xml; charset="utf-8"'), pieces);
     });
-    const lists = new Lists();
+    let lists: Lists | undefined;
     scope.post("/wsman", { config, schema: { hide: true } }, async (request, reply) => {
+      const { answerWsManagement } = await import("./ws-management/answer.ts");
+      const listing = await import("./ws-management/lists.ts");
+      lists ??= new listing.Lists();
       const around = {
-        provider: providerFor(server, request, options),
+        provider: await providerFor(request),
         lists,
         address: `${request.protocol}://${request.host}/wsman`,
         nowMs: () => performance.now(),
@@ -67,12 +71,16 @@ export async function toolRoutes(server: ApiServer, options: ToolOptions): Promi
   });
 }
 
-function providerFor(server: ApiServer, request: FastifyRequest, { namespaces, prefix }: ToolOptions): Provider {
-  return new Provider({
-    namespaces,
-    ask: (method, path, body) => askFor(server, request, { method, url: `${prefix}${path}`, body }),
-    sleepMs: async (ms) => sleepMs(ms),
-  });
+function providers(server: ApiServer, options: ToolOptions): (request: FastifyRequest) => Promise<Provider> {
+  let namespaces: Promise<readonly Namespace[]> | undefined;
+  return async (request) => {
+    const core = await import("./core/provider.ts");
+    return new core.Provider({
+      namespaces: await (namespaces ??= options.namespaces()),
+      ask: (method, path, body) => askFor(server, request, { method, url: `${options.prefix}${path}`, body }),
+      sleepMs: async (ms) => sleepMs(ms),
+    });
+  };
 }
 
 /** Windows may write in two bytes a character. */

@@ -83,9 +83,10 @@ export class LeaseDatagrams {
     this.#datagrams.close();
   }
 
-  /** The first link has its turn half as often: it carries the engine's datagrams. */
+  /** The first link has its turn a quarter as often as each other one: it carries the engine's datagrams. */
   #inTurn(addresses: readonly string[]): readonly string[] {
-    const turns = [...addresses.slice(1), ...addresses];
+    const others = addresses.slice(1);
+    const turns = [...others, ...others, ...others, ...addresses];
     return turns.length === 0 ? [] : [turns[this.#turn % turns.length]!, ...addresses];
   }
 }

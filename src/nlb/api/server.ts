@@ -52,7 +52,7 @@ export async function createNlbApi(facade: NlbFacade, options: NlbApiOptions): P
   );
   const { token, directory } = options;
   if (directory !== undefined) await consoleRoutes(server, facade, { sessions, token, directory });
-  await toolRoutes(server, { namespaces: [loadBalancing], prefix: PREFIX });
+  await toolRoutes(server, { namespaces: async () => [loadBalancing], prefix: PREFIX });
   server.get(
     "/metrics",
     {
