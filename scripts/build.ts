@@ -137,7 +137,9 @@ function withoutUnused(): Plugin {
     name: "without unused",
     setup(context) {
       context.onResolve({ filter: /.*/ }, ({ importer, path }) =>
-        UNUSED[/\/node_modules\/([^/]+)\/lib\//.exec(importer)?.[1] ?? ""]?.includes(path) ? { path: "none", namespace: "unused" } : null,
+        UNUSED[/\/node_modules\/([^/]+)\/lib\//.exec(importer)?.[1] ?? ""]?.includes(path)
+          ? { path: "none", namespace: "unused" }
+          : null,
       );
       context.onLoad({ filter: /.*/, namespace: "unused" }, () => ({ contents: "module.exports = {};" }));
     },

@@ -61,6 +61,8 @@ export class MonitorProcess {
   #silentMs = 0;
   #pingedMs = 0;
   #pingNumber = 0;
+  /** Since the last look. */
+  #wasAsked = false;
   #pinging: Chore | null = null;
   #startedMs = 0;
   #backoffMs = BACKOFF_FIRST_MS;
@@ -119,7 +121,10 @@ export class MonitorProcess {
 
   /** Only of use to the process that there is now. */
   deliver(order: MonitorOrder): void {
-    if (this.#ready) this.#send(order);
+    if (!this.#ready) return;
+    this.#send(order);
+    // It is woken anyway.
+    if (order.kind === "permit" && !this.#wasAsked) this.#ask();
   }
 
   /**
@@ -238,7 +243,14 @@ export class MonitorProcess {
     this.#pingedMs = nowMs;
     if (this.#silentMs > (this.#options.hangTimeoutMs ?? HANG_TIMEOUT_MS))
       this.#end(monitor, `hung: no answer for ${Math.round(this.#silentMs)} ms`);
-    else if (monitor.connected) monitor.send({ kind: "ping", number: ++this.#pingNumber }, () => undefined);
+    else if (!this.#wasAsked) this.#ask();
+    this.#wasAsked = false;
+  }
+
+  #ask(): void {
+    this.#wasAsked = true;
+    if (this.#process?.connected === true)
+      this.#process.send({ kind: "ping", number: ++this.#pingNumber }, () => undefined);
   }
 
   #end(monitor: ChildProcess, reason: string): void {

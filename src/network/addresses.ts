@@ -2,7 +2,7 @@ import { normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import { isInSubnet } from "../model/subnets.ts";
 import type { Subnet } from "../model/subnets.ts";
-import { putU16, putU32 } from "./native-numbers.ts";
+import { listenToGroups } from "./netlink-groups.ts";
 import {
   ADDRESS_PROTOCOL,
   AddressFlag,
@@ -15,7 +15,8 @@ import {
 } from "./netlink-messages.ts";
 import type { Link, LinkAddress, NetlinkMessage } from "./netlink-messages.ts";
 import { isBrought } from "./own-addresses.ts";
-import { Family, KernelSocket, SocketType, SystemCallError } from "./sockets.ts";
+import { SystemCallError } from "./sockets.ts";
+import type { KernelSocket } from "./sockets.ts";
 import { decodeNextHop, nextHopRequest, sourceRouteRequest } from "./source-routes.ts";
 import type { NextHop } from "./source-routes.ts";
 
@@ -30,7 +31,6 @@ export interface WantedAddress {
   readonly untested?: boolean;
 }
 
-const NETLINK_ROUTE = 0;
 const ANSWER_LIMIT_MS = 5_000;
 const REQUESTS_MAX = 256;
 
@@ -60,12 +60,8 @@ export class AddressTable {
 
   private constructor(protocol: number) {
     this.#protocol = protocol;
-    this.#socket = new KernelSocket(Family.netlink, SocketType.raw, NETLINK_ROUTE);
-    const address = Buffer.alloc(12);
-    putU16(address, Family.netlink, 0);
-    putU32(address, WATCHED_GROUPS, 8);
-    this.#socket.bind(address);
-    this.#socket.listen(
+    this.#socket = listenToGroups(
+      WATCHED_GROUPS,
       (bytes) => this.#onMessages(decodeMessages(bytes)),
       (error) => this.#onError(error),
     );

@@ -18,6 +18,8 @@ export interface DiskWatchOptions {
 }
 
 const EVERY_MS = 1_000;
+/** The free space is looked at with every so many writes. */
+const ROOM_EVERY = 4;
 const TOGETHER_MS = 500;
 /** A disk that is slow for a moment is nothing to speak of. */
 const SLOW_MS = 3_000;
@@ -38,6 +40,7 @@ export class DiskWatch {
   #freeBytes = Number.POSITIVE_INFINITY;
   /** Since when every write has failed. */
   #failsSinceMs: number | null = null;
+  #writes = 0;
   #isAsking = false;
   #isClosed = false;
 
@@ -94,6 +97,7 @@ export class DiskWatch {
     this.#file ??= await open(this.#options.path, O_CREAT | O_WRONLY | O_DSYNC, 0o600);
     await this.#file.write("x", 0);
     // What is written in place succeeds on a full disk, too.
+    if (this.#writes++ % ROOM_EVERY !== 0) return;
     const room = await statfs(dirname(this.#options.path)).catch(() => null);
     if (room !== null) this.#freeBytes = room.bavail * room.bsize;
   }

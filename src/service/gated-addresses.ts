@@ -7,6 +7,7 @@ import { machineAdapters } from "../network/adapters.ts";
 import type { AdapterReader } from "../network/adapters.ts";
 import type { AddressTable } from "../network/addresses.ts";
 import type { ConnectionWatch } from "../network/connections/watch.ts";
+import type { KeptAdapters } from "../network/kept-adapters.ts";
 import { machineNeighbours } from "../network/neighbour-table.ts";
 import { OutsideWatch } from "../network/outside-watch.ts";
 import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
@@ -21,6 +22,7 @@ export class GatedAddresses {
   readonly #links: () => readonly string[];
   readonly #log: (line: string) => void;
   #table: AddressTable | null = null;
+  #kept: KeptAdapters | null = null;
   #lease: Pick<LeaseHost, "setClustered"> | null = null;
   #ofRoles: readonly string[] = [];
   /** What the present gate was told last; null = nothing yet, and it waits for the state of its life. */
@@ -44,7 +46,7 @@ export class GatedAddresses {
   /** Without the addresses of roles: they come and go with them and say nothing of the machine. */
   readonly adapters: AdapterReader = {
     ...machineAdapters,
-    glance: () => machineAdapters.adapters(),
+    glance: () => this.#kept?.read() ?? machineAdapters.adapters(),
     isAnswered: (adapter, by) => this.#outside.isAnswered(adapter, by),
     adapters: () => {
       const gated = this.#gated();
@@ -71,6 +73,8 @@ export class GatedAddresses {
       this.#table.subscribe(() => {
         if (this.#told !== null) this.#tell();
       });
+      const { KeptAdapters } = await import("../network/kept-adapters.ts");
+      this.#kept = new KeptAdapters();
     } catch (error) {
       this.#log(`the addresses of this machine cannot be watched: ${String(error)}`);
     }
@@ -79,6 +83,8 @@ export class GatedAddresses {
   close(): void {
     this.#table?.close();
     this.#table = null;
+    this.#kept?.forget();
+    this.#kept = null;
   }
 
   /** What a new gate is made with. */

@@ -8,9 +8,9 @@ import { withLab } from "./support/with-lab.ts";
 /** After a start some things are looked at more often. */
 const SETTLE_MS = 15_000;
 const SECONDS = 15;
-/** corosync alone: 35 and 113. With ticks in its group: 200 and 690. Now: 50 and 210. */
-const PACKETS_MAX = 100;
-const WAKE_UPS_MAX = 400;
+/** corosync alone: 35 and 113. With ticks in its group: 200 and 690. Now: 46 and 160. */
+const PACKETS_MAX = 80;
+const WAKE_UPS_MAX = 320;
 
 test("an idle node sends little and is woken seldom", async (context) => {
   await withLab({ hosts: 3 }, async (lab) => {

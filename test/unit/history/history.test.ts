@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import type { Worker } from "node:worker_threads";
 import * as core from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import { HISTORY_LIMITS } from "../../../src/history/contract.ts";
@@ -55,6 +57,51 @@ function play(driver: Remembering): void {
 }
 
 describe("history", () => {
+  test(
+    "its thread ends when there is no work, and nothing is lost that comes before, while or after it does",
+    inDirectory(async (directory) => {
+      const threads: Promise<unknown>[] = [];
+      const count = (worker: Worker): number => threads.push(once(worker, "exit"));
+      process.on("worker", count);
+      const path = join(directory, "history.sqlite");
+      const store = createHistory({ path, restMs: 1, onFailure: (problem) => assert.fail(problem) });
+      await store.open();
+      await threads[0];
+      const driver = new Remembering();
+      driver.recorder = new HistoryRecorder(store);
+      driver.view();
+      const answers = [];
+      for (let number = 0; number < 20; number++) {
+        driver.do({ verb: "group.create", name: `role${number}` });
+        const id = `${driver.epoch}.${driver.index}`;
+        answers.push(store.lastEntry(driver.now).then((last) => assert.equal(last, id)));
+        await sleepMs(number);
+      }
+      await Promise.all(answers);
+      driver.do({ verb: "group.create", name: "last" });
+      await store.close();
+      process.off("worker", count);
+      assert.ok(threads.length > 2, `${threads.length} threads`);
+      const file = new HistoryFile(path, HISTORY_LIMITS);
+      assert.equal(core.snapshot(replay(file.replayable(driver.now)!)), core.snapshot(driver.state));
+      file.close();
+    }),
+  );
+
+  test(
+    "the limits hold for a file that is closed after every entry",
+    inDirectory((directory) => {
+      const decision = { events: [], orders: [], moves: [], request: null, refusal: null };
+      for (let index = 1; index <= 3; index++) {
+        const file = new HistoryFile(join(directory, "history.sqlite"), { ...HISTORY_LIMITS, ageMsMax: 1_000 });
+        const stamp = { epoch: 1, index, clusterTimeMs: index, wallTimeMs: index * 10_000 };
+        file.record([{ id: `1.${index}`, stamp, kind: "due", input: "", decision }], null);
+        assert.equal(file.find(`1.${index - 1}`), null);
+        file.close();
+      }
+    }),
+  );
+
   test(
     "what is played again is what was, at any moment",
     inDirectory(async (directory) => {
