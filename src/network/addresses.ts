@@ -3,7 +3,7 @@ import { MusterError } from "../model/errors.ts";
 import { isInSubnet } from "../model/subnets.ts";
 import type { Subnet } from "../model/subnets.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { putU16, putU32 } from "./native-numbers.ts";
+import { listenToGroups } from "./netlink-groups.ts";
 import {
   ADDRESS_PROTOCOL,
   AddressFlag,
@@ -16,7 +16,8 @@ import {
 } from "./netlink-messages.ts";
 import type { Link, LinkAddress, NetlinkMessage } from "./netlink-messages.ts";
 import { isBrought } from "./own-addresses.ts";
-import { Family, KernelSocket, SocketType, SystemCallError } from "./sockets.ts";
+import { SystemCallError } from "./sockets.ts";
+import type { KernelSocket } from "./sockets.ts";
 import { decodeNextHop, nextHopRequest, sourceRouteRequest } from "./source-routes.ts";
 import type { NextHop } from "./source-routes.ts";
 
@@ -31,7 +32,6 @@ export interface WantedAddress {
   readonly untested?: boolean;
 }
 
-const NETLINK_ROUTE = 0;
 const ANSWER_LIMIT_MS = 5_000;
 const REQUESTS_MAX = 256;
 
@@ -62,12 +62,8 @@ export class AddressTable {
 
   private constructor(protocol: number) {
     this.#protocol = protocol;
-    this.#socket = new KernelSocket(Family.netlink, SocketType.raw, NETLINK_ROUTE);
-    const address = Buffer.alloc(12);
-    putU16(address, Family.netlink, 0);
-    putU32(address, WATCHED_GROUPS, 8);
-    this.#socket.bind(address);
-    this.#socket.listen(
+    this.#socket = listenToGroups(
+      WATCHED_GROUPS,
       (bytes) => this.#onMessages(decodeMessages(bytes)),
       (error) => this.#onError(error),
     );
