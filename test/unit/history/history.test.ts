@@ -232,7 +232,7 @@ describe("history", () => {
     "what is older than the limit goes",
     inDirectory((directory) => {
       const file = new HistoryFile(join(directory, "history.sqlite"), { ...HISTORY_LIMITS, ageMsMax: 1_000 });
-      for (let number = 1; number <= 600; number++) {
+      for (let number = 1; number <= 601; number++) {
         const stamp = { epoch: 1, index: number, clusterTimeMs: number, wallTimeMs: number * 10 };
         file.record(
           [

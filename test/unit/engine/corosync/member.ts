@@ -21,10 +21,11 @@ const { transfer, ...settings } = JSON.parse(process.argv[2] ?? "{}") as MemberS
 const engine = createCorosyncEngine({
   ...settings,
   transfer: transfer === null ? null : { ...transfer, peerOf: (node) => transfer.peers[node] ?? null },
+  // All that these tests ever have: those that corosync does not have at the moment are left out.
   linkNames: () =>
-    Object.entries(transfer?.peers ?? {})
-      .flatMap(([node, { addresses }]) => addresses.map((_, link) => ({ node: Number(node), link })))
-      .filter(({ node }) => node !== settings.self.node),
+    [1, 2, 3]
+      .filter((node) => node !== settings.self.node)
+      .flatMap((node) => [0, 1, 2].map((link) => ({ node, link }))),
   onNotice: (text) => tell({ event: "notice", text }),
 });
 const delay = monitorEventLoopDelay({ resolution: 10 });
