@@ -1,14 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { fork } from "node:child_process";
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Browser, CDPSession, Page } from "playwright-core";
-import { createApi } from "../src/api/server.ts";
-import type { Risks } from "../src/model/health.ts";
 import { openBrowser } from "../test/console/support/browser.ts";
-import { FacadeOfCore } from "../test/unit/api/facade.ts";
 import { goal, print, summarize } from "./report.ts";
+import type { Jobs } from "./support/console-node.ts";
 
 /**
  * How quick the console is, in Debian's chromium, and what it costs the node: `npm run bench:console -- [--json]
@@ -36,28 +33,20 @@ const { values } = parseArgs({
 const roles = Number(values.roles);
 const trials = Math.min(40, Math.max(3, Number(values.trials)));
 
-/** A service keeps what losses would do, and works it out between its other work: that is measured elsewhere. */
-class Facade extends FacadeOfCore {
-  override risks(): Risks {
-    return { risks: [], accepted: 0 };
-  }
-}
-
-const directory = mkdtempSync(join(tmpdir(), "muster-bench-"));
-mkdirSync(join(directory, "nodes", "n1"), { recursive: true });
-const facade = new Facade({ nodes: NODES, directory });
 const talk = (text: string): void => void process.stderr.write(`${text}\n`);
 talk(`making ${roles} roles`);
-for (let number = 0; number < roles; number++) {
-  const group = `role-${number}`;
-  await facade.command({ verb: "group.create", name: group });
-  const program = { name: `${group}-program`, group, type: "Generic Application" };
-  await facade.command({ verb: "resource.create", ...program, privateProperties: { CommandLine: "/srv/program" } });
-  await facade.command({ verb: "group.online", group });
-}
-const api = await createApi(facade, { token: TOKEN });
-const url = await api.listen({ host: "127.0.0.1", port: 0 });
+const node = fork(new URL("./support/console-node.ts", import.meta.url), [String(NODES), String(roles), TOKEN]);
+node.on("exit", (code) => {
+  if (code !== 0) throw new Error("The node has ended.");
+});
+const [url] = (await once(node, "message")) as [string];
 const browser = await openBrowser();
+
+async function ask<Job extends keyof Jobs>(job: Job, ...given: Parameters<Jobs[Job]>): Promise<number> {
+  node.send([job, ...given]);
+  const [answer] = (await once(node, "message")) as [number];
+  return answer;
+}
 
 async function open(from: Browser, path: string): Promise<{ readonly page: Page; readonly ms: number }> {
   const context = await from.newContext({ viewport: { width: 1440, height: 900 } });
@@ -65,21 +54,13 @@ async function open(from: Browser, path: string): Promise<{ readonly page: Page;
   const page = await context.newPage();
   const startedMs = performance.now();
   await page.goto(url + path);
-  await page.locator(".squares a").first().waitFor();
+  await page.locator(".squares a, .crowd").first().waitFor();
   return { page, ms: performance.now() - startedMs };
 }
 
 async function metric(session: CDPSession, name: string): Promise<number> {
   const { metrics } = await session.send("Performance.getMetrics");
   return metrics.find((one) => one.name === name)!.value;
-}
-
-let isOnline = true;
-/** Some roles change at the same time, and are as they were the next time. */
-async function change(count: number): Promise<void> {
-  isOnline = !isOnline;
-  for (let number = 0; number < count; number++)
-    await facade.command({ verb: isOnline ? "group.online" : "group.offline", group: `role-${number}` });
 }
 
 /** The same browser with an answer that is no page: what the machine takes for the part that is not ours. */
@@ -120,10 +101,10 @@ const shown = (offline: number) =>
 for (let trial = 0; trial < trials; trial++) {
   await sleep(1_200);
   const before = await metric(session, "TaskDuration");
-  await change(count);
+  const offline = await ask("change", count);
   await sleep(400);
   updates.push(((await metric(session, "TaskDuration")) - before) * 1_000);
-  await shown(isOnline ? 0 : count);
+  await shown(offline);
 }
 
 talk(`${values.events} changes`);
@@ -132,39 +113,18 @@ const heapMiB = async (): Promise<number> => {
   return (await metric(session, "JSHeapUsedSize")) / MIB;
 };
 const heapBefore = await heapMiB();
-let told = 0;
-const stop = facade.changes.listen((one) => (told += one.changes.length));
-while (told < Number(values.events)) {
-  await change(count);
-  // The page gets its turn, as in a cluster.
-  await sleep(5);
-}
-stop();
+const told = await ask("churn", count, Number(values.events));
 await sleep(1_500);
 const heapAfter = await heapMiB();
 await page.context().close();
 
-/** Part of a core that the node takes while one role changes each second. */
-async function load(): Promise<number> {
-  const before = process.cpuUsage();
-  const startedMs = performance.now();
-  while (performance.now() - startedMs < WATCHED_MS) {
-    await change(1);
-    await sleep(1_000);
-  }
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 10 / (performance.now() - startedMs);
-}
-
 talk(`${CONSOLES} consoles`);
-const alone = await load();
+const alone = await ask("load", WATCHED_MS);
 for (let number = 0; number < CONSOLES; number++) await open(browser, "/map");
 await sleep(2_000);
-const watched = await load();
+const watched = await ask("load", WATCHED_MS);
 await browser.close();
-api.server.closeAllConnections();
-await api.close();
-rmSync(directory, { recursive: true, force: true });
+node.disconnect();
 
 const label = `${NODES} nodes x ${roles.toLocaleString("en")} roles`;
 const picture = summarize(`${label}: first picture of the map`, "ms", pictures);

@@ -20,6 +20,8 @@ export class OverviewStream {
   readonly #readers = new Set<EventStream>();
   #changes: ObjectChange[] = [];
   #isIncomplete = false;
+  /** The node has changed its phase: all nodes and roles are told, not only those that the log names. */
+  #isInDoubt = false;
   /** The place that all readers know. */
   #at: string | undefined;
   #phase = "";
@@ -51,6 +53,7 @@ export class OverviewStream {
     this.#at = changes.newest;
     this.#phase = this.#facade.status.phase;
     const stopListening = changes.listen(({ changes: some, readAgain }) => {
+      if (readAgain) this.#isInDoubt = true;
       if (readAgain || this.#changes.length + some.length > NAMED_MAX) this.#isIncomplete = true;
       else this.#changes.push(...some);
       this.#soon(Math.max(TOGETHER_MS, this.#toldMs + PAUSE_MS - performance.now()));
@@ -76,6 +79,7 @@ export class OverviewStream {
     // No entry of the log says that a node has lost its majority.
     this.#phase = phase;
     this.#isIncomplete = true;
+    this.#isInDoubt = true;
     this.#soon(0);
   }
 
@@ -99,7 +103,8 @@ export class OverviewStream {
     this.#isIncomplete = false;
     this.#toldMs = performance.now();
     const health = this.#health;
-    const text = this.#news(changes === null ? undefined : this.#at, changes);
+    const text = this.#news(this.#isInDoubt ? undefined : this.#at, changes);
+    if (text !== "") this.#isInDoubt = false;
     // It was only looked whether the health is worked out by now.
     if (changes?.length !== 0 || this.#health !== health) this.#write(text);
   }

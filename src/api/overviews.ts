@@ -1,12 +1,14 @@
-import { describeOverview } from "../core/index.ts";
+import { describeHealth, describeOverview } from "../core/index.ts";
 import type { HealthView } from "../model/health.ts";
 import type { OverviewView } from "../model/overview.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { clusterAnswer } from "./routes/questions.ts";
 
 /** Working out the health looks at every role: while much changes, it takes a small part of a node's time. */
-const HEALTH_SHARE = 250;
+const HEALTH_SHARE = 400;
 const HEALTH_PAUSE_MIN_MS = 200;
+/** However large the cluster or busy the machine, "all is well" is never older. */
+const HEALTH_PAUSE_MAX_MS = 5_000;
 const CHECKING_MS = 1_000;
 
 interface Health {
@@ -55,9 +57,11 @@ export class Overviews {
     const last = this.#health;
     const isSame = last?.of === of && last.view.isChecked;
     if (last !== null && (isSame || startedMs < last.againFromMs)) return last;
-    const { health: view } = clusterAnswer(this.#facade);
+    const facade = this.#facade;
+    const view =
+      facade.status.phase === "active" ? describeHealth(facade.state(), facade.risks()) : clusterAnswer(facade).health;
     const tookMs = performance.now() - startedMs;
-    const againFromMs = startedMs + Math.max(HEALTH_PAUSE_MIN_MS, HEALTH_SHARE * tookMs);
+    const againFromMs = startedMs + Math.min(HEALTH_PAUSE_MAX_MS, Math.max(HEALTH_PAUSE_MIN_MS, HEALTH_SHARE * tookMs));
     this.#health = { view, of, againFromMs };
     return this.#health;
   }

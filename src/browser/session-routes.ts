@@ -13,10 +13,12 @@ export const SessionSchema = component(
   "Session",
   Type.Object({
     user: orNull(text("null = everything is allowed.")),
+    isByCertificate: Type.Optional(Type.Boolean()),
     access: names(Access),
     roles: orNull(Type.Array(text("Roles that the user may operate; null = all."))),
     cluster: Type.String(),
     node: text("The node that answers."),
+    isOnOneMachine: Type.Optional(Type.Boolean({ description: "It takes neither further nodes nor a witness." })),
     addresses: Type.Array(
       Type.Object({ node: orNull(text("null = the cluster's own address.")), url: Type.String() }),
       { description: "Where the console answers." },

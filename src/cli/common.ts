@@ -107,6 +107,8 @@ export function planText(plan: Plan): string {
         plan.groups.map((group) => [group.group, group.before ?? "-", group.after ?? "-", group.ownerNode ?? "-"]),
       ),
     );
+  const anyway = plan.groups.filter(({ isAnyway }) => isAnyway === true).map(({ group }) => group);
+  if (anyway.length > 0) parts.push(`Due to change in any case: ${anyway.join(", ")}.`);
   if (plan.events.length > 0) parts.push(`Events:\n${plan.events.map((event) => `  ${event.text}`).join("\n")}`);
   if (plan.durationMs > 0) parts.push(`Waiting times in it: ${duration(plan.durationMs)}.`);
   if (!plan.quiet) parts.push("The plan was cut off here. More would happen.");

@@ -18,7 +18,7 @@ function Console() {
     return (
       <main class="login">
         <h1>Muster</h1>
-        <p>On this machine, this prints a link that logs you in:</p>
+        <p>Run this on the host to get a login link:</p>
         <CommandLine line="muster nlb console" />
       </main>
     );

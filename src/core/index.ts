@@ -37,7 +37,7 @@ export { describeCluster } from "./answers/cluster.ts";
 export { ownAddressOf } from "./answers/own-address.ts";
 export { restoreShared, shareState } from "./answers/shared-state.ts";
 export { describeOverview } from "./answers/overview.ts";
-export { brokenThings } from "./answers/health.ts";
+export { brokenThings, describeHealth } from "./answers/health.ts";
 export { checkLoss, lossesOf, risksOf } from "./answers/losses.ts";
 export type { LossOutcome } from "./answers/losses.ts";
 export { agentTypeOf, describeResourceType } from "./answers/describe.ts";

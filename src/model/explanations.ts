@@ -105,6 +105,8 @@ export interface PlannedState {
   readonly before: GroupState | null;
   readonly after: GroupState | null;
   readonly ownerNode: string | null;
+  /** It would happen just so without what was asked: a restart or a failback that is due, for example. */
+  readonly isAnyway?: boolean;
 }
 
 /** What would happen if all resources do as they are told. */

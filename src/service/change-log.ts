@@ -80,7 +80,8 @@ export class ChangeLog {
 
   /** What came after an entry; first of all that some is missing, when it is. */
   since(id: string): readonly ClusterChange[] {
-    const later = this.#kept.filter((change) => compareOrdinalIds(change.id, id) > 0);
+    // Most ask for the last few of thousands.
+    const later = this.#kept.slice(this.#kept.findLastIndex((change) => compareOrdinalIds(change.id, id) <= 0) + 1);
     return compareOrdinalIds(id, this.#knownAfter) >= 0
       ? later
       : [{ id: this.#knownAfter, changes: [], readAgain: true }, ...later];

@@ -22,6 +22,7 @@ import { agentType } from "../resources/ocf/index.ts";
 import { readApiCertificate } from "../security/api-certificate.ts";
 import { endpointOf } from "../witness/s3.ts";
 import type { BucketAddress } from "../witness/s3.ts";
+import type { ClusterConfiguration } from "./cluster-files.ts";
 import { checkFenceAgent } from "./fence-agent.ts";
 import { checkNewAddresses, checkUnlink } from "./link-check.ts";
 import { bucketOf, CONNECTABLE } from "./witnesses.ts";
@@ -77,6 +78,17 @@ export function checkCommand<Of extends Verb>(
 ): void {
   const check = checks[command.verb as Of] as Check<Of> | undefined;
   check?.(state, command, surroundings);
+}
+
+/**
+ * Checks the values of resources in the steps of "what if?", such as an address in use. Readers may ask that, so no
+ * secret is opened and no fence agent is run.
+ */
+export function checkOfSteps({ host }: ClusterConfiguration): (state: ClusterState, command: Command) => void {
+  return (state, command) => {
+    if (command.verb === "resource.create" || command.verb === "resource.set")
+      checkCommand(state, command, { isGated: host !== undefined });
+  };
 }
 
 function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {

@@ -20,7 +20,7 @@ import type { AlertSenderOptions } from "./alert-sender.ts";
 import { ChangeLog } from "./change-log.ts";
 import { clusterPaths, nameOfNode, readKey, selfIn } from "./cluster-files.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";
-import { checkCommand } from "./command-check.ts";
+import { checkCommand, checkOfSteps } from "./command-check.ts";
 import { proofOf } from "./command-proof.ts";
 import { DatabaseWatch } from "./database-watch.ts";
 import { embeddedEngines } from "./engines.ts";
@@ -346,7 +346,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   async whatIf(steps: readonly Hypothesis[]): Promise<Plan> {
-    const plan = whatIf(this.state(), await this.agents.withRegistrations(steps));
+    const plan = whatIf(this.state(), await this.agents.withRegistrations(steps), checkOfSteps(this.configuration));
     for (const step of steps) if (step.what === "command") await this.#refuseNowhere(step.command);
     return plan;
   }

@@ -63,7 +63,7 @@ test("the first page is small, and nothing but its own node may be asked", async
     if (!/\/(v1|elsewhere)/.test(request.url())) files.push(request.sizes().then((sizes) => sizes.responseBodySize));
   });
   const document = await page.goto(new URL("/", root.page.url()).href);
-  await page.getByText("What happened").waitFor();
+  await page.getByText("Recent events").waitFor();
   const bytes = (await Promise.all(files)).reduce((sum, one) => sum + one, 0);
   assert.ok(bytes > 10_000 && bytes <= FIRST_PAGE_BYTES_MAX, `${bytes} bytes`);
   const policy = (await document!.allHeaders())["content-security-policy"] ?? "";
@@ -97,11 +97,13 @@ test("free a node for maintenance, and take it back", async () => {
     await root.confirm("Drain", `${node} → n`);
   });
   await until("it is empty", async () => (await cluster.node(node!)).groups.length === 0);
-  await root.reads("It runs no role.");
+  await root.reads("No roles run on this node.");
   await root.errand(async () => {
-    await root.reads(/is Paused/);
+    await root.reads("In maintenance");
+    await root.reads("All is well");
+    await root.reads("3 of 3 nodes up");
     await root.click("button", "Resume");
-    await root.confirm("Resume", "What it would do");
+    await root.confirm("Resume", "Preview");
   });
   await until("it is back", async () => (await cluster.node(node!)).state === "Up");
   await root.reads("All is well");
@@ -114,10 +116,10 @@ test("is it safe to take a node down? The page says what the cluster would say",
   await root.errand(async () => {
     await root.click("link", "Map");
     await root.click("button", `Pull out ${node}`);
-    await root.reads("1 role moves. Everything goes on.");
+    await root.reads("1 role moves. Everything keeps running.");
   });
   const there = root.page.getByRole("region", { name: plan.groups[0]!.ownerNode!, exact: true });
-  await there.getByRole("link", { name: /^web.*online.*would come here/ }).waitFor();
+  await there.getByRole("link", { name: /^web.*online.*would move here/ }).waitFor();
   assert.equal((await cluster.group("web")).ownerNode, node, "nothing was done");
 });
 
@@ -125,17 +127,67 @@ test("a role from the form runs; its name leads to it", async () => {
   await root.errand(async () => {
     await root.click("link", "Add");
     await root.click("link", /^A role/);
-    await root.page.getByLabel("Its name").fill("night");
-    await root.page.getByLabel("What it runs").selectOption("program");
-    await root.page.getByLabel("The program").fill("sleep 1000");
+    await root.page.getByLabel("Name").fill("night");
+    await root.page.getByLabel("Type").selectOption("program");
+    await root.page.getByLabel("Command line").fill("sleep 1000");
     await root.reads("muster role create night -- sleep 1000");
-    await root.click("button", /^Next/);
+    await root.click("button", "Preview");
     await root.reads(/online on n\d/);
-    await root.click("button", "Create it");
+    await root.click("button", "Create role");
   });
   await root.page.waitForURL(/\/roles\/night$/);
   await until("it runs", async () => (await cluster.group("night")).state === "Online");
   await root.reads(/'night' is online on/);
+});
+
+test("the actions on a role, its resource and a node each show their command, and are done", async () => {
+  const act = async (noun: string, name: string, label: string): Promise<void> => {
+    const actions = root.page.locator(noun === "resource" ? ".leaf .actions" : ".headline .actions");
+    const button = actions.getByText(label, { exact: true });
+    await button.waitFor({ state: "attached" });
+    if (!(await button.isVisible())) await actions.locator("summary").press("Enter");
+    await button.press("Enter");
+    await root.confirm(label, `muster ${noun} ${label.toLowerCase()} ${name}`);
+  };
+  const becomes = async (state: string): Promise<void> => {
+    await until(`it is ${state}`, async () => (await cluster.group("night")).state === state);
+    await root.page.locator(".headline").getByText(state.toLowerCase(), { exact: true }).waitFor();
+  };
+  const [program = ""] = (await cluster.group("night")).resources;
+  await root.goto("/roles/night");
+  for (const [noun, name] of [
+    ["role", "night"],
+    ["resource", program],
+  ] as const)
+    for (const label of ["Stop", "Start", "Restart", "Hold", "Release"]) {
+      await act(noun, name, label);
+      await becomes(label === "Stop" ? "Offline" : "Online");
+    }
+  await act("resource", program, "Fail");
+  await act("role", "night", "Stop");
+  await becomes("Offline");
+  await act("resource", program, "Delete");
+  await root.reads("It has no resources yet.");
+  await act("role", "night", "Delete");
+  await assert.rejects(cluster.group("night"));
+  await root.goto("/nodes/n2");
+  await act("node", "n2", "Pause");
+  await act("node", "n2", "Resume");
+});
+
+test("what the cluster would refuse is said first: an address in use, and further machines", async () => {
+  await root.goto("/add/role");
+  await root.page.getByLabel("Name").fill("second");
+  await root.page.getByLabel("Type").selectOption("program");
+  await root.page.getByLabel("Command line").fill("sleep 1000");
+  await root.page.getByLabel("IP address").fill(ADDRESS);
+  await root.click("button", "Preview");
+  await root.reads(`${ADDRESS} is already in use`);
+  for (const path of ["/add", "/add/node", "/add/witness"]) {
+    await root.goto(path);
+    await root.reads("you cannot add a node or a witness");
+    assert.equal(await root.page.locator("main form, main .primary, a[href='/add/node']").count(), 0);
+  }
 });
 
 test("who may only look is offered nothing else", async () => {
@@ -173,7 +225,7 @@ test("the node that serves the page hangs: the page says so, is grey, and goes o
   );
   const own = places.find((one) => one.port === port)!;
   kill(own.processId, "SIGSTOP");
-  await root.reads(`${own.name} does not answer.`);
+  await root.reads(`${own.name} is not responding.`);
   await root.page.locator("main.old").waitFor();
   await root.page.waitForURL((url) => url.port !== port);
   await root.reads(/Node n\d is Down|Something is broken/);

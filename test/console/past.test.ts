@@ -58,7 +58,7 @@ test("what took so long last night? The answer has an address that can be sent",
     await root.click("link", /^Failover of web/);
     await root.reads(failover.text);
   });
-  const steps = root.page.getByRole("list", { name: "What took the time" });
+  const steps = root.page.getByRole("list", { name: "Where the time went" });
   await steps.getByText("silence: nothing more came from the node").waitFor();
   await root.reads(`${failover.onlineMs! - failover.beganMs!} ms`);
   const colleague = await Visitor.open(browser, root.page.url());
@@ -69,7 +69,7 @@ test("what took so long last night? The answer has an address that can be sent",
 test("how was it then, and why? At any moment of the past, everything says so", async () => {
   await root.errand(async () => {
     await root.click("link", "Timeline");
-    await root.click("button", "The change before");
+    await root.click("button", "Previous change");
     await root.reads(/^As it was at/);
     await root.click("link", /^[^/]*web n\d$/);
     await root.reads(/'web' is /);
@@ -83,8 +83,8 @@ test("how much more can be lost? A seat for each vote, and the majority", async 
   await until("all are back", async () => (await cluster.healthy(), true));
   await root.errand(async () => {
     await root.click("link", "Votes");
-    await root.reads("3 of 3 votes are here, 2 are needed.");
-    await root.reads(/The cluster survives 1 to 2 more losses/);
+    await root.reads("3 of 3 votes present, 2 needed.");
+    await root.reads(/The cluster can survive 1 to 2 more failures/);
   });
   await root.page.locator(".leases .lease span").first().waitFor();
 });
@@ -92,7 +92,7 @@ test("how much more can be lost? A seat for each vote, and the majority", async 
 test("who does not hear whom? A grid for each network", async () => {
   await root.errand(async () => {
     await root.click("link", "Networks");
-    await root.reads("Each row says whom this node hears.");
+    await root.reads("Each row shows which nodes that node can hear.");
   });
 });
 
@@ -121,5 +121,5 @@ test("a filter holds for the picture and the table, and for whoever gets the add
   await root.page.getByRole("searchbox").fill("night");
   await root.page.getByRole("link", { name: "Table" }).click();
   assert.match(root.page.url(), /find=night/);
-  await root.reads("No role changed its node in this time.");
+  await root.reads("No failovers or moves in this period.");
 });

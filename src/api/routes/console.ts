@@ -78,14 +78,16 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
   );
 }
 
-function sessionOf(facade: ServiceFacade, { caller }: FastifyRequest): SessionView {
+function sessionOf(facade: ServiceFacade, { caller, shown }: FastifyRequest): SessionView {
   const user = caller === null ? null : describeUser(facade.state(), caller.name);
   return {
     user: user?.name ?? null,
+    isByCertificate: shown?.token === "" && shown.certificate !== null,
     access: user?.access ?? "Full",
     roles: user?.roles ?? null,
     cluster: facade.configuration.clusterName,
     node: facade.nodeName,
+    isOnOneMachine: facade.configuration.host === undefined,
     addresses: consoleAddresses(facade),
   };
 }

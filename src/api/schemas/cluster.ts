@@ -74,6 +74,9 @@ export const HealthSchema = component(
           "cluster or leave a role without a node; checking = not broken, and the losses are still being checked.",
       ),
       broken: Type.Array(Type.Object(healthLine)),
+      maintenance: Type.Optional(
+        Type.Array(Type.Object(healthLine), { description: "Nodes that are paused or drained." }),
+      ),
       risks: Type.Array(Type.Object({ ...healthLine, accept: text("The command that accepts the risk.") })),
       accepted: number("Further risks, which an administrator has accepted."),
       isChecked: Type.Boolean({ description: "Whether the risks are those of the cluster as it is now." }),

@@ -91,6 +91,7 @@ export const PlanSchema = component(
         group: Type.String(),
         before: orNull(names(GroupState)),
         after: orNull(names(GroupState)),
+        isAnyway: Type.Optional(Type.Boolean({ description: "It would also happen without what was asked." })),
         ownerNode: orNull(Type.String()),
       }),
     ),

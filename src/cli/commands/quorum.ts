@@ -44,7 +44,7 @@ export function quorumCommands(program: Program): void {
       .command("set")
       .argument("<kind>", WitnessKinds.join(", "))
       .argument("[properties...]", "NAME=VALUE")
-      .description("configure the witness; it is tried first")
+      .description("configure the witness; it votes once it has answered")
       .option("--primary-key-file <file>", "PrimaryKey is the first line of this file; - is the standard input"),
   ).action((kind: string, words: string[], options: WitnessOptions) =>
     setWitness(witnessOf(kind, words, options.primaryKeyFile), options),

@@ -145,7 +145,7 @@ function whyOfNode({ state, reason, says, stopping }: AskedNode): string {
   return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
 }
 
-function healthParts({ broken, risks, accepted, level }: HealthView): string[] {
+function healthParts({ broken, risks, maintenance = [], accepted, level }: HealthView): string[] {
   const all = "muster status --json";
   return [
     ...healthPart(
@@ -156,6 +156,11 @@ function healthParts({ broken, risks, accepted, level }: HealthView): string[] {
     ...healthPart(
       "At risk:",
       risks.map(({ text, command, accept }) => [text, [...nextHelp(command), `Accept it: ${accept}`]]),
+      all,
+    ),
+    ...healthPart(
+      "In maintenance:",
+      maintenance.map(({ text, command }) => [text, nextHelp(command)]),
       all,
     ),
     ...(accepted === 0 ? [] : [`Accepted risks, not shown: ${accepted}`]),

@@ -96,14 +96,18 @@ function headline({ cluster, atMs }: Known, columns: number): Line {
 
 /** What is wrong, and at the right what to type. */
 function worriesOf({ cluster }: Known, columns: number): Line[] {
-  const { broken, risks } = cluster.health;
+  const { broken, risks, maintenance = [] } = cluster.health;
   const line =
     (tone: Tone, mark: string) =>
     ({ text, command }: HealthLine): Line => {
       const help = command === null || command.length > columns / 2 ? "" : `  ${command}`;
       return [span(cell(`${mark} ${text}`, columns - help.length), tone), span(help, "strong")];
     };
-  return [...broken.map(line("bad", "!")), ...risks.map(line("warning", "*"))];
+  return [
+    ...broken.map(line("bad", "!")),
+    ...risks.map(line("warning", "*")),
+    ...maintenance.map(line("warning", "-")),
+  ];
 }
 
 /** @param all shows those that are left out */

@@ -58,15 +58,15 @@ function Planned({ action }: { readonly action: Action }) {
           disabled={isRunning || planning.kind !== "planned"}
           onClick={() => void run()}
         >
-          {isRunning ? "Under way…" : labelOf(action.name)}
+          {isRunning ? "Working…" : labelOf(action.name)}
         </button>
       }
     >
       <p class="quiet">{named.words ?? declaration.words}.</p>
       <ActionOptions name={action.name} fields={fields} onChange={setFields} />
-      <h3>What it would do</h3>
+      <h3>Preview</h3>
       <div class="outcome" aria-live="polite">
-        {planning.kind === "planning" && <p class="quiet">Working it out…</p>}
+        {planning.kind === "planning" && <p class="quiet">Calculating…</p>}
         {planning.kind === "planned" && planning.plan !== null && <PlanView plan={planning.plan} />}
         {planning.kind === "refused" && (
           <p class="refusal">

@@ -30,7 +30,7 @@ export function ActionOptions({ name, fields, onChange }: Props) {
             value={String(fields[field] ?? "")}
             onChange={({ currentTarget }) => set(field, currentTarget.value === "" ? undefined : currentTarget.value)}
           >
-            <option value="">{isNode(field) ? "as the cluster chooses" : "as it is configured"}</option>
+            <option value="">{isNode(field) ? "best available node" : "as configured"}</option>
             {isNode(field)
               ? nodes.value.map((node) => <option key={node.id}>{node.name}</option>)
               : Object.entries(wordsOf(one)!).map(([word, value]) => (

@@ -11,9 +11,9 @@ export function Banner() {
   if (link.kind === "lost")
     return (
       <p class="banner bad" role="alert">
-        <strong>{last?.answeredBy.node ?? location.host} does not answer.</strong> What you see is{" "}
+        <strong>{last?.answeredBy.node ?? location.host} is not responding.</strong> What you see is{" "}
         <Age atMs={link.sinceMs} isLength /> old.{" "}
-        {others.value.length > 0 && "The first node that answers takes over: "}
+        {others.value.length > 0 && "Switching to the first node that responds: "}
         {others.value.slice(0, OTHERS_MAX).map(({ node, url }) => (
           <a key={url} class="other" href={here(url)}>
             {node ?? "the cluster's address"}
@@ -24,7 +24,8 @@ export function Banner() {
   if (last === null || last.answeredBy.phase === "active") return null;
   return (
     <p class="banner warn" role="alert">
-      <strong>{last.answeredBy.node} is in no active view.</strong> It shows what it knew last. {last.answeredBy.reason}
+      <strong>{last.answeredBy.node} is not an active cluster member.</strong> This is its last known state.{" "}
+      {last.answeredBy.reason}
     </p>
   );
 }

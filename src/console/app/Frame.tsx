@@ -23,21 +23,28 @@ export function Frame() {
   return (
     <>
       <a class="skip" href="#page">
-        To the page
+        Skip to content
       </a>
       <header class="top">
-        <a href="/" class="brand">
-          <span class={`dot ${LEVELS[overview.value?.health.level ?? "checking"]}`} aria-hidden="true" />
-          {overview.value?.cluster.name ?? who.cluster}
-        </a>
+        <Brand cluster={who.cluster} />
         <Menu access={who.access} />
-        <Settings user={who.user} />
+        <Settings user={who.user} isByCertificate={who.isByCertificate} />
       </header>
       <Banner />
       <Shown />
       <ActionDialog />
       <output class="notice">{notice.value}</output>
     </>
+  );
+}
+
+/** Apart from the frame, which would otherwise be drawn again with every change. */
+function Brand({ cluster }: Pick<SessionView, "cluster">) {
+  return (
+    <a href="/" class="brand">
+      <span class={`dot ${LEVELS[overview.value?.health.level ?? "checking"]}`} aria-hidden="true" />
+      {overview.value?.cluster.name ?? cluster}
+    </a>
   );
 }
 
@@ -56,11 +63,11 @@ function Menu({ access }: Pick<SessionView, "access">) {
   );
 }
 
-function Settings({ user }: { readonly user: string | null }) {
+function Settings({ user, isByCertificate }: Pick<SessionView, "user" | "isByCertificate">) {
   return (
     <div class="settings">
       <select
-        aria-label="Colours"
+        aria-label="Theme"
         value={theme.value}
         onChange={(event) => (theme.value = event.currentTarget.value as Theme)}
       >
@@ -70,9 +77,13 @@ function Settings({ user }: { readonly user: string | null }) {
           </option>
         ))}
       </select>
-      <button type="button" class="quiet" onClick={() => void logOut()}>
-        {user ?? "root"} · Log out
-      </button>
+      {isByCertificate === true ? (
+        <span class="quiet">{user} · by certificate</span>
+      ) : (
+        <button type="button" class="quiet" onClick={() => void logOut()}>
+          {user ?? "root"} · Log out
+        </button>
+      )}
     </div>
   );
 }
@@ -89,7 +100,7 @@ export function pageAt(path: string): { readonly page: Page; readonly params: Qu
 function Shown() {
   const { path, query } = place.value;
   const found = pageAt(path);
-  const title = found?.page.title ?? "Nothing here";
+  const title = found?.page.title ?? "Page not found";
   const about = Object.values(found?.params ?? {}).at(-1);
   useEffect(() => {
     document.title = `${about ?? title} · ${session.value?.cluster ?? "Muster"}`;
@@ -99,7 +110,7 @@ function Shown() {
       <main id="page">
         <h1>{title}</h1>
         <p>
-          There is no such page. <a href="/">See how the cluster is</a>
+          There is no such page. <a href="/">Go to the overview</a>
         </p>
       </main>
     );

@@ -30,9 +30,9 @@ export function Login() {
           </p>
         )}
       </form>
-      <p class="quiet">An administrator makes one with</p>
+      <p class="quiet">An administrator can create one with:</p>
       <CommandLine line="muster user token NAME" />
-      <p class="quiet">On a node you need none. This prints a link that logs you in:</p>
+      <p class="quiet">Or run this on a node to get a login link:</p>
       <CommandLine line="muster console" />
     </main>
   );

@@ -16,7 +16,7 @@ export function lazily(load: () => Promise<{ readonly View: ComponentType<PagePr
           redraw(1);
         },
         // After an update of the node its files have other names.
-        () => setProblem("This page could not be loaded. Load the console again."),
+        () => setProblem("This page could not be loaded. Reload to try again."),
       );
     }, []);
     if (loaded !== null) {

@@ -67,8 +67,8 @@ async function open(method: Method, path: string, options: Options): Promise<Res
     });
   } catch {
     throw new Refusal(0, {
-      message: `${location.host} does not answer.`,
-      next: "Wait, or ask another node.",
+      message: `${location.host} is not responding.`,
+      next: "Wait, or try another node.",
       field: null,
     });
   }
@@ -76,7 +76,7 @@ async function open(method: Method, path: string, options: Options): Promise<Res
   const answer = (await response.json().catch(() => null)) as { readonly error?: ErrorBody } | null;
   throw new Refusal(
     response.status,
-    answer?.error ?? { message: `The answer was ${response.status}.`, next: "Try again.", field: null },
+    answer?.error ?? { message: `The request failed with status ${response.status}.`, next: "Try again.", field: null },
   );
 }
 

@@ -1,7 +1,8 @@
-import { batch, computed, signal } from "@preact/signals";
+import { batch, signal } from "@preact/signals";
 import type { ClusterChange } from "../../model/changes.ts";
 import type { OverviewNews, OverviewNode, OverviewRole, OverviewView } from "../../model/overview.ts";
 import { setClocks } from "./clock.ts";
+import { merged } from "./merged.ts";
 import { findSession, session } from "./session.ts";
 
 /**
@@ -19,27 +20,9 @@ export type Connection =
 export const connection = signal<Connection>({ kind: "opening" });
 /** The last answer without its lists; null = there was none yet. */
 export const overview = signal<Omit<OverviewView, "nodes" | "roles" | "gone"> | null>(null);
-/** By their ids. */
-const nodesById = signal<ReadonlyMap<string, OverviewNode>>(new Map());
-const rolesById = signal<ReadonlyMap<string, OverviewRole>>(new Map());
-
-const byName = new Intl.Collator("en", { numeric: true, sensitivity: "base" });
-
-/** Names rarely change, and sorting thousands of them is slow. */
-function inOrder<One extends { readonly id: string; readonly name: string }>(
-  all: ReadonlyMap<string, One>,
-  before: readonly One[],
-): readonly One[] {
-  const isSameOrder = before.length === all.size && before.every(({ id, name }) => all.get(id)?.name === name);
-  return isSameOrder
-    ? before.map(({ id }) => all.get(id)!)
-    : [...all.values()].sort((left, right) => byName.compare(left.name, right.name));
-}
-
-let nodesBefore: readonly OverviewNode[] = [];
-let rolesBefore: readonly OverviewRole[] = [];
-export const nodes = computed(() => (nodesBefore = inOrder(nodesById.value, nodesBefore)));
-export const roles = computed(() => (rolesBefore = inOrder(rolesById.value, rolesBefore)));
+/** In the order of their names. */
+export const nodes = signal<readonly OverviewNode[]>([]);
+export const roles = signal<readonly OverviewRole[]>([]);
 
 /** What has changed, for pages that ask for more than nodes and roles. */
 type Listener = (changes: ClusterChange | null) => void;
@@ -51,18 +34,19 @@ export function onChanges(listener: Listener): () => void {
   return () => listeners.delete(listener);
 }
 
-const SILENCE_MS = 1_000;
-const WATCH_MS = 200;
+/** With the time to draw it, a silence is said within a second. */
+const SILENCE_MS = 950;
+const GIVE_UP_MS = 3_000;
 const RETRY_MS = 500;
 
 let source: EventSource | null = null;
 let heardMs = 0;
+let silence: ReturnType<typeof setTimeout> | undefined;
 /** Since the stream ended, anything may have changed. */
 let isResumed = false;
 
 /** Begins to follow the cluster, for as long as the page is there. */
 export function follow(): void {
-  setInterval(watch, WATCH_MS);
   // Browsers have few connections: pages that nobody sees hold none.
   document.addEventListener("visibilitychange", () => (document.visibilityState === "visible" ? connect() : close()));
   // Who has just logged in may look.
@@ -74,6 +58,7 @@ function connect(): void {
   if (source !== null || document.visibilityState !== "visible" || session.peek() === null) return;
   const stream = new EventSource("/v1/overview/stream");
   source = stream;
+  watch();
   stream.addEventListener("pulse", heard);
   stream.addEventListener("overview", ({ data }: MessageEvent<string>) => {
     heard();
@@ -100,34 +85,33 @@ function close(): void {
 }
 
 function heard(): void {
-  heardMs = performance.now();
+  heardMs = Date.now();
+  watch();
   if (connection.peek().kind !== "live") connection.value = { kind: "live" };
 }
 
 function watch(): void {
-  if (document.visibilityState !== "visible" || connection.peek().kind !== "live") return;
-  if (performance.now() - heardMs > SILENCE_MS)
-    connection.value = { kind: "lost", sinceMs: Date.now() - (performance.now() - heardMs) };
+  clearTimeout(silence);
+  silence = setTimeout(() => {
+    if (document.visibilityState === "visible" && connection.peek().kind === "live")
+      connection.value = { kind: "lost", sinceMs: heardMs };
+    silence = setTimeout(connectAnew, GIVE_UP_MS);
+  }, SILENCE_MS);
+}
+
+/** A machine that loses power ends no connection, while its address may already answer on another one. */
+function connectAnew(): void {
+  // The first answer is the largest, and may take a slow line longer.
+  if (connection.peek().kind !== "lost" || (source?.readyState === EventSource.OPEN && isResumed)) return;
+  close();
+  connect();
 }
 
 function show({ nodes: someNodes, roles: someRoles, gone, ...rest }: OverviewView): void {
   batch(() => {
     setClocks(rest.nowMs, rest.wallTimeMs);
     overview.value = rest;
-    nodesById.value = merged(nodesById.peek(), someNodes, gone, rest.isWhole);
-    rolesById.value = merged(rolesById.peek(), someRoles, gone, rest.isWhole);
+    nodes.value = merged(rest.isWhole ? [] : nodes.peek(), someNodes, gone);
+    roles.value = merged(rest.isWhole ? [] : roles.peek(), someRoles, gone);
   });
-}
-
-function merged<One extends { readonly id: string }>(
-  known: ReadonlyMap<string, One>,
-  changed: readonly One[],
-  gone: readonly string[],
-  isWhole: boolean,
-): ReadonlyMap<string, One> {
-  if (!isWhole && changed.length === 0 && gone.length === 0) return known;
-  const all = new Map(isWhole ? [] : known);
-  for (const one of changed) all.set(one.id, one);
-  for (const id of gone) all.delete(id);
-  return all;
 }

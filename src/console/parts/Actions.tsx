@@ -28,7 +28,7 @@ export function Actions({ noun, name, within, of, most = MOST }: Props) {
       {often.slice(0, most).map(button)}
       {more.length > 0 && (
         <details class="more">
-          <summary aria-label={`More to do with ${name}`}>More</summary>
+          <summary aria-label={`More actions for ${name}`}>More</summary>
           <div>{more.map(button)}</div>
         </details>
       )}

@@ -18,7 +18,7 @@ export function Picture({ label, find, children, table }: Props) {
   return (
     <section class="picture" aria-label={label}>
       <header>
-        <nav class="twins" aria-label="How it is shown">
+        <nav class="twins" aria-label="View">
           <a href={hrefOf(path, { ...query, as: undefined })} aria-current={isTable ? undefined : "true"}>
             Picture
           </a>

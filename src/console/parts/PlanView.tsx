@@ -6,7 +6,9 @@ const ROLES_MAX = 12;
 
 /** What would happen, the worst first. */
 export function PlanView({ plan }: { readonly plan: Plan }) {
-  const { groups, stopped, notes } = plan;
+  const { stopped, notes } = plan;
+  const groups = plan.groups.filter(({ isAnyway }) => isAnyway !== true);
+  const anyway = plan.groups.length - groups.length;
   const isServed = (state: string | null): boolean => state === "Online" || state === "PartialOnline";
   const lost = groups.filter(({ before, after }) => isServed(before) && !isServed(after));
   const others = groups.filter((one) => !lost.includes(one));
@@ -14,7 +16,7 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
   return (
     <>
       {stopped && <p class="refusal">The cluster would stop: no set of nodes would have a majority.</p>}
-      {groups.length === 0 && !stopped && <p>No role would change its place or state.</p>}
+      {groups.length === 0 && !stopped && <p>This would not move, start or stop any role.</p>}
       <ul class="plan">
         {shown.map(({ group, before, after, ownerNode }) => {
           const move = plan.moves.findLast((one) => one.group === group);
@@ -26,7 +28,7 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
                 {after === null
                   ? "would be deleted"
                   : before === "Failed" && ownerNode !== null
-                    ? `would be tried again on ${ownerNode}`
+                    ? `would be retried on ${ownerNode}`
                     : placeText(move?.from ?? null, ownerNode, after)}
               </span>
             </li>
@@ -34,6 +36,11 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
         })}
       </ul>
       {groups.length > shown.length && <p class="quiet">and {groups.length - shown.length} more</p>}
+      {anyway > 0 && (
+        <p class="quiet">
+          Not listed: {anyway === 1 ? "1 role that is" : `${anyway} roles that are`} due to change in any case.
+        </p>
+      )}
       {notes.map((note) => (
         <p key={note} class="quiet">
           {note}
@@ -44,6 +51,6 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
 }
 
 function placeText(from: string | null, to: string | null, state: string): string {
-  if (to === null) return from === null ? `${state.toLowerCase()}` : `${state.toLowerCase()}: no node could have it`;
+  if (to === null) return from === null ? `${state.toLowerCase()}` : `${state.toLowerCase()}: no node could host it`;
   return from === null || from === to ? `${state.toLowerCase()} on ${to}` : `${from} → ${to}`;
 }

@@ -13,7 +13,7 @@ export function failoverHref({ id, role }: Pick<Failover, "id" | "role">): strin
 export function totalText(failover: Failover): string {
   const all = totalMs(failover);
   if (all !== null) return spanText(all);
-  if (failover.onlineMs === null) return "not online again";
+  if (failover.onlineMs === null) return "not back online";
   return `more than ${spanText(failover.onlineMs - failover.decidedMs)}`;
 }
 
@@ -26,7 +26,7 @@ export function Waterfall({ failover }: { readonly failover: Failover }) {
   const wholeMs = Math.max(1, Math.max(...times) - firstMs);
   const share = (ms: number): string => `${(100 * ms) / wholeMs}%`;
   return (
-    <ol class="waterfall" aria-label="What took the time">
+    <ol class="waterfall" aria-label="Where the time went">
       {steps.map((step) => {
         const { what, resource, fromMs, untilMs } = step;
         const lengthMs = stepLengthMs(step);
@@ -38,7 +38,7 @@ export function Waterfall({ failover }: { readonly failover: Failover }) {
                 <span class={`bar ${looks[what]}`} style={{ left: share(fromMs! - firstMs), width: share(lengthMs) }} />
               )}
             </span>
-            <span class="took">{untilMs === null && fromMs !== null ? "has not ended" : spanText(lengthMs)}</span>
+            <span class="took">{untilMs === null && fromMs !== null ? "not finished" : spanText(lengthMs)}</span>
           </li>
         );
       })}

@@ -1,4 +1,3 @@
-import { healthOf } from "../../model/health.ts";
 import type { Risks } from "../../model/health.ts";
 import { clusterProperties } from "../../model/properties.ts";
 import { hideSecrets } from "../../model/secrets.ts";
@@ -9,7 +8,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownWeights } from "../votes/votes.ts";
 import { describeNodes, nodeName } from "./describe.ts";
-import { brokenThings } from "./health.ts";
+import { describeHealth } from "./health.ts";
 import { describeHold } from "./hold.ts";
 import { describeRoles } from "./roles.ts";
 
@@ -22,7 +21,7 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
   const position = state.tables.position.get(ONLY);
   const nodes = describeNodes(state);
   const groups = describeRoles(state);
-  const broken = brokenThings(state, nodes, groups);
+  const health = describeHealth(state, risks, nodes, groups);
   return {
     id: cluster?.id ?? "",
     name: cluster?.name ?? "",
@@ -34,8 +33,8 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
     nodesUp: nodes.filter((node) => node.state === "Up").length,
     groups: groups.length,
     groupsOnline: groups.filter((group) => group.state === "Online").length,
-    problems: broken.map(({ text }) => text),
-    health: healthOf(broken, risks),
+    problems: health.broken.map(({ text }) => text),
+    health,
     hold: describeHold(state),
     properties: {
       ...hideSecrets(clusterProperties, effectiveProperties(clusterProperties, cluster?.properties ?? {})),

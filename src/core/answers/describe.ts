@@ -319,6 +319,7 @@ function namesOf(state: ClusterState, ids: readonly GroupId[]): string[] {
   return [...new Set(names.filter((name) => name !== undefined))].sort(compareText);
 }
 
-function byName(left: { readonly name: string }, right: { readonly name: string }): number {
+/** The order in which people get lists. */
+export function byName(left: { readonly name: string }, right: { readonly name: string }): number {
   return compareText(foldName(left.name), foldName(right.name)) || compareText(left.name, right.name);
 }

@@ -1,13 +1,49 @@
-import type { HealthLine } from "../../model/health.ts";
+import { healthOf } from "../../model/health.ts";
+import type { HealthLine, HealthView, Risks } from "../../model/health.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { quote } from "../context/words.ts";
 import { allNetworks } from "../networks/networks.ts";
-import { instancesOf } from "../state/instances.ts";
+import { hasInstances, instancesOf, primaryOf } from "../state/instances.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
 import { witnessState } from "../votes/votes.ts";
 import { unsavedFiles } from "./checkpoints.ts";
+import { byName, describeNodes, groupStateOf } from "./describe.ts";
+import { describeRole } from "./roles.ts";
+
+/**
+ * How the cluster is. Without views that are at hand, it describes only the roles that may have something to say.
+ *
+ * @param risks what single losses would do; null = not known for this state
+ */
+export function describeHealth(
+  state: ClusterState,
+  risks: Risks | null,
+  nodes: readonly NodeView[] = describeNodes(state),
+  groups: readonly GroupView[] = rolesInQuestion(state),
+): HealthView {
+  return { ...healthOf(brokenThings(state, nodes, groups), risks), maintenance: nodesInMaintenance(nodes) };
+}
+
+function rolesInQuestion(state: ClusterState): GroupView[] {
+  const { groups, resourceRuntime } = state.tables;
+  const isPlainlyOnline = (role: GroupRecord): boolean =>
+    state.sight === null &&
+    role.instances === undefined &&
+    !hasInstances(state, role.id) &&
+    primaryOf(state, role.id) === undefined &&
+    groupStateOf(state, role) === "Online" &&
+    !roleOnHold(state, role) &&
+    state.resourceIdsOf(role.id).every((id) => resourceRuntime.get(id)?.status === 0);
+  return groups
+    .keys()
+    .map((id) => groups.get(id)!)
+    .filter((role) => role.instance === undefined && !isPlainlyOnline(role))
+    .map(({ id }) => describeRole(state, id))
+    .sort(byName);
+}
 
 /** What is not as it should be, each in a line with the command that helps. The same on every node. Reads only. */
 export function brokenThings(
@@ -27,12 +63,23 @@ export function brokenThings(
   ];
 }
 
-function brokenNodes(nodes: readonly NodeView[]): HealthLine[] {
-  return nodes.flatMap(({ name, state, stopping, reason }) => {
-    if (state === "Up" && !stopping) return [];
+/** Paused or drained as an administrator asked. What that leaves without a node, or at risk, says so itself. */
+function nodesInMaintenance(nodes: readonly NodeView[]): HealthLine[] {
+  return nodes.filter(isInMaintenance).map(({ name, reason }) => ({
     // How it came says nothing about why it is paused.
-    if (state === "Paused" && reason.rule !== "drain")
-      return [{ text: `Node ${name} is Paused: it takes no further roles.`, command: `muster node resume ${name}` }];
+    text: `Node ${name} is Paused: ${reason.rule === "drain" ? reason.text : "it takes no further roles."}`,
+    command: `muster node resume ${name}`,
+  }));
+}
+
+function isInMaintenance({ state, stopping, drainStatus }: NodeView): boolean {
+  return state === "Paused" && !stopping && drainStatus !== "Failed";
+}
+
+function brokenNodes(nodes: readonly NodeView[]): HealthLine[] {
+  return nodes.flatMap((node) => {
+    const { name, state, stopping, reason } = node;
+    if ((state === "Up" && !stopping) || isInMaintenance(node)) return [];
     const what = state === "Up" ? "about to stop" : state;
     return [{ text: `Node ${name} is ${what}: ${reason.text}`, command: reason.command ?? `muster why ${name}` }];
   });

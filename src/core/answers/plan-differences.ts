@@ -1,4 +1,4 @@
-import type { PlannedState } from "../../model/explanations.ts";
+import type { Plan, PlannedState } from "../../model/explanations.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
@@ -29,6 +29,24 @@ export function differencesOf(before: ClusterState, after: ClusterState, stopped
     found.push({ group: now?.name ?? old?.name ?? id, ...states, ownerNode: owner });
   }
   return found.sort((left, right) => compareText(left.group, right.group));
+}
+
+/** Marks the roles to which the same would happen, at the same times, if nobody did anything. */
+export function markAnyway(plan: Plan, leftAlone: Plan): Plan {
+  const anyway = new Set(storiesOf(leftAlone));
+  if (anyway.size === 0) return plan;
+  const stories = storiesOf(plan);
+  return {
+    ...plan,
+    groups: plan.groups.map((one, at) => (anyway.has(stories[at]!) ? { ...one, isAnyway: true } : one)),
+  };
+}
+
+function storiesOf({ groups, events }: Plan): string[] {
+  const byGroup = Map.groupBy(events, ({ group }) => group);
+  return groups.map((one) =>
+    JSON.stringify([one, byGroup.get(one.group)?.map(({ code, wallTimeMs }) => [code, wallTimeMs])]),
+  );
 }
 
 /** People see roles, not their instances. */

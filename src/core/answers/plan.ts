@@ -14,7 +14,7 @@ import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
 import { groupRow, nodeName, nodeRow } from "./describe.ts";
 import { ordersUnderWay } from "./orders-under-way.ts";
-import { differencesOf } from "./plan-differences.ts";
+import { differencesOf, markAnyway } from "./plan-differences.ts";
 
 /** A change of the view is followed by few changes of the votes. */
 const VOTE_CHANGES_MAX = 8;
@@ -23,17 +23,29 @@ const VOTE_CHANGES_MAX = 8;
  * "What if?": the same machine on a fork. Orders are answered as if every resource did as it is
  * told, and time passes until nothing more would happen.
  */
-export function whatIf(state: ClusterState, steps: readonly Hypothesis[]): Plan {
-  return rehearse(state, steps).plan;
+export function whatIf(state: ClusterState, steps: readonly Hypothesis[], check?: Check): Plan {
+  return withAnyway(state, rehearse(state, steps, check).plan);
+}
+
+/** Sees each command with the state that the steps before it have left. @throws MusterError to refuse it */
+type Check = (state: ClusterState, command: Command) => void;
+
+function withAnyway(state: ClusterState, plan: Plan): Plan {
+  if (plan.stopped || plan.groups.length === 0) return plan;
+  const leftAlone = new Rehearsal(state);
+  leftAlone.settle();
+  return markAnyway(plan, leftAlone.plan());
 }
 
 /** The plan, and the state at its end. */
 export function rehearse(
   state: ClusterState,
   steps: readonly Hypothesis[],
+  check?: Check,
 ): { readonly plan: Plan; readonly after: ClusterState } {
   const rehearsal = new Rehearsal(state);
   for (const hypothesis of steps) {
+    if (hypothesis.what === "command") check?.(rehearsal.after, hypothesis.command);
     const error = rehearsal.assume(hypothesis);
     if (error !== null) throw MusterError.fromBody(error);
     rehearsal.settle();
@@ -49,7 +61,7 @@ export function dryRun(state: ClusterState, command: Command, before: readonly C
     if (error !== null) return { plan: null, error };
   }
   rehearsal.settle();
-  return { plan: rehearsal.plan(), error: null };
+  return { plan: withAnyway(state, rehearsal.plan()), error: null };
 }
 
 class Rehearsal {

@@ -69,7 +69,7 @@ export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
       type: "string",
       default: "",
       required: true,
-      description: "host:port of the witness daemon, on a machine that is no node.",
+      description: "host:port of the witness daemon, on a machine that is not a node.",
     },
     {
       name: "Fingerprint",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { chromium } from "playwright-core";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 
 /** A real browser that looks at a real cluster, and counts what an administrator has to click. */
 
@@ -37,8 +37,8 @@ export class Visitor {
   }
 
   /** In a browser window that has no cookies yet. @param link that logs in, or an address */
-  static async open(browser: Browser, link: string): Promise<Visitor> {
-    const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  static async open(browser: Browser, link: string, options: BrowserContextOptions = {}): Promise<Visitor> {
+    const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
     const visitor = new Visitor(await context.newPage());
     await visitor.page.goto(link);
     return visitor;

@@ -1,13 +1,12 @@
 import type { ChildProcess } from "node:child_process";
 import { mkdirSync } from "node:fs";
-import { connect, createServer } from "node:net";
-import type { Server } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { QuorumView } from "../../../src/model/views.ts";
 import { createAsk } from "../../../src/witness/s3.ts";
 import { startObjectStore } from "../../unit/witness/object-store.ts";
 import type { ObjectStore } from "../../unit/witness/object-store.ts";
+import { passOn } from "./pass-on.ts";
 import type { Scene } from "./scene.ts";
 
 export type Kind = "none" | "fileShare" | "daemon" | "cloud";
@@ -57,7 +56,7 @@ export class Witnesses {
       );
       // The store is on the machine; hosts of the lab reach only each other, and files.
       const socket = join(scene.shared, STORE_SOCKET);
-      const passing = await passOn(socket, Number(new URL(store.endpoint).port));
+      const passing = await passOn({ path: socket }, { host: "127.0.0.1", port: Number(new URL(store.endpoint).port) });
       client.spawn([...NODE, RELAY, ADDRESS, String(STORE_PORT), socket], { stdio: ["ignore", "ignore", "inherit"] });
       const witnesses = new Witnesses(scene, daemon, /Fingerprint=(\S+)/.exec(printed)![1]!, store);
       try {
@@ -111,21 +110,4 @@ export class Witnesses {
         };
     }
   }
-}
-
-/** What comes to a socket in the file system goes to a port of this machine. */
-async function passOn(path: string, port: number): Promise<Server> {
-  const server = createServer((from) => {
-    const to = connect(port, "127.0.0.1");
-    for (const [one, other] of [
-      [from, to],
-      [to, from],
-    ] as const)
-      one
-        .on("error", () => other.destroy())
-        .on("close", () => other.destroy())
-        .pipe(other);
-  });
-  await new Promise<void>((resolve) => server.listen(path, resolve));
-  return server;
 }

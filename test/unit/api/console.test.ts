@@ -204,6 +204,13 @@ describe("what consoles are told as it happens", () => {
     await facade.command({ verb: "group.online", group: "web" });
     const isOnline = (): boolean => first.told.at(-1)!.data.overview.roles[0]?.state === "Online";
     await until("the next one, too", isOnline, 10_000);
+    // Too many changes to name are no reason to tell the roles that have none.
+    for (let time = 0; time < 100; time++) await facade.command({ verb: "group.restart", group: "web" });
+    await until("many are told", () => first.told.at(-1)!.data.changes === null);
+    assert.deepEqual(
+      first.told.at(-1)!.data.overview.roles.map(({ name }) => name),
+      ["web"],
+    );
     facade.status = { phase: "waiting", reason: "it hears nobody" };
     await until("it is told", () => first.told.at(-1)!.data.overview.answeredBy.phase === "waiting");
     assert.deepEqual([first.told.at(-1)!.data.overview.isWhole, first.told.at(-1)!.data.changes], [true, null]);

@@ -68,6 +68,9 @@ describe("status", () => {
     await facade.command({ verb: "group.set", group: "db", properties: { AcceptedRisk: 1 } });
     assert.deepEqual(await look(), ["well", 0, 0]);
     await facade.command({ verb: "node.pause", node: "n3" });
+    assert.deepEqual(await look(), ["well", 0, 0]);
+    assert.match((await run()).out, /In maintenance:\n {2}Node n3 is Paused.*\n +Next: muster node resume n3/);
+    await facade.command({ verb: "group.set", group: "db", properties: { OnHold: 1 } });
     assert.deepEqual(await look(), ["broken", 1, 1]);
   });
 

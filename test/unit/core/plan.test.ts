@@ -178,3 +178,17 @@ describe("what if", () => {
     );
   });
 });
+
+test("a role that is due to be restarted changes anyway, unless the command is what changes it", () => {
+  const driver = cluster(3);
+  driver.role("web");
+  driver.role("db");
+  const [program = ""] = core.describeGroup(driver.state, "db").resources;
+  driver.do({ verb: "resource.set", resource: program, properties: { RestartDelay: 60_000 } });
+  driver.fails(program);
+  driver.settle();
+  const marks = (verb: "group.offline" | "group.online", group: string) =>
+    core.dryRun(driver.state, { verb, group }).plan!.groups.map((one) => `${one.group} ${one.isAnyway ?? false}`);
+  assert.deepEqual(marks("group.offline", "web"), ["db true", "web false"]);
+  assert.deepEqual(marks("group.online", "db"), ["db false"]);
+});

@@ -161,7 +161,7 @@ test("questions change nothing", () => {
         else if (core.describeCluster(world.state).nodesUp > 1)
           core.whatIf(world.state, [{ what: "nodeDown", node: node.name }]);
       }
-      core.describeCluster(world.state);
+      assert.deepEqual(core.describeHealth(world.state, null), core.describeCluster(world.state).health);
       core.describeResources(world.state);
       assert.equal(core.snapshot(world.state), before);
     }

@@ -1,9 +1,11 @@
 import { useState } from "preact/hooks";
 import { call, Refusal } from "../../data/api.ts";
 import { nodes } from "../../data/live.ts";
+import { session } from "../../data/session.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
 import { NodeLink } from "../../parts/links.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { OneMachine } from "./OneMachine.tsx";
 
 interface Issued {
   readonly token: string;
@@ -23,25 +25,30 @@ export function View() {
       setRefusal(error as Refusal);
     }
   };
-  const joined = issued === null ? [] : nodes.value.filter(({ name }) => !known.includes(name));
+  if (session.value?.isOnOneMachine === true) return <OneMachine />;
+  const joined =
+    issued === null ? [] : nodes.value.filter(({ name, state }) => state === "Up" && !known.includes(name));
   return (
     <ol class="steps">
-      <li>Install Muster on the machine, the same version as here.</li>
+      <li>Install the same version of Muster on the new machine.</li>
       <li>
-        <p>Make a token. One machine can join with it, within an hour.</p>
+        <p>Create a join token. It is valid for one machine and expires in an hour.</p>
         {issued === null && (
-          <button type="button" class="primary" onClick={() => void make()}>
-            Make a token
-          </button>
+          <p class="helps">
+            <button type="button" class="primary" onClick={() => void make()}>
+              Create token
+            </button>
+            <CommandLine line="muster node token" />
+          </p>
         )}
         {refusal !== null && <Waiting of={{ refusal }} />}
       </li>
       {issued !== null && (
         <li>
-          <p>On the machine, as root:</p>
+          <p>Run this on the new machine as root:</p>
           <CommandLine line={`muster node join ${issued.token}`} />
           <p aria-live="polite" class={joined.length === 0 ? "quiet" : "good"}>
-            {joined.length === 0 ? "Waiting for it…" : "It has joined: "}
+            {joined.length === 0 ? "Waiting for the machine to join…" : "Joined: "}
             {joined.map(({ name }) => (
               <NodeLink key={name} name={name} />
             ))}

@@ -35,7 +35,7 @@ export function View() {
       }
       await createRole({ command }, role);
       await command({ verb: "group.online", group: role.name });
-      say(`Created role '${role.name}'. It is being started.`);
+      say(`Created role '${role.name}'. Starting it now.`);
       go(`/roles/${encodeURIComponent(role.name)}`);
     } catch (error) {
       setProblem(error instanceof Refusal ? `${error.message} ${error.next}` : (error as Error).message);
@@ -48,7 +48,7 @@ export function View() {
       <CommandLine line={lineOf(wish)} />
       {plan !== null && (
         <section aria-live="polite">
-          <h2>What would come of it</h2>
+          <h2>Preview</h2>
           <PlanView plan={plan} />
         </section>
       )}
@@ -58,7 +58,7 @@ export function View() {
         </p>
       )}
       <button type="submit" class="primary">
-        {plan === null ? "Next: see what would come of it" : "Create it"}
+        {plan === null ? "Preview" : "Create role"}
       </button>
     </form>
   );
@@ -72,43 +72,43 @@ interface FieldsProps {
 function Fields({ wish, set }: FieldsProps) {
   return (
     <>
-      <Field label="Its name" value={wish.name} onChange={(name) => set({ name })} isRequired />
+      <Field label="Name" value={wish.name} onChange={(name) => set({ name })} isRequired />
       <Choice
-        label="What it runs"
+        label="Type"
         value={wish.kind}
         onChange={(kind) => set({ kind: kind as Wish["kind"] })}
-        of={{ service: "a service of systemd, as a package brings it", program: "a program of yours" }}
+        of={{ service: "systemd service", program: "Your own program" }}
       />
       {wish.kind === "service" ? (
         <Field
-          label="The service"
+          label="Service"
           value={wish.unit}
           onChange={(unit) => set({ unit })}
           likely={units}
-          hint="Every node must have it installed."
+          hint="It must be installed on every node."
           isRequired
         />
       ) : (
         <Field
-          label="The program and its arguments"
+          label="Command line"
           value={wish.program}
           onChange={(program) => set({ program })}
-          hint="With its whole path. It must stay in the foreground."
+          hint="Use the full path. The program must stay in the foreground."
           isRequired
         />
       )}
       <Field
-        label="The address that its clients use"
+        label="IP address"
         value={wish.address}
         onChange={(address) => set({ address })}
-        hint="It goes wherever the role goes. Empty: it has none."
+        hint="Optional. Clients connect to it, and it moves with the role."
       />
       <Field
-        label="The port that it serves"
+        label="Port"
         value={wish.port}
         onChange={(port) => set({ port })}
         pattern="[0-9]{1,5}"
-        hint="It is watched there. Empty: only its process is watched."
+        hint="Optional. Used for health checks; without it, only the process is monitored."
       />
     </>
   );

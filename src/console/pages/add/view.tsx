@@ -1,19 +1,31 @@
+import { session } from "../../data/session.ts";
+import { OneMachine } from "./OneMachine.tsx";
+
 const cards = [
-  { href: "/add/role", title: "A role", text: "A program or a service that one of the nodes keeps running." },
-  { href: "/add/node", title: "A node", text: "One more machine: a token, and the command that you paste there." },
-  { href: "/add/witness", title: "A witness", text: "A vote outside of the nodes, for when half of them are gone." },
+  { href: "/add/role", title: "A role", text: "A service or program that the cluster keeps running." },
+  { href: "/add/node", title: "A node", text: "Join another machine by running one command on it." },
+  {
+    href: "/add/witness",
+    title: "A witness",
+    text: "An extra vote that breaks the tie when half of the nodes are down.",
+  },
 ];
 
 export function View() {
+  const isOnOneMachine = session.value?.isOnOneMachine === true;
+  const offered = cards.filter(({ href }) => !isOnOneMachine || href === "/add/role");
   return (
-    <ul class="cards">
-      {cards.map(({ href, title, text }) => (
-        <li key={href}>
-          <a href={href}>
-            <strong>{title}</strong> {text}
-          </a>
-        </li>
-      ))}
-    </ul>
+    <>
+      <ul class="cards">
+        {offered.map(({ href, title, text }) => (
+          <li key={href}>
+            <a href={href}>
+              <strong>{title}</strong> {text}
+            </a>
+          </li>
+        ))}
+      </ul>
+      {isOnOneMachine && <OneMachine />}
+    </>
   );
 }

@@ -3,20 +3,23 @@ import { quoteCommandLine } from "../../../model/command-line.ts";
 import { witnessProperties } from "../../../model/properties/witness.ts";
 import type { PropertyTable } from "../../../model/property-definition.ts";
 import type { WitnessKind } from "../../../model/states.ts";
+import type { QuorumView } from "../../../model/views.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { command, Refusal } from "../../data/api.ts";
 import { say } from "../../data/notices.ts";
+import { session } from "../../data/session.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
 import { Choice, Field } from "../../parts/Field.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { OneMachine } from "./OneMachine.tsx";
 
 const kinds: Readonly<Partial<Record<WitnessKind, string>>> = {
-  daemon: "a small program on another machine",
-  fileShare: "a directory on a share that every node has mounted",
-  cloud: "an object store that speaks the protocol of S3",
+  daemon: "Witness daemon on another machine",
+  fileShare: "File share that every node has mounted",
+  cloud: "S3-compatible object store",
 };
 
-/** Where the deciding vote lies. It is tried by the cluster before it counts. */
+/** Where the deciding vote lies. It gets the vote only once it has answered. */
 export function View() {
   const quorum = useAnswer("quorum show", "", ["quorum", "node", "cluster"]);
   const [kind, setKind] = useState<WitnessKind>("daemon");
@@ -24,6 +27,7 @@ export function View() {
   const [refusal, setRefusal] = useState<Refusal | null>(null);
   const [isTrying, setTrying] = useState(false);
   const now = quorum.value.value;
+  if (session.value?.isOnOneMachine === true) return <OneMachine />;
   if (now === null) return <Waiting of={quorum.value} />;
   const table: PropertyTable = witnessProperties[kind].filter(({ stored }) => stored !== true);
   const given = Object.fromEntries(table.flatMap(({ name }) => (values[name] ? [[name, values[name]]] : [])));
@@ -32,7 +36,7 @@ export function View() {
     setRefusal(null);
     try {
       await command({ verb: "quorum.set", witness });
-      say(witness === null ? "The nodes alone decide." : "The witness has a vote.");
+      say(witness === null ? "The witness was removed." : "The witness is configured.");
     } catch (error) {
       setRefusal(error as Refusal);
     }
@@ -41,16 +45,7 @@ export function View() {
   const words = Object.entries(given).map(([name, value]) => `${name}=${witnessSecret(table, name) ? "…" : value}`);
   return (
     <>
-      <p>
-        {now.witness === null
-          ? "There is no witness: the nodes alone decide."
-          : `${now.witness.kind}: ${now.witness.reason}`}
-      </p>
-      <ul class="facts">
-        {now.sentences.map((text) => (
-          <li key={text}>{text}</li>
-        ))}
-      </ul>
+      <Current quorum={now} />
       <form
         class="wizard"
         onSubmit={(event) => {
@@ -59,24 +54,53 @@ export function View() {
         }}
       >
         <Choice
-          label="Where it is"
+          label="Witness type"
           value={kind}
           onChange={(one) => setKind(one as WitnessKind)}
           of={kinds as Record<string, string>}
         />
+        {kind === "daemon" && (
+          <p>
+            Start it on that machine first. It prints its fingerprint: <CommandLine line="muster witness serve" />
+          </p>
+        )}
         <Properties table={table} values={values} onChange={setValues} />
-        {kind === "daemon" && <CommandLine line="muster witness serve" />}
         <CommandLine line={`muster ${quoteCommandLine(["witness", "set", kind, ...words])}`} />
         {refusal !== null && <Waiting of={{ refusal }} />}
         <button type="submit" class="primary" disabled={isTrying}>
-          {isTrying ? "It is being tried…" : "Use this witness"}
+          {isTrying ? "Working…" : "Use this witness"}
         </button>
       </form>
       {now.witness !== null && (
-        <button type="button" disabled={isTrying} onClick={() => void send(null)}>
-          Have no witness
-        </button>
+        <p class="helps">
+          <button type="button" disabled={isTrying} onClick={() => void send(null)}>
+            Remove witness
+          </button>
+          <CommandLine line="muster witness remove" />
+        </p>
       )}
+    </>
+  );
+}
+
+function Current({ quorum: { witness, sentences } }: { readonly quorum: QuorumView }) {
+  return (
+    <>
+      <p>
+        {witness === null
+          ? "No witness is configured: only the nodes vote."
+          : `Current witness (${witness.kind}): ${witness.reason}`}
+      </p>
+      {witness?.state === "Failed" && (
+        <p class="refusal" role="alert">
+          This witness is not working. Check that it is reachable, or correct its settings below.
+        </p>
+      )}
+      <ul class="facts">
+        {sentences.map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ul>
     </>
   );
 }

@@ -72,7 +72,7 @@ export function View() {
         rows={shown}
         keyOf={({ id }) => id}
         columns={columns}
-        empty={changes.length === 0 ? "Nobody changed anything in this time." : "Nobody did so in this time."}
+        empty={changes.length === 0 ? "No changes in this period." : "No changes match the filter."}
       />
       <p>
         <CommandLine line="muster events --level audit" />

@@ -16,7 +16,7 @@ export function Events() {
   if (answer.value === null || answer.value.length === 0) return null;
   return (
     <section>
-      <h2>Last events of this host</h2>
+      <h2>Recent events on this host</h2>
       <ul class="plain">
         {[...answer.value].reverse().map(({ id, wallTimeMs, level, text }) => (
           <li key={id}>

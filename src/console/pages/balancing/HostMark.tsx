@@ -1,14 +1,14 @@
 import type { HostView } from "../../../nlb/core/views.ts";
 
 const looks: Readonly<Record<HostView["state"], readonly [look: string, letter: string, word: string]>> = {
-  converged: ["good", "C", "serves"],
-  default: ["good", "D", "serves (default host)"],
-  converging: ["busy", "…", "converges"],
-  draining: ["warn", "D", "takes no new connections"],
+  converged: ["good", "C", "serving"],
+  default: ["good", "D", "serving (default host)"],
+  converging: ["busy", "…", "converging"],
+  draining: ["warn", "D", "draining"],
   suspended: ["warn", "S", "suspended"],
   stopped: ["off", "–", "stopped"],
-  mediaDisconnected: ["bad", "M", "has no link"],
-  notHeard: ["bad", "N", "not heard"],
+  mediaDisconnected: ["bad", "M", "no link"],
+  notHeard: ["bad", "N", "not responding"],
 };
 
 /** The state of a host as shape, colour and letter, as other states have it. */

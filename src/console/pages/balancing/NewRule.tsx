@@ -18,9 +18,9 @@ type Step =
   | { readonly kind: "refused"; readonly refusal: Refusal };
 
 const affinities = {
-  none: "Each connection by itself: the most even",
-  single: "A client stays with its host",
-  network: "All clients of one network stay with a host",
+  none: "None: spreads connections most evenly",
+  single: "Single: each client stays with one host",
+  network: "Network: each client subnet stays with one host",
 } as const;
 
 /** Which ports are shared, and how: planned first, then made on all hosts. */
@@ -43,12 +43,12 @@ export function NewRule({ cluster, onClose }: { readonly cluster: ClusterParamet
   };
   return (
     <Dialog
-      title="Make a port rule"
+      title="New port rule"
       onClose={onClose}
       actions={
         step.kind !== "done" && (
           <button type="button" class="primary" onClick={() => void send(step.kind !== "planned")}>
-            {step.kind === "planned" ? "Do it" : "See what it would do"}
+            {step.kind === "planned" ? "Create rule" : "Preview"}
           </button>
         )
       }
@@ -121,7 +121,7 @@ function Fields({ rule, cluster, onChange }: FieldsProps) {
         </select>
       </label>
       <label class="wide">
-        Who stays with a host
+        Affinity
         <select
           value={rule.affinity}
           onChange={(event) => onChange({ affinity: event.currentTarget.value as PortRule["affinity"] })}
@@ -144,15 +144,15 @@ function lineOf({ startPort, endPort, protocol, virtualAddress, affinity }: Port
 }
 
 function Result({ step, rule }: { readonly step: Step; readonly rule: PortRule }) {
-  if (step.kind === "done") return <p class="good">Done: all hosts that are heard have it.</p>;
+  if (step.kind === "done") return <p class="good">The rule is active on all reachable hosts.</p>;
   if (step.kind === "refused") return <Waiting of={step} />;
   if (step.kind === "asking") return null;
   const others = Object.entries(step.outcome.moves ?? {}).filter(([key]) => key !== ruleKey(rule));
   const moved = others.reduce((sum, [, parts]) => sum + parts, 0);
   return (
     <p>
-      What comes to these ports goes to the default host now, and would be shared by all.{" "}
-      {moved === 0 ? "Nothing else changes." : `${moved} parts of other rules would get another host.`}
+      Traffic to these ports now goes to the default host. It would be spread across all hosts.{" "}
+      {moved === 0 ? "Nothing else changes." : `${moved} parts of other rules would move to another host.`}
     </p>
   );
 }

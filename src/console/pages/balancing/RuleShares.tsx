@@ -9,9 +9,9 @@ type Share = RuleView["shares"][number];
 
 /** Why it takes less than others; "" = nothing is wrong. */
 function trouble({ isHealthy, state, capacity }: Share): string {
-  if (!isHealthy) return "not well";
+  if (!isHealthy) return "unhealthy";
   if (state !== "enabled") return state;
-  return capacity < 100 ? `carries ${capacity} %` : "";
+  return capacity < 100 ? `at ${capacity} % capacity` : "";
 }
 
 export function percent({ parts, of }: Pick<Share, "parts" | "of">): string {
@@ -26,12 +26,8 @@ export function RuleShares({ rule: { key, rule, shares, openConnections, health 
       <h3>
         <code>{key}</code>
         <span class="quiet">
-          {rule.mode === "single"
-            ? "one host takes all"
-            : rule.mode === "disabled"
-              ? "blocked"
-              : `by ${words[rule.affinity]}`}
-          , {openConnections} open here
+          {rule.mode === "single" ? "single host" : rule.mode === "disabled" ? "blocked" : `by ${words[rule.affinity]}`}
+          , {openConnections} open on this host
         </span>
       </h3>
       <ul class="shares">
@@ -49,7 +45,7 @@ export function RuleShares({ rule: { key, rule, shares, openConnections, health 
       </ul>
       {without.length > 0 && (
         <p class="quiet">
-          Nothing goes to{" "}
+          No traffic goes to{" "}
           {without.map((share) => `${nameOf(share.host)}${trouble(share) && ` (${trouble(share)})`}`).join(", ")}.
         </p>
       )}
@@ -58,4 +54,4 @@ export function RuleShares({ rule: { key, rule, shares, openConnections, health 
   );
 }
 
-const words = { none: "connection", single: "client", network: "network of clients" } as const;
+const words = { none: "connection", single: "client", network: "client subnet" } as const;

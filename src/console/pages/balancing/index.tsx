@@ -5,6 +5,6 @@ import "./balancing.css";
 export const page: Page = {
   path: "/balancing",
   title: "Balancing",
-  question: "Which host serves whom, and why is one out?",
+  question: "How is traffic shared, and why is a host getting none?",
   View: lazily(() => import("./view.tsx")),
 };

@@ -27,7 +27,7 @@ const hostColumns = (nameOf: (host: number) => string): readonly Column<HostView
   { name: "Host", value: hostName },
   { name: "State", value: ({ state }) => state, cell: (host) => <HostMark host={host} /> },
   {
-    name: "Heard",
+    name: "Last heard",
     value: ({ heardAgoMs }) => heardAgoMs ?? -1,
     cell: ({ heardAgoMs }) =>
       heardAgoMs === null ? "" : heardAgoMs < HEARD_NOW_MS ? "now" : `${lengthText(heardAgoMs)} ago`,
@@ -35,7 +35,7 @@ const hostColumns = (nameOf: (host: number) => string): readonly Column<HostView
   },
   { name: "Address", value: ({ address }) => address ?? "", isMinor: true },
   ...(session.value?.access === "Full"
-    ? [{ name: "Change", value: () => "", cell: (host: HostView) => <HostAction host={host} nameOf={nameOf} /> }]
+    ? [{ name: "Action", value: () => "", cell: (host: HostView) => <HostAction host={host} nameOf={nameOf} /> }]
     : []),
 ];
 
@@ -50,8 +50,8 @@ const partColumns: readonly Column<Part>[] = [
   { name: "Host", value: ({ host }) => host },
   { name: "Share", value: ({ share }) => share.parts / share.of, cell: ({ share }) => percent(share) },
   { name: "Weight", value: ({ share }) => share.weight ?? "equal", isMinor: true },
-  { name: "Rule is", value: ({ share }) => share.state },
-  { name: "Health", value: ({ share }) => (share.isHealthy ? "well" : "not well") },
+  { name: "State", value: ({ share }) => share.state },
+  { name: "Health", value: ({ share }) => (share.isHealthy ? "healthy" : "unhealthy") },
 ];
 
 /** Hosts that share addresses: who takes how much of what, and why one takes nothing. */
@@ -68,23 +68,17 @@ export function View() {
   const parts = found.flatMap((rule) => rule.shares.map((share) => ({ rule, share, host: nameOf(share.host) })));
   return (
     <>
-      <p class={`verdict ${isWell ? "well" : "atRisk"}`}>
-        {serving} of {hosts.length} hosts share {cluster.name}
-        {isConverged ? "." : " and are agreeing on who serves whom."}
+      <p class={`verdict ${isWell ? "good" : "warn"}`}>
+        {serving} of {hosts.length} hosts are serving {cluster.name}
+        {isConverged ? "." : " (converging)."}
       </p>
       <p class="quiet">Addresses: {[cluster.primaryAddress, ...cluster.additionalAddresses].join(", ")}</p>
       {answer.refusal !== null && <Waiting of={answer} />}
-      <Table
-        name="Hosts"
-        rows={hosts}
-        keyOf={({ id }) => String(id)}
-        columns={hostColumns(nameOf)}
-        empty="No host is known."
-      />
+      <Table name="Hosts" rows={hosts} keyOf={({ id }) => String(id)} columns={hostColumns(nameOf)} empty="No hosts." />
       <Problems hosts={hosts} />
       <h2>Port rules</h2>
       <Picture
-        label="Who takes how much"
+        label="Load shares"
         find={<Find label="Find a rule or host" shown={found.length} all={rules.length} />}
         table={
           <Table
@@ -93,11 +87,11 @@ export function View() {
             rows={parts}
             keyOf={({ rule, share }) => `${rule.key} ${share.host}`}
             columns={partColumns}
-            empty="There is no rule: the default host takes everything."
+            empty="No port rules: the default host handles all traffic."
           />
         }
       >
-        {rules.length === 0 && <p>There is no rule: the default host takes everything.</p>}
+        {rules.length === 0 && <p>No port rules: the default host handles all traffic.</p>}
         {found.map((rule) => (
           <RuleShares key={rule.key} rule={rule} nameOf={nameOf} />
         ))}
@@ -105,7 +99,7 @@ export function View() {
       {session.value?.access === "Full" && (
         <p>
           <button type="button" onClick={() => setMaking(true)}>
-            Make a port rule
+            New port rule
           </button>
         </p>
       )}
@@ -136,10 +130,10 @@ function NoHost() {
   const others = addresses.filter((one) => one.node !== null && one.node !== node);
   return (
     <>
-      <p>{node} shares no addresses with other machines: it is not a host of a load balancing cluster.</p>
+      <p>{node} is not a member of a load balancing cluster.</p>
       {others.length > 0 && (
         <p>
-          Look on another node:{" "}
+          Try another node:{" "}
           {others.map(({ node: other, url }) => (
             <a key={url} class="other" href={`${url}/balancing`}>
               {other}
@@ -148,7 +142,7 @@ function NoHost() {
         </p>
       )}
       <p>
-        To begin: <CommandLine line="muster nlb create --adapter NAME --address ADDRESS/LENGTH" />
+        To create one: <CommandLine line="muster nlb create --adapter NAME --address ADDRESS/LENGTH" />
       </p>
     </>
   );

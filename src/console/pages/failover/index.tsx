@@ -5,7 +5,7 @@ export const page: Page = {
   // The last part is the heading.
   path: "/failovers/:id/:role",
   title: "Failover",
-  question: "What happened, and what took the time?",
+  question: "What happened, and where did the time go?",
   View: lazily(() => import("./view.tsx")),
   isInside: true,
 };

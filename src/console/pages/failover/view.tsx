@@ -15,11 +15,11 @@ import { totalText, Waterfall } from "../../parts/Waterfall.tsx";
 const columns: readonly Column<FailoverStep>[] = [
   { name: "Step", value: stepText },
   {
-    name: "Began",
+    name: "Started",
     value: ({ fromMs }) => fromMs ?? 0,
     cell: ({ fromMs }) => (fromMs === null ? "not known" : momentText(fromMs)),
   },
-  { name: "Took", value: (step) => stepLengthMs(step) ?? -1, cell: (step) => spanText(stepLengthMs(step)) },
+  { name: "Duration", value: (step) => stepLengthMs(step) ?? -1, cell: (step) => spanText(stepLengthMs(step)) },
 ];
 
 /** One failover or move. Its address can be sent to a colleague. */
@@ -27,7 +27,8 @@ export function View({ params: { id = "" } }: PageProps) {
   const answer = useFresh(() => call<readonly Failover[]>("GET", "/failovers", { query: { id } }), id, ["role"]).value;
   if (answer.value === null) return <Waiting of={answer} />;
   const [failover] = answer.value;
-  if (failover === undefined) return <p>No node that answers remembers it. Events are kept for 92 days.</p>;
+  if (failover === undefined)
+    return <p>No reachable node has a record of this failover. Events are kept for 92 days.</p>;
   const { role, from, to, decidedMs, text, steps } = failover;
   const around = hrefOf("/timeline", { range: "15min", until: String(decidedMs + 300_000), at: String(decidedMs) });
   return (
@@ -38,7 +39,7 @@ export function View({ params: { id = "" } }: PageProps) {
         <dd>
           <a href={`/roles/${encodeURIComponent(role)}`}>{role}</a>
         </dd>
-        <dt>From, to</dt>
+        <dt>Moved</dt>
         <dd>
           {from ?? "not known"} → {to ?? "no node"}
         </dd>
@@ -46,13 +47,13 @@ export function View({ params: { id = "" } }: PageProps) {
         <dd>
           {momentText(decidedMs)} (<a href={around}>what else happened then</a>)
         </dd>
-        <dt>Away for</dt>
+        <dt>Downtime</dt>
         <dd>
           <strong>{totalText(failover)}</strong>
         </dd>
       </dl>
       <Picture
-        label="What took the time"
+        label="Where the time went"
         find={null}
         table={
           <Table

@@ -38,12 +38,14 @@ function strandedOf({ groups }: Plan): readonly string[] {
 }
 
 function sentence(plan: Plan | null, problem: string | null): string {
-  if (plan === null) return problem ?? "Working it out…";
+  if (plan === null) return problem ?? "Calculating…";
   if (plan.stopped) return "The cluster stops: the other nodes have no majority.";
-  const moved = plan.groups.filter(({ after }) => after === "Online").length;
+  const moved = plan.groups.filter(({ after, isAnyway }) => after === "Online" && isAnyway !== true).length;
   const moves = moved === 0 ? "No role has to move." : `${moved} ${moved === 1 ? "role moves" : "roles move"}.`;
   const lost = strandedOf(plan).length;
-  return lost === 0 ? `${moves} Everything goes on.` : `${moves} ${lost} ${lost === 1 ? "has" : "have"} no other node:`;
+  return lost === 0
+    ? `${moves} Everything keeps running.`
+    : `${moves} ${lost} ${lost === 1 ? "has" : "have"} nowhere to run:`;
 }
 
 function Stranded({ plan }: { readonly plan: Plan }) {

@@ -4,6 +4,6 @@ import type { Page } from "../../app/page.ts";
 export const page: Page = {
   path: "/map",
   title: "Map",
-  question: "Where is everything, and what if a node goes?",
+  question: "Where is everything, and what if a node fails?",
   View: lazily(() => import("./view.tsx")),
 };

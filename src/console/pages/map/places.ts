@@ -43,7 +43,7 @@ export function placedAfter(
   now: ReadonlyMap<string, readonly Placed[]>,
   plan: Plan,
 ): ReadonlyMap<string, readonly Placed[]> {
-  const changes = new Map(plan.groups.map((one) => [one.group, one]));
+  const changes = new Map(plan.groups.filter(({ isAnyway }) => isAnyway !== true).map((one) => [one.group, one]));
   const after = new Map<string, Placed[]>();
   const put = (node: string, one: Placed): void => void after.set(node, [...(after.get(node) ?? []), one]);
   const seen = new Set<string>();

@@ -5,6 +5,6 @@ import "./networks.css";
 export const page: Page = {
   path: "/networks",
   title: "Networks",
-  question: "Which node does not hear which?",
+  question: "Which nodes cannot hear each other?",
   View: lazily(() => import("./view.tsx")),
 };

@@ -25,7 +25,7 @@ const columns: readonly Column<NetworkInterfaceView>[] = [
   { name: "Adapter", value: ({ adapter }) => adapter },
   { name: "Network", value: ({ network }) => network },
   { name: "State", value: ({ state }) => state, cell: ({ state }) => <StateMark state={state} /> },
-  { name: "Hears", value: ({ hears }) => (hears === null ? "not known" : hears.join(", ") || "no node") },
+  { name: "Hears", value: ({ hears }) => (hears === null ? "unknown" : hears.join(", ") || "no node") },
   { name: "Addresses", value: ({ addresses }) => addresses.join(", "), isMinor: true },
   { name: "Why", value: ({ reason }) => reason.text, isMinor: true },
 ];
@@ -36,8 +36,7 @@ export function View() {
   const interfaces = useAnswer("interface list", "", ["network", "interface", "node"]).value;
   if (networks.value === null) return <Waiting of={networks} />;
   if (interfaces.value === null) return <Waiting of={interfaces} />;
-  if (networks.value.length === 0)
-    return <p>The nodes have no networks: they all run on one machine, and speak to each other there.</p>;
+  if (networks.value.length === 0) return <p>There are no networks: all nodes run on one machine.</p>;
   const all = interfaces.value;
   const found = networks.value.filter(({ name, prefixes }) => isFound([name, ...prefixes, ...nodesOn(all, name)]));
   return (
@@ -56,7 +55,7 @@ export function View() {
       }
     >
       <p class="legend">
-        Each row says whom this node hears.{" "}
+        Each row shows which nodes that node can hear.{" "}
         {(["hears", "silent", "unknown"] as const).map((one) => (
           <span key={one}>
             <span class={`hearing ${cells[one].look}`}>{cells[one].sign}</span> {cells[one].words}
@@ -91,7 +90,7 @@ function Grid({
       </h2>
       <p class="quiet">
         {prefixes.join(", ")}
-        {isLink && ". The nodes keep contact over it."}
+        {isLink && ". Carries cluster traffic."}
       </p>
       {state !== "Up" && <p>{reason.text}</p>}
       <div class="rows">

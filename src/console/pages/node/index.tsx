@@ -4,7 +4,7 @@ import type { Page } from "../../app/page.ts";
 export const page: Page = {
   path: "/nodes/:node",
   title: "Node",
-  question: "How is it, and can I take it down?",
+  question: "Is it healthy, and can I take it down?",
   View: lazily(() => import("./view.tsx")),
   isInside: true,
 };

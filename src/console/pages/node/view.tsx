@@ -30,21 +30,21 @@ export function View({ params }: PageProps) {
         <span class="quiet">
           for <Age atMs={fromCluster(live.sinceMs)} isLength />
         </span>
-        {live.drainStatus === "InProgress" && <span class="warn">its roles are leaving</span>}
+        {live.drainStatus === "InProgress" && <span class="warn">draining</span>}
         <Actions noun="node" name={name} within={null} of={live} />
       </div>
       <p class="answer">{why.value.value?.summary ?? live.reason}</p>
       {live.command !== null && <CommandLine line={live.command} />}
       <div class="columns">
         <section>
-          <h2>What runs here</h2>
-          <RoleTable roles={own} empty="It runs no role." />
+          <h2>Roles on this node</h2>
+          <RoleTable roles={own} empty="No roles run on this node." />
           {live.state === "Up" && <IfLost node={name} />}
         </section>
         <section>
-          <h2>The machine</h2>
+          <h2>Details</h2>
           <Facts node={node} />
-          <h2>What happened</h2>
+          <h2>Recent events</h2>
           <Events node={name} most={8} />
         </section>
       </div>
@@ -62,7 +62,10 @@ function IfLost({ node }: { readonly node: string }) {
     "resource",
   ]);
   const plan = answer.value.value;
-  const stays = plan?.groups.filter(({ after, ownerNode }) => after !== "Online" || ownerNode === null) ?? [];
+  const stays =
+    plan?.groups.filter(
+      ({ before, after, isAnyway }) => isAnyway !== true && before !== "Offline" && after !== "Online",
+    ) ?? [];
   const isSafe = plan !== null && !plan.stopped && stays.length === 0;
   return (
     <>
@@ -72,7 +75,7 @@ function IfLost({ node }: { readonly node: string }) {
       ) : (
         <>
           <p class={isSafe ? "good" : "refusal"}>
-            {isSafe ? "Every role goes on: it is safe to take it down." : "Not everything would go on."}
+            {isSafe ? "All roles would keep running: it is safe to take this node down." : "Some roles would stop."}
           </p>
           <PlanView plan={plan} />
         </>
@@ -85,11 +88,11 @@ const MIB = 1_048_576;
 
 function Facts({ node: { information, addresses, faultDomain, properties } }: { readonly node: NodeAnswer }) {
   const facts: readonly (readonly [string, string])[] = [
-    ["Place", faultDomain.length === 0 ? "in no site" : faultDomain.join(", ")],
+    ["Location", faultDomain.length === 0 ? "no site" : faultDomain.join(", ")],
     ["Addresses", addresses.length === 0 ? "this machine" : addresses.join(", ")],
-    ["Vote", properties["DynamicWeight"] === 1 ? "it votes" : "it has no vote now"],
+    ["Vote", properties["DynamicWeight"] === 1 ? "yes" : "none at present"],
     ...(information === null
-      ? ([["Service", "it does not answer"]] as const)
+      ? ([["Service", "not responding"]] as const)
       : ([
           ["Version", information.version],
           ["Service", `process ${information.processId}, ${Math.round(information.memoryBytes / MIB)} MiB`],

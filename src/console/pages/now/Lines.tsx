@@ -65,7 +65,7 @@ function Line({ line: { text, command, accept } }: { readonly line: Props["lines
       )}
       {accept !== undefined && (
         <details>
-          <summary>It may stay so</summary>
+          <summary>Accept this risk</summary>
           <CommandLine line={accept} />
         </details>
       )}

@@ -4,6 +4,6 @@ import type { Page } from "../../app/page.ts";
 export const page: Page = {
   path: "/",
   title: "Now",
-  question: "What is wrong, and what do I type?",
+  question: "What is wrong, and how do I fix it?",
   View: lazily(() => import("./view.tsx")),
 };

@@ -6,8 +6,8 @@ import { Lines } from "./Lines.tsx";
 
 const verdicts = {
   broken: { look: "bad", text: "Something is broken" },
-  atRisk: { look: "warn", text: "Everything runs, but the next loss would stop something" },
-  checking: { look: "busy", text: "Everything runs. What may be lost is being worked out" },
+  atRisk: { look: "warn", text: "Everything is running, but one more failure would cause an outage" },
+  checking: { look: "busy", text: "Everything is running. Checking for risks…" },
   well: { look: "good", text: "All is well" },
 } as const;
 
@@ -21,17 +21,18 @@ export function View() {
     <>
       <p class={`verdict ${look}`}>{text}</p>
       {cluster.hold !== null && cluster.hold.phase !== "over" && (
-        <p class="warn">The cluster is on hold: it changes nothing by itself. {cluster.hold.why}</p>
+        <p class="warn">The cluster is on hold: it takes no automatic action. {cluster.hold.why}</p>
       )}
       <Figures />
       <div class="columns">
         <div>
           <Lines title="Broken" lines={health.broken} />
           <Lines title="At risk" lines={health.risks} />
+          <Lines title="In maintenance" lines={health.maintenance ?? []} />
           <Calm health={health} />
         </div>
         <section>
-          <h2>What happened</h2>
+          <h2>Recent events</h2>
           <Events most={14} />
         </section>
       </div>
@@ -42,7 +43,7 @@ export function View() {
 function Figures() {
   const quorum = useAnswer("quorum show", "", ["quorum", "node", "cluster"]).value.value;
   const isKnown = overview.value?.answeredBy.phase === "active";
-  const up = nodes.value.filter(({ state }) => state === "Up").length;
+  const up = nodes.value.filter(({ state }) => state === "Up" || state === "Paused").length;
   const wanted = roles.value.filter(({ wantedState }) => wantedState === "Online");
   const online = wanted.filter(({ state }) => state === "Online").length;
   const losses = quorum?.survives?.oneByOneAtLeast;
@@ -60,10 +61,10 @@ function Figures() {
       href: "/map?as=table",
     },
     {
-      name: losses === 1 ? "more node can be lost" : "more nodes can be lost, one by one",
+      name: losses === 1 ? "more node can fail" : "more nodes can fail, one at a time",
       value: losses === undefined || !isKnown ? "?" : String(losses),
       isBad: losses === 0 || losses === undefined,
-      href: "/map",
+      href: "/votes",
     },
   ];
   return (
@@ -84,11 +85,11 @@ function Calm({ health: { broken, risks, isChecked, accepted } }: { readonly hea
   if (broken.length > 0 || risks.length > 0) return null;
   return (
     <section>
-      <h2>Nothing to do</h2>
+      <h2>No problems</h2>
       <p>
-        {isChecked
-          ? "Every role is as it should be, and any single node could be lost without stopping one."
-          : "Every role is as it should be."}
+        {isChecked && accepted === 0
+          ? "All roles are in their intended state, and would survive the failure of any one node."
+          : "All roles are in their intended state."}
       </p>
       {accepted > 0 && (
         <p class="quiet">

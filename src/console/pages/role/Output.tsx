@@ -11,7 +11,7 @@ export function Output({ role }: { readonly role: string }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <details class="output" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>What its programs wrote</summary>
+      <summary>Program output</summary>
       {isOpen && <Lines role={role} />}
     </details>
   );
@@ -26,7 +26,7 @@ function Lines({ role }: { readonly role: string }) {
   );
   const { value } = answer.value;
   if (value === null) return <Waiting of={answer.value} />;
-  if (value.length === 0) return <p class="quiet">They have written nothing.</p>;
+  if (value.length === 0) return <p class="quiet">No output yet.</p>;
   return (
     <pre>
       {value.map(({ atMs, node, text }) => `${new Date(atMs).toLocaleTimeString()} ${node} ${text}`).join("\n")}

@@ -40,9 +40,9 @@ export function View({ params }: PageProps) {
       {why.command !== null && <CommandLine line={why.command} />}
       <div class="columns">
         <section>
-          <h2>Which node can have it</h2>
+          <h2>Where it can run</h2>
           <WhyNodes role={name} why={why} />
-          <h2>What comes next</h2>
+          <h2>What would change this</h2>
           <ul class="facts">
             {why.whatWouldChangeIt.map((text) => (
               <li key={text}>{text}</li>
@@ -50,9 +50,9 @@ export function View({ params }: PageProps) {
           </ul>
         </section>
         <section>
-          <h2>What it is made of</h2>
+          <h2>Resources</h2>
           <Resources role={name} />
-          <h2>What happened</h2>
+          <h2>Recent events</h2>
           <Events group={name} most={8} />
           <Output role={name} />
         </section>
@@ -80,14 +80,14 @@ function WhyNodes({ role, why }: { readonly role: string; readonly why: Explanat
       name="Nodes"
       rows={why.nodes}
       keyOf={({ node }) => node}
-      empty="The cluster has no node."
+      empty="The cluster has no nodes."
       columns={[
         { name: "Node", value: ({ node }) => node, cell: ({ node }) => <NodeLink name={node} /> },
         {
-          name: "Can have it",
-          value: ({ isOwner, canHost }) => (isOwner ? "has it" : canHost ? "yes" : "no"),
+          name: "Can host",
+          value: ({ isOwner, canHost }) => (isOwner ? "owner" : canHost ? "yes" : "no"),
           cell: ({ isOwner, canHost }) => (
-            <span class={isOwner || canHost ? "good" : "warn"}>{isOwner ? "has it" : canHost ? "yes" : "no"}</span>
+            <span class={isOwner || canHost ? "good" : "warn"}>{isOwner ? "owner" : canHost ? "yes" : "no"}</span>
           ),
         },
         { name: "Why", value: ({ reason }) => reason },

@@ -28,7 +28,7 @@ const columns: readonly Column<Failover>[] = [
   step("Lease", "lease"),
   step("Start", "start"),
   step("Address", "address"),
-  { name: "All", value: ({ beganMs, onlineMs }) => (onlineMs ?? Infinity) - (beganMs ?? 0), cell: totalText },
+  { name: "Total", value: ({ beganMs, onlineMs }) => (onlineMs ?? Infinity) - (beganMs ?? 0), cell: totalText },
 ];
 
 /** The changes of owner in the picture, with what took their time in milliseconds. */
@@ -40,7 +40,7 @@ export function FailoverTable({ failovers }: { readonly failovers: readonly Fail
         rows={[...failovers].reverse()}
         keyOf={({ id }) => id}
         columns={columns}
-        empty="No role changed its node in this time."
+        empty="No failovers or moves in this period."
         hasFind={false}
       />
       {failovers.length > 0 && <p class="quiet">Steps are in milliseconds.</p>}

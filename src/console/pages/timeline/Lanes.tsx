@@ -147,9 +147,9 @@ function Cursor({ pieces, atMs, moments }: Pick<Props, "pieces" | "atMs" | "mome
   const sorted = [...new Set(moments)].sort((left, right) => left - right);
   return (
     <div class="lane cursor-line">
-      <span class="name quiet">Look at</span>
+      <span class="name quiet">Go to</span>
       <div class="scrub">
-        <button type="button" onClick={() => look(sorted.findLast((ms) => ms < here))} aria-label="The change before">
+        <button type="button" onClick={() => look(sorted.findLast((ms) => ms < here))} aria-label="Previous change">
           ◀
         </button>
         <input
@@ -157,11 +157,11 @@ function Cursor({ pieces, atMs, moments }: Pick<Props, "pieces" | "atMs" | "mome
           min={0}
           max={STEPS}
           value={Math.round(placeOf(here, pieces) * STEPS)}
-          aria-label="Moment to look at"
+          aria-label="Point in time"
           aria-valuetext={momentText(here)}
           onChange={(event) => look(momentAt(Number(event.currentTarget.value) / STEPS, pieces))}
         />
-        <button type="button" onClick={() => look(sorted.find((ms) => ms > here))} aria-label="The change after">
+        <button type="button" onClick={() => look(sorted.find((ms) => ms > here))} aria-label="Next change">
           ▶
         </button>
       </div>

@@ -33,7 +33,7 @@ export function Past({ atMs, events }: { readonly atMs: number; readonly events:
           <Knowledge past={past} />
           {past.why !== null && <Why past={past} name={about ?? ""} />}
           <Around atMs={atMs} events={events} />
-          <p class="quiet">Choose a node or a role to see why it was so.</p>
+          <p class="quiet">Choose a node or a role to see why it was in that state.</p>
           <ul class="things">
             {past.nodes.map(({ name, state }) => (
               <Thing key={name} name={name} state={state} href={to(name)} isChosen={about === name} />
@@ -100,11 +100,11 @@ function Thing({ name, state, node = null, href, isChosen }: ThingProps) {
 function Knowledge({ past: { node, noMajoritySinceMs, restartedMs } }: { readonly past: PastView }) {
   return (
     <p class={noMajoritySinceMs === null && restartedMs === null ? "quiet" : "warn"}>
-      As {node} knew it.
+      As recorded by {node}.
       {noMajoritySinceMs !== null &&
-        ` It had no majority since ${momentText(noMajoritySinceMs)}: this is the last it knew.`}
+        ` It had been without quorum since ${momentText(noMajoritySinceMs)}: this is its last known state.`}
       {restartedMs !== null &&
-        ` Its service started again at ${momentText(restartedMs)}: until when it ran is not known.`}
+        ` Its service restarted at ${momentText(restartedMs)}: it is not known when it had stopped.`}
     </p>
   );
 }

@@ -5,6 +5,6 @@ import "./timeline.css";
 export const page: Page = {
   path: "/timeline",
   title: "Timeline",
-  question: "What happened at 03:12, and what took the time?",
+  question: "What happened at 03:12, and where did the time go?",
   View: lazily(() => import("./view.tsx")),
 };

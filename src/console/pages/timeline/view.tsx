@@ -112,7 +112,9 @@ function Told({ story, range, find, atMs }: ToldProps) {
       >
         <Lanes lanes={shown} pieces={pieces} failovers={failovers} atMs={atMs} moments={moments} />
         <Rest all={found} shown={shown} />
-        {events.length === EVENTS_MAX && <p class="quiet">Only what came after {momentText(sinceMs)} fits here.</p>}
+        {events.length === EVENTS_MAX && (
+          <p class="quiet">Too many events: only those after {momentText(sinceMs)} are shown.</p>
+        )}
       </Picture>
       {atMs !== null && <Past atMs={atMs} events={events} />}
     </>
@@ -137,8 +139,8 @@ function Rest({ all, shown }: { readonly all: readonly Lane[]; readonly shown: r
   return (
     <p class="quiet">
       {busy > 0
-        ? `${busy} more changed in this time. Find them by name, or choose less time.`
-        : `Nothing happened to ${left === 1 ? "one more role" : `${left} more roles`}. Find them by name.`}
+        ? `${busy} more changed in this period. Search by name, or choose a shorter period.`
+        : `Nothing happened to ${left === 1 ? "1 other role" : `${left} other roles`}. Search by name to see more.`}
     </p>
   );
 }

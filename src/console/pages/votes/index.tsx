@@ -5,6 +5,6 @@ import "./votes.css";
 export const page: Page = {
   path: "/votes",
   title: "Votes",
-  question: "May the cluster go on, and how much more can it lose?",
+  question: "Does the cluster have quorum, and how many failures can it survive?",
   View: lazily(() => import("./view.tsx")),
 };

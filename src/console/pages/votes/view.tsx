@@ -38,7 +38,7 @@ function seatsOf({ nodes, witness }: QuorumView): Seat[] {
 const columns: readonly Column<Seat>[] = [
   { name: "Voter", value: ({ name }) => name },
   { name: "Vote", value: ({ vote }) => vote },
-  { name: "Here", value: ({ isHere }) => (isHere ? "yes" : "no") },
+  { name: "Present", value: ({ isHere }) => (isHere ? "yes" : "no") },
   { name: "Why", value: ({ why }) => why, isMinor: true },
 ];
 
@@ -61,7 +61,7 @@ export function View() {
             rows={seats}
             keyOf={({ name }) => name}
             columns={columns}
-            empty="Nobody votes."
+            empty="No voters."
           />
         }
       >
@@ -78,11 +78,13 @@ export function View() {
         ))}
       </ul>
       {session.value?.access === "Full" &&
+        session.value.isOnOneMachine !== true &&
         quorum.witness === null &&
         quorum.nodes.length > 1 &&
         quorum.nodes.length % 2 === 0 && (
           <p>
-            With a witness, half of the nodes could go on. <a href="/add/witness">Choose one</a>
+            With a witness, the cluster can survive losing half of its nodes at once.{" "}
+            <a href="/add/witness">Add a witness</a>
           </p>
         )}
       <Leases />
@@ -93,26 +95,26 @@ export function View() {
 /** What most people want to know, in one line. */
 function Verdict({ quorum: { held, needed, survives, known, forced } }: { readonly quorum: QuorumView }) {
   if (known !== null || survives === null || held < needed)
-    return <p class="verdict broken">There is no majority: no role runs here.</p>;
+    return <p class="verdict bad">No quorum: no roles can run here.</p>;
   const { oneByOneAtLeast: least, oneByOneAtMost: most, notNodes } = survives;
   const losses = least === most ? `${least}` : `${least} to ${most}`;
   const words =
     most === 0
-      ? "The cluster survives no further loss."
+      ? "The cluster cannot survive another failure."
       : least === 0
         ? `The loss of ${notNodes.join(" or ")} would stop the cluster.`
-        : `The cluster survives ${losses} more ${most === 1 ? "loss" : "losses"}, one after the other.`;
+        : `The cluster can survive ${losses} more ${most === 1 ? "failure" : "failures, one at a time"}.`;
   return (
-    <p class={`verdict ${least === 0 ? "atRisk" : "well"}`}>
+    <p class={`verdict ${least === 0 ? "warn" : "good"}`}>
       {words}
-      {forced && " It was started by force."}
+      {forced && " Quorum was forced."}
     </p>
   );
 }
 
 function SeatView({ seat: { name, vote, isHere, isWitness, why } }: { readonly seat: Seat }) {
   const state = vote === 0 ? "without" : isHere ? "held" : "missing";
-  const words = { held: "votes", missing: "its vote is missing", without: "has no vote now" };
+  const words = { held: "voting", missing: "vote missing", without: "no vote at present" };
   return (
     <li class={`seat ${state} ${isWitness ? "witness" : ""}`} title={why}>
       <span class="vote" aria-hidden="true">
@@ -133,7 +135,7 @@ function Majority({ quorum: { votes, held, needed } }: { readonly quorum: Quorum
           <span key={at} class={`${at < held ? "held" : "missing"} ${at + 1 === needed ? "needed" : ""}`} />
         ))}
       </span>
-      {held} of {votes} {votes === 1 ? "vote is" : "votes are"} here, {needed} {needed === 1 ? "is" : "are"} needed.
+      {held} of {votes} {votes === 1 ? "vote" : "votes"} present, {needed} needed.
     </p>
   );
 }
@@ -170,7 +172,8 @@ function Leases() {
     <section>
       <h2>Leases</h2>
       <p class="quiet">
-        A node runs roles only while a majority answers it. This is how long it may go on if nobody did from now on.
+        A node runs roles only while a majority answers it. Each bar shows how long it could continue if it lost contact
+        now.
       </p>
       <ul class="leases">
         {nodes.map(({ name, information }) => (
@@ -179,14 +182,14 @@ function Leases() {
             <span class="lease" aria-hidden="true">
               {information !== null && <span style={{ width: `${(100 * information.permitLeftMs) / wholeMs}%` }} />}
             </span>
-            <span>{information === null ? "does not answer" : leaseText(information.permitLeftMs)}</span>
+            <span>{information === null ? "not responding" : leaseText(information.permitLeftMs)}</span>
           </li>
         ))}
       </ul>
       {lease !== null && lease.margin !== null && (
         <p class="quiet">
-          Since it started, {lease.node} renewed its lease {lease.margin.renewals} times, at the latest{" "}
-          {lease.margin.minimumMs} ms before its end.
+          Since it started, {lease.node} has renewed its lease {lease.margin.renewals} times, always at least{" "}
+          {lease.margin.minimumMs} ms before it expired.
         </p>
       )}
     </section>
@@ -194,5 +197,5 @@ function Leases() {
 }
 
 function leaseText(ms: number): string {
-  return ms === 0 ? "none: it may run nothing" : `${(ms / 1_000).toFixed(1)} s`;
+  return ms === 0 ? "expired: cannot run roles" : `${(ms / 1_000).toFixed(1)} s`;
 }

@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { test } from "node:test";
+import type { QuorumView } from "../../src/model/views.ts";
+import { LabCluster } from "../lab/support/cluster.ts";
+import { withLab } from "../lab/support/with-lab.ts";
+import { PATIENCE_MS } from "../support/patience.ts";
+import type { Visitor } from "./support/browser.ts";
+import { withDesk } from "./support/desk.ts";
+import type { Visit } from "./support/desk.ts";
+
+/** What only machines can show: a real browser, over TLS, at a lab cluster that is built up from its pages. */
+
+const N1 = "https://10.77.0.1:3343";
+const OWN = "10.77.0.100";
+
+interface Seat {
+  readonly cluster: LabCluster;
+  readonly root: Visitor;
+  readonly visit: Visit;
+}
+
+test("the console of a cluster of machines", (context) =>
+  withLab({ hosts: 2, logs: ["/var/lib/muster/nodes/*/service.log"] }, (lab) =>
+    withDesk(lab, async (visit) => {
+      const cluster = new LabCluster(lab);
+      await cluster.muster("n1", "cluster", "create", "--name", "lab", "--address", `${OWN}/24`);
+      const root = await visit(await linkOf(cluster));
+      root.page.setDefaultTimeout(20345);
+      await root.reads("1 of 1 nodes up");
+      const seat = { cluster, root, visit };
+      await context.test("a machine joins with the command that the page shows", () => joins(seat));
+      await context.test("a witness with the wrong fingerprint is said not to work; with the right one it votes", () =>
+        witness(seat),
+      );
+      await context.test("a user's certificate logs in, with that user's rights", () => certificate(seat));
+      await context.test("a port rule is made, and a host drained", () => balancing(seat));
+      await context.test("at the cluster's address, the page outlives the machine that served it", () =>
+        outlives(seat),
+      );
+      assert.deepEqual(root.complaints, []);
+    }),
+  ));
+
+async function linkOf(cluster: LabCluster): Promise<string> {
+  return ((await cluster.api("n1").send("POST", "/v1/session/link")) as { readonly url: string }).url;
+}
+
+function shownLine({ page }: Visitor, start: string): Promise<string> {
+  return page.locator("code", { hasText: start }).innerText();
+}
+
+async function joins({ cluster, root }: Seat): Promise<void> {
+  await root.errand(async () => {
+    await root.click("link", "Add");
+    await root.click("link", /^A node/);
+    await root.click("button", "Create token");
+  });
+  const line = await shownLine(root, "muster node join");
+  await root.accessible();
+  const { code, stderr } = await cluster.host("n2").run(["sh", "-c", line], { timeoutMs: PATIENCE_MS });
+  assert.equal(code, 0, stderr);
+  await root.reads("Joined: n2");
+}
+
+async function witness({ cluster, root }: Seat): Promise<void> {
+  await root.click("link", "Votes");
+  await root.click("link", "Add a witness");
+  const daemon = cluster.lab.client.spawn([
+    "sh",
+    "-c",
+    `${await shownLine(root, "muster witness serve")} --directory /run/witness`,
+  ]);
+  const printed = String(await once(daemon.stdout!, "data"));
+  await root.page.getByLabel("Address", { exact: true }).fill(`10.77.0.250:${/Address=\S+:(\d+)/.exec(printed)![1]}`);
+  const fingerprint = root.page.getByLabel("Fingerprint", { exact: true });
+  await fingerprint.fill("0".repeat(64));
+  await root.click("button", "Use this witness");
+  await root.reads("This witness is not working.");
+  await root.accessible();
+  await fingerprint.fill(/Fingerprint=(\S+)/.exec(printed)![1]!);
+  await root.click("button", "Use this witness");
+  await root.page.getByRole("alert").waitFor({ state: "hidden" });
+  await root.click("link", "Votes");
+  await root.reads("3 of 3 votes present, 2 needed.");
+  assert.equal((await cluster.api("n2").get<QuorumView>("/v1/quorum")).witness?.state, "Online");
+}
+
+async function certificate({ cluster, visit }: Seat): Promise<void> {
+  const openssl = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -noenc -keyout - -subj /CN=ada";
+  const both = Buffer.from((await cluster.lab.client.run(openssl.split(" "))).stdout);
+  const ada = await visit(`${N1}/nodes/n2`, { clientCertificates: [{ origin: N1, cert: both, key: both }] });
+  await ada.reads("Your token");
+  const { fingerprint256 } = new X509Certificate(both);
+  await cluster.muster("n1", "user", "create", "ada", "--access", "read", "--certificate", fingerprint256);
+  await ada.page.reload();
+  await ada.reads("ada · by certificate");
+  await ada.reads("Roles on this node");
+  assert.equal(await ada.page.getByRole("button", { name: /^Drain|Log out/ }).count(), 0);
+  await ada.page.context().close();
+}
+
+async function balancing({ cluster, root }: Seat): Promise<void> {
+  const shared = ["--address", "10.77.0.200/24", "--mode", "multicast", "--no-rules"];
+  await cluster.muster("n1", "nlb", "create", "--adapter", "eth0", ...shared);
+  await root.click("link", "Balancing");
+  await root.click("button", "New port rule");
+  await root.page.getByLabel("First port").fill("8443");
+  await root.click("button", "Preview");
+  await root.click("button", "Create rule");
+  await root.reads("The rule is active");
+  await root.page.keyboard.press("Escape");
+  await root.page.getByRole("heading", { name: /8443/ }).waitFor();
+  await root.accessible();
+  await root.click("button", "Drain n1");
+  await root.confirm("Drain", "muster nlb host drain n1");
+  await root.click("button", "Start n1");
+  await root.confirm("Start", "muster nlb host start n1");
+  await root.page.getByRole("button", { name: "Drain n1" }).waitFor();
+}
+
+async function outlives({ cluster, root }: Seat): Promise<void> {
+  const { ownerNode } = await cluster.untilOnline("n1", encodeURIComponent("Cluster Group"));
+  const link = new URL(await linkOf(cluster));
+  link.hostname = OWN;
+  await root.page.goto(link.href);
+  await root.reads("2 of 2 nodes up");
+  await cluster.lab.cut(ownerNode!);
+  await cluster.lab.powerOff(ownerNode!);
+  await root.reads(`${ownerNode} is not responding.`);
+  await root.reads("1 of 2 nodes up");
+  assert.equal(new URL(root.page.url()).hostname, OWN);
+}
