@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { createLocalServer, createPublicServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { MusterError } from "../model/errors.ts";
+import { returnFreeMemory } from "../platform/free-memory.ts";
 import { LineWriter } from "../platform/line-writer.ts";
 import { peerUser } from "../platform/peer-user.ts";
 import { preferThisProcess } from "../platform/priority.ts";
@@ -49,6 +50,7 @@ export type NodeProcessMessage =
  */
 export async function runNode(options: NodeProcessOptions): Promise<void> {
   preferThisProcess();
+  returnFreeMemory();
   const node = new NodeProcess(options);
   try {
     await node.start();
@@ -91,7 +93,7 @@ class NodeProcess {
     });
     const token = readFileSync(clusterPaths.token(directory), "utf8").trim();
     const socket = clusterPaths.socket(directory, node);
-    // Its schemas take the main loop for a second: once the service is a member, the others would take it for silent.
+    // This holds the main loop: once the service is a member, the others could take it for silent.
     const api = await createApi(this.#service, { token });
     await api.ready();
     await this.#service.start();
