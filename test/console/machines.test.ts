@@ -27,7 +27,7 @@ test("the console of a cluster of machines", (context) =>
       const cluster = new LabCluster(lab);
       await cluster.muster("n1", "cluster", "create", "--name", "lab", "--address", `${OWN}/24`);
       const root = await visit(await linkOf(cluster));
-      root.page.setDefaultTimeout(20345);
+      root.page.setDefaultTimeout(PATIENCE_MS);
       await root.reads("1 of 1 nodes up");
       const seat = { cluster, root, visit };
       await context.test("a machine joins with the command that the page shows", () => joins(seat));
@@ -126,7 +126,6 @@ async function outlives({ cluster, root }: Seat): Promise<void> {
   link.hostname = OWN;
   await root.page.goto(link.href);
   await root.reads("2 of 2 nodes up");
-  await cluster.lab.cut(ownerNode!);
   await cluster.lab.powerOff(ownerNode!);
   await root.reads(`${ownerNode} is not responding.`);
   await root.reads("1 of 2 nodes up");

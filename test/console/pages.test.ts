@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { AddressInfo, Socket } from "node:net";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
 import type { Plan } from "../../src/model/explanations.ts";
@@ -6,6 +7,7 @@ import { Launcher } from "../endtoend/support/launcher.ts";
 import { kill } from "../endtoend/support/processes.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
 import { until } from "../endtoend/support/until.ts";
+import { passOn } from "../lab/support/pass-on.ts";
 import { openBrowser, Visitor } from "./support/browser.ts";
 
 /** What an administrator does in a week, in a real browser at a real cluster: each errand in at most four clicks. */
@@ -127,7 +129,7 @@ test("a role from the form runs; its name leads to it", async () => {
   await root.errand(async () => {
     await root.click("link", "Add");
     await root.click("link", /^A role/);
-    await root.page.getByLabel("Name").fill("night");
+    await root.page.getByLabel("Name", { exact: true }).fill("night");
     await root.page.getByLabel("Type").selectOption("program");
     await root.page.getByLabel("Command line").fill("sleep 1000");
     await root.reads("muster role create night -- sleep 1000");
@@ -147,7 +149,7 @@ test("the actions on a role, its resource and a node each show their command, an
     await button.waitFor({ state: "attached" });
     if (!(await button.isVisible())) await actions.locator("summary").press("Enter");
     await button.press("Enter");
-    await root.confirm(label, `muster ${noun} ${label.toLowerCase()} ${name}`);
+    await root.confirm(label, new RegExp(`muster ${noun} ${label.toLowerCase()} .?${name}`));
   };
   const becomes = async (state: string): Promise<void> => {
     await until(`it is ${state}`, async () => (await cluster.group("night")).state === state);
@@ -177,7 +179,7 @@ test("the actions on a role, its resource and a node each show their command, an
 
 test("what the cluster would refuse is said first: an address in use, and further machines", async () => {
   await root.goto("/add/role");
-  await root.page.getByLabel("Name").fill("second");
+  await root.page.getByLabel("Name", { exact: true }).fill("second");
   await root.page.getByLabel("Type").selectOption("program");
   await root.page.getByLabel("Command line").fill("sleep 1000");
   await root.page.getByLabel("IP address").fill(ADDRESS);
@@ -208,6 +210,30 @@ test("who may only look is offered nothing else", async () => {
     [],
   );
   await eve.page.context().close();
+});
+
+test("a connection that falls silent and is never closed is made again", async (context) => {
+  const url = new URL("/map", root.page.url());
+  const relay = await passOn({ host: url.hostname, port: 0 }, { host: url.hostname, port: Number(url.port) });
+  const page = await root.page.context().newPage();
+  context.after(() => page.close().then(() => relay.close()));
+  let stream: Socket | undefined;
+  relay.on("connection", (socket) =>
+    socket.on("data", (request) => {
+      if (request.includes("/overview/stream")) stream = socket;
+    }),
+  );
+  // As where the browser reaches no other node.
+  await page.route("**/elsewhere.js", (route) => route.abort());
+  url.port = String((relay.address() as AddressInfo).port);
+  await page.goto(url.href);
+  await page.getByRole("link", { name: /^web/ }).waitFor();
+  const silent = stream!;
+  silent.cork();
+  context.after(() => silent.destroy());
+  await page.locator("main.old").waitFor();
+  await page.locator("main:not(.old)").waitFor();
+  assert.equal(page.url(), url.href);
 });
 
 test("the node that serves the page hangs: the page says so, is grey, and goes on at another one", async () => {

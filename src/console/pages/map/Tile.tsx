@@ -44,13 +44,13 @@ export const Tile = unlessUnchanged(({ node, roles, find, hasNames, isOut, onPul
           </button>
         )}
       </header>
-      {crowds.map(({ state, isMoved, size }) => (
-        <p key={`${state} ${isMoved}`} class="crowd">
-          {size} × <StateMark state={state} />
-          {isMoved && " would move here"}
-        </p>
-      ))}
       <ul class={hasNames ? "squares named" : "squares"}>
+        {crowds.map(({ state, isMoved, size }) => (
+          <li key={`${state} ${isMoved}`} class="crowd">
+            {size} × <StateMark state={state} />
+            {isMoved && " would move here"}
+          </li>
+        ))}
         {shown.map((one) => (
           <Square key={one.role.id} {...one} hasNames={hasNames} />
         ))}

@@ -19,14 +19,15 @@ let last: ReadonlyMap<string, readonly Placed[]> = new Map();
 
 export const placed = computed(() => {
   const found = new Map<string, Placed[]>();
-  for (const role of roles.value) {
-    const places = role.instances.length > 0 ? role.instances : [role];
-    for (const { node, state } of places) {
-      const here = found.get(node ?? NOWHERE) ?? [];
-      here.push({ role, state, isMoved: false });
-      found.set(node ?? NOWHERE, here);
-    }
-  }
+  const put = (role: OverviewRole, { node, state }: Pick<OverviewRole, "node" | "state">): void => {
+    const one = { role, state, isMoved: false };
+    const here = found.get(node ?? NOWHERE);
+    if (here === undefined) found.set(node ?? NOWHERE, [one]);
+    else here.push(one);
+  };
+  for (const role of roles.value)
+    if (role.instances.length === 0) put(role, role);
+    else for (const instance of role.instances) put(role, instance);
   last = new Map([...found].map(([node, list]) => [node, isSame(list, last.get(node)) ? last.get(node)! : list]));
   return last;
 });

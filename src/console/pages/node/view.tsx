@@ -88,7 +88,7 @@ const MIB = 1_048_576;
 
 function Facts({ node: { information, addresses, faultDomain, properties } }: { readonly node: NodeAnswer }) {
   const facts: readonly (readonly [string, string])[] = [
-    ["Location", faultDomain.length === 0 ? "no site" : faultDomain.join(", ")],
+    ["Location", faultDomain.length === 0 ? "no site" : faultDomain.map((one) => one.replace(":", " ")).join(", ")],
     ["Addresses", addresses.length === 0 ? "this machine" : addresses.join(", ")],
     ["Vote", properties["DynamicWeight"] === 1 ? "yes" : "none at present"],
     ...(information === null

@@ -85,6 +85,7 @@ function WhyNodes({ role, why }: { readonly role: string; readonly why: Explanat
         { name: "Node", value: ({ node }) => node, cell: ({ node }) => <NodeLink name={node} /> },
         {
           name: "Can host",
+          isMinor: true,
           value: ({ isOwner, canHost }) => (isOwner ? "owner" : canHost ? "yes" : "no"),
           cell: ({ isOwner, canHost }) => (
             <span class={isOwner || canHost ? "good" : "warn"}>{isOwner ? "owner" : canHost ? "yes" : "no"}</span>
