@@ -292,7 +292,7 @@ export const SUITES: readonly Suite[] = [
     name: "console",
     covers: "the pages in a real browser, at a real cluster",
     command: nodeTest(2, "test/console/*.test.ts"),
-    needs: ["chromium", ...MACHINES],
+    needs: ["chromium", ...MACHINES, "systemctl", "dbus-daemon", "nginx"],
     isBuilt: true,
   },
   {

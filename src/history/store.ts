@@ -132,7 +132,9 @@ class ThreadedHistory implements HistoryStore {
   recordEvents(events: readonly ClusterEvent[]): void {
     if (this.#isDown()) return;
     this.#unsentEvents.push(...events);
-    this.#sendSoon();
+    // Who did what is known to no other node: it does not wait for more.
+    if (this.#thread?.isAwake === false && events.some(({ level }) => level === "audit")) this.#send(null);
+    else this.#sendSoon();
   }
 
   keepState(snapshot: string): void {

@@ -11,6 +11,7 @@ const MEASURED = [
   "--bytecode-old-time=30",
   "--flush-baseline-code",
   "--gc-memory-reducer-start-delay-ms=45000",
+  // The last of three compilers: 5 MB, and processor time for hours, for code that mostly waits.
   "--no-opt",
 ];
 

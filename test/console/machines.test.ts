@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import type { QuorumView } from "../../src/model/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
+import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import type { Visitor } from "./support/browser.ts";
@@ -22,8 +23,9 @@ interface Seat {
 }
 
 test("the console of a cluster of machines", (context) =>
-  withLab({ hosts: 2, logs: ["/var/lib/muster/nodes/*/service.log"] }, (lab) =>
+  withLab({ hosts: 2, hasSystemd: true, logs: ["/var/lib/muster/nodes/*/service.log"] }, (lab) =>
     withDesk(lab, async (visit) => {
+      for (const host of lab.hosts) installUnit(host);
       const cluster = new LabCluster(lab);
       await cluster.muster("n1", "cluster", "create", "--name", "lab", "--address", `${OWN}/24`);
       const root = await visit(await linkOf(cluster));
@@ -35,10 +37,14 @@ test("the console of a cluster of machines", (context) =>
         witness(seat),
       );
       await context.test("a user's certificate logs in, with that user's rights", () => certificate(seat));
+      await context.test("a role is made from the template of a service", () => fromTemplate(seat));
+      await context.test("a move that takes long is cancelled", () => cancelled(seat));
       await context.test("a port rule is made, and a host drained", () => balancing(seat));
       await context.test("at the cluster's address, the page outlives the machine that served it", () =>
         outlives(seat),
       );
+      await context.test("picture and table show the same, with the same filter", () => twins(seat));
+      await context.test("the lost machine is declared off and removed, and so is the witness", () => shrinks(seat));
       assert.deepEqual(root.complaints, []);
     }),
   ));
@@ -101,6 +107,30 @@ async function certificate({ cluster, visit }: Seat): Promise<void> {
   await ada.page.context().close();
 }
 
+async function fromTemplate({ cluster, root }: Seat): Promise<void> {
+  await root.goto("/add/role");
+  await root.page.getByLabel("Name", { exact: true }).fill("web");
+  await root.page.getByLabel("Type").selectOption("service");
+  await root.page.getByLabel("Service", { exact: true }).fill("nginx");
+  await root.click("button", "Preview");
+  await root.click("button", "Create role");
+  await root.page.locator(".headline").getByText("online", { exact: true }).waitFor();
+  const { ownerNode } = await cluster.untilOnline("n1", "web");
+  assert.equal((await cluster.host(ownerNode!).run(["systemctl", "is-active", "nginx"])).code, 0);
+}
+
+async function cancelled({ cluster, root }: Seat): Promise<void> {
+  const program = "trap '' TERM; until rm /run/may-end 2>/dev/null; do sleep 0.2; done";
+  await cluster.muster("n1", "role", "create", "slow", "--", "sh", "-c", program);
+  const { ownerNode, resources } = await cluster.untilOnline("n1", "slow");
+  await cluster.muster("n1", "resource", "set", resources[0]!, "StopTimeout=120s");
+  await root.goto("/roles/slow");
+  await root.act("role", "slow", "Move");
+  await root.act("role", "slow", "Cancel move", "cancel");
+  await cluster.host(ownerNode!).run(["touch", "/run/may-end"]);
+  await cluster.untilOnline("n1", "slow", { on: ownerNode! });
+}
+
 async function balancing({ cluster, root }: Seat): Promise<void> {
   const shared = ["--address", "10.77.0.200/24", "--mode", "multicast", "--no-rules"];
   await cluster.muster("n1", "nlb", "create", "--adapter", "eth0", ...shared);
@@ -115,6 +145,9 @@ async function balancing({ cluster, root }: Seat): Promise<void> {
   await root.accessible();
   await root.click("button", "Drain n1");
   await root.confirm("Drain", "muster nlb host drain n1");
+  await cluster.muster("n1", "nlb", "host", "suspend", "n1");
+  await root.click("button", "Resume n1");
+  await root.confirm("Resume", "muster nlb host resume n1");
   await root.click("button", "Start n1");
   await root.confirm("Start", "muster nlb host start n1");
   await root.page.getByRole("button", { name: "Drain n1" }).waitFor();
@@ -130,4 +163,48 @@ async function outlives({ cluster, root }: Seat): Promise<void> {
   await root.reads(`${ownerNode} is not responding.`);
   await root.reads("1 of 2 nodes up");
   assert.equal(new URL(root.page.url()).hostname, OWN);
+}
+
+async function twins({ cluster, root }: Seat): Promise<void> {
+  const left = cluster.lab.hosts.find(({ isOn }) => isOn)!.name;
+  for (const name of ["spare", "other"]) await cluster.muster(left, "role", "create", name);
+  for (const [path, shown, hidden] of [
+    ["/?find=broken", "is Down", "At risk"],
+    ["/roles/web", "Generic Service", "slow"],
+    [`/nodes/${left}?find=web`, "web", "slow"],
+    ["/audit?find=spare", "root", "other"],
+  ] as const) {
+    await root.goto(path);
+    const picture = root.page.locator(".picture");
+    for (const twin of ["Picture", "Table"]) {
+      await root.click("link", twin);
+      await picture.getByRole("table").waitFor({ state: twin === "Table" ? "visible" : "hidden" });
+      await picture.getByText(shown).first().waitFor();
+      assert.equal(await picture.getByText(hidden).count(), 0, `${path} ${twin}`);
+      await root.accessible();
+    }
+  }
+  await root.reads("Changes made through a node that is down are missing here");
+}
+
+async function shrinks({ cluster, root }: Seat): Promise<void> {
+  const named = (isOn: boolean): string => cluster.lab.hosts.find((host) => host.isOn === isOn)!.name;
+  const [left, lost] = [named(true), named(false)];
+  for (const verb of ["hold", "release"]) await cluster.muster(left, "cluster", verb);
+  await root.goto(`/nodes/${lost}`);
+  await root.act("node", lost, "Declare off", "declare-off");
+  const more = root.page.locator(".headline .more");
+  if ((await more.getAttribute("open")) === null) await more.locator("summary").click();
+  await root.click("button", "Remove");
+  await root.page.getByText("More options").click();
+  await root.page.getByLabel("Also when it is not drained").check();
+  await root.confirm("Remove", `muster node remove ${lost} --force`);
+  await root.goto("/");
+  await root.reads("1 of 1 nodes up");
+  await root.goto("/add/witness");
+  await root.click("button", "Remove witness");
+  await cluster.until(
+    "there is no witness",
+    async () => (await cluster.api(left).get<QuorumView>("/v1/quorum")).witness === null,
+  );
 }

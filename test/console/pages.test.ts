@@ -143,14 +143,6 @@ test("a role from the form runs; its name leads to it", async () => {
 });
 
 test("the actions on a role, its resource and a node each show their command, and are done", async () => {
-  const act = async (noun: string, name: string, label: string): Promise<void> => {
-    const actions = root.page.locator(noun === "resource" ? ".leaf .actions" : ".headline .actions");
-    const button = actions.getByText(label, { exact: true });
-    await button.waitFor({ state: "attached" });
-    if (!(await button.isVisible())) await actions.locator("summary").press("Enter");
-    await button.press("Enter");
-    await root.confirm(label, new RegExp(`muster ${noun} ${label.toLowerCase()} .?${name}`));
-  };
   const becomes = async (state: string): Promise<void> => {
     await until(`it is ${state}`, async () => (await cluster.group("night")).state === state);
     await root.page.locator(".headline").getByText(state.toLowerCase(), { exact: true }).waitFor();
@@ -162,19 +154,19 @@ test("the actions on a role, its resource and a node each show their command, an
     ["resource", program],
   ] as const)
     for (const label of ["Stop", "Start", "Restart", "Hold", "Release"]) {
-      await act(noun, name, label);
+      await root.act(noun, name, label);
       await becomes(label === "Stop" ? "Offline" : "Online");
     }
-  await act("resource", program, "Fail");
-  await act("role", "night", "Stop");
+  await root.act("resource", program, "Fail");
+  await root.act("role", "night", "Stop");
   await becomes("Offline");
-  await act("resource", program, "Delete");
+  await root.act("resource", program, "Delete");
   await root.reads("It has no resources yet.");
-  await act("role", "night", "Delete");
+  await root.act("role", "night", "Delete");
   await assert.rejects(cluster.group("night"));
   await root.goto("/nodes/n2");
-  await act("node", "n2", "Pause");
-  await act("node", "n2", "Resume");
+  await root.act("node", "n2", "Pause");
+  await root.act("node", "n2", "Resume");
 });
 
 test("what the cluster would refuse is said first: an address in use, and further machines", async () => {

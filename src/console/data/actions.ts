@@ -99,6 +99,8 @@ export function lineOf(command: Command): string {
 
 /** "role declare-off": Declare off. */
 export function labelOf(name: string): string {
+  // In a dialog, "Cancel" alone would seem to do nothing.
+  if (name === "role cancel") return "Cancel move";
   const verb = name.slice(name.indexOf(" ") + 1).replaceAll("-", " ");
   return verb.charAt(0).toUpperCase() + verb.slice(1);
 }

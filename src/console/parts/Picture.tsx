@@ -5,24 +5,27 @@ interface Props {
   /** What it shows, for who cannot see it. */
   readonly label: string;
   /** The filter of both. */
-  readonly find: ComponentChildren;
+  readonly find?: ComponentChildren;
+  /** What an address without `?as=` shows; default: the picture. */
+  readonly first?: "picture" | "table";
   readonly children: ComponentChildren;
   /** The same as a table, with the same filter. */
   readonly table: ComponentChildren;
 }
 
 /** A picture and its twin, at the same address: `?as=table`. */
-export function Picture({ label, find, children, table }: Props) {
+export function Picture({ label, find, first = "picture", children, table }: Props) {
   const { path, query } = place.value;
-  const isTable = query["as"] === "table";
+  const isTable = (query["as"] ?? first) === "table";
+  const hrefAs = (twin: string): string => hrefOf(path, { ...query, as: twin === first ? undefined : twin });
   return (
     <section class="picture" aria-label={label}>
       <header>
         <nav class="twins" aria-label="View">
-          <a href={hrefOf(path, { ...query, as: undefined })} aria-current={isTable ? undefined : "true"}>
+          <a href={hrefAs("picture")} aria-current={isTable ? undefined : "true"}>
             Picture
           </a>
-          <a href={hrefOf(path, { ...query, as: "table" })} aria-current={isTable ? "true" : undefined}>
+          <a href={hrefAs("table")} aria-current={isTable ? "true" : undefined}>
             Table
           </a>
         </nav>

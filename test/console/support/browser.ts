@@ -61,6 +61,16 @@ export class Visitor {
     await dialog.waitFor({ state: "hidden" });
   }
 
+  /** Does something to what the page is about, by keyboard, after its command was shown. @param verb of the command */
+  async act(noun: string, name: string, label: string, verb = label.toLowerCase()): Promise<void> {
+    const actions = this.page.locator(noun === "resource" ? ".leaf .actions" : ".headline .actions");
+    const button = actions.getByText(label, { exact: true });
+    await button.waitFor({ state: "attached" });
+    if (!(await button.isVisible())) await actions.locator("summary").press("Enter");
+    await button.press("Enter");
+    await this.confirm(label, new RegExp(`muster ${noun} ${verb} .?${name}`));
+  }
+
   /** Waits until this stands on the page. */
   async reads(text: string | RegExp): Promise<void> {
     await this.page.getByText(text).first().waitFor();

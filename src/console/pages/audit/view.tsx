@@ -6,13 +6,17 @@ import { hrefOf, place, setQuery } from "../../app/router.ts";
 import { call } from "../../data/api.ts";
 import { useCalmly } from "../../data/calmly.ts";
 import { nowOfCluster } from "../../data/clock.ts";
+import { nodes } from "../../data/live.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
+import { Find, isFound } from "../../parts/Find.tsx";
 import { momentText } from "../../parts/moments.ts";
+import { Picture } from "../../parts/Picture.tsx";
 import { chosenRange } from "../../parts/range.ts";
 import { RangeChoice } from "../../parts/RangeChoice.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { People } from "./People.tsx";
 
 type Change = AskedChange & Pick<ClusterEvent, "id" | "wallTimeMs" | "group">;
 
@@ -59,7 +63,9 @@ export function View() {
   const answer = useCalmly(read, `${range.name} ${range.isLive ? "" : range.untilMs}`, EVERYTHING, LEAST_MS).value;
   if (answer.value === null) return <Waiting of={answer} />;
   const changes = answer.value.map(changeOf).reverse();
-  const shown = changes.filter((one) => (who === "" || one.who === who) && (role === "" || one.group === role));
+  const shown = changes
+    .filter((one) => (who === "" || one.who === who) && (role === "" || one.group === role))
+    .filter((one) => isFound(columns.map(({ value }) => String(value(one)))));
   return (
     <>
       <div class="tools">
@@ -67,18 +73,36 @@ export function View() {
         <Choice name="who" label="Who" all={changes.map((one) => one.who)} />
         <Choice name="role" label="Role" all={changes.flatMap(({ group }) => group ?? [])} />
       </div>
-      <Table
-        name="Changes"
-        rows={shown}
-        keyOf={({ id }) => id}
-        columns={columns}
-        empty={changes.length === 0 ? "No changes in this period." : "No changes match the filter."}
-      />
+      <Unheard />
+      <Picture
+        label="Changes"
+        first="table"
+        find={<Find label="Find a change" shown={shown.length} all={changes.length} />}
+        table={
+          <Table
+            name="Changes"
+            rows={shown}
+            keyOf={({ id }) => id}
+            columns={columns}
+            hasFind={false}
+            empty={changes.length === 0 ? "No changes in this period." : "No changes match the filter."}
+          />
+        }
+      >
+        <People changes={shown} fromMs={range.fromMs} untilMs={range.untilMs} />
+      </Picture>
       <p>
         <CommandLine line="muster events --level audit" />
       </p>
     </>
   );
+}
+
+/** Each node writes down what it was asked itself. */
+function Unheard() {
+  const down = nodes.value.filter(({ state }) => state === "Down").map(({ name }) => name);
+  if (down.length === 0) return null;
+  return <p class="warn">Changes made through a node that is down are missing here: {down.join(", ")}.</p>;
 }
 
 /** All nodes look into their files for it. */

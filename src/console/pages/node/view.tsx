@@ -10,9 +10,9 @@ import { Age } from "../../parts/Age.tsx";
 import { CommandLine } from "../../parts/CommandLine.tsx";
 import { Events } from "../../parts/Events.tsx";
 import { PlanView } from "../../parts/PlanView.tsx";
-import { RoleTable } from "../../parts/RoleTable.tsx";
 import { StateMark } from "../../parts/StateMark.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { OwnRoles } from "./OwnRoles.tsx";
 
 /** What a node has and how it is; and whether it can be taken down. */
 export function View({ params }: PageProps) {
@@ -38,7 +38,7 @@ export function View({ params }: PageProps) {
       <div class="columns">
         <section>
           <h2>Roles on this node</h2>
-          <RoleTable roles={own} empty="No roles run on this node." />
+          <OwnRoles roles={own} />
           {live.state === "Up" && <IfLost node={name} />}
         </section>
         <section>

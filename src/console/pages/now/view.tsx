@@ -2,7 +2,7 @@ import type { HealthView } from "../../../model/health.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { nodes, overview, roles } from "../../data/live.ts";
 import { Events } from "../../parts/Events.tsx";
-import { Lines } from "./Lines.tsx";
+import { Problems } from "./Problems.tsx";
 
 const verdicts = {
   broken: { look: "bad", text: "Something is broken" },
@@ -26,9 +26,7 @@ export function View() {
       <Figures />
       <div class="columns">
         <div>
-          <Lines title="Broken" lines={health.broken} />
-          <Lines title="At risk" lines={health.risks} />
-          <Lines title="In maintenance" lines={health.maintenance ?? []} />
+          <Problems health={health} />
           <Calm health={health} />
         </div>
         <section>

@@ -2,8 +2,18 @@ import type { ResourceView } from "../../../model/views.ts";
 import { useFresh } from "../../data/answers.ts";
 import { ask } from "../../data/api.ts";
 import { Actions } from "../../parts/Actions.tsx";
+import { Picture } from "../../parts/Picture.tsx";
 import { StateMark } from "../../parts/StateMark.tsx";
+import { Table } from "../../parts/Table.tsx";
+import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+
+const columns: readonly Column<ResourceView>[] = [
+  { name: "Resource", value: ({ name }) => name },
+  { name: "State", value: ({ state }) => state, cell: ({ state }) => <StateMark state={state} /> },
+  { name: "Type", value: ({ type }) => type, isMinor: true },
+  { name: "Needs", value: ({ dependency }) => dependency },
+];
 
 async function resourcesOf(role: string): Promise<readonly ResourceView[]> {
   const { resources } = await ask("role show", role);
@@ -23,7 +33,14 @@ export function Resources({ role }: { readonly role: string }) {
   if (value.length === 0) return <p class="quiet">It has no resources yet.</p>;
   const needed = new Set(value.flatMap(needsOf));
   const top = value.filter(({ name }) => !needed.has(name));
-  return <Branch role={role} all={value} names={top.map(({ name }) => name)} />;
+  const table = (
+    <Table name="Resources" rows={value} keyOf={({ id }) => id} columns={columns} empty="" hasFind={false} />
+  );
+  return (
+    <Picture label="Resources" table={table}>
+      <Branch role={role} all={value} names={top.map(({ name }) => name)} />
+    </Picture>
+  );
 }
 
 interface BranchProps {

@@ -25,7 +25,7 @@ const engine = createCorosyncEngine({
   linkNames: () =>
     [1, 2, 3]
       .filter((node) => node !== settings.self.node)
-      .flatMap((node) => [0, 1, 2].map((link) => ({ node, link }))),
+      .flatMap((node) => [0, 1, 2, 3].map((link) => ({ node, link }))),
   onNotice: (text) => tell({ event: "notice", text }),
 });
 const delay = monitorEventLoopDelay({ resolution: 10 });
