@@ -20,6 +20,7 @@ import {
   readBalancedHost,
 } from "../nlb/host/files.ts";
 import type { BalancedHost } from "../nlb/host/files.ts";
+import { becomeLean, isLean } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { parseJoinToken } from "../security/join-token.ts";
@@ -155,6 +156,7 @@ async function firstOf<Answer>(
  */
 export async function runHost(directory: string): Promise<void> {
   balancedHost(directory);
+  if (!isLean()) becomeLean(process.argv.slice(1));
   await daemonOf(directory).claim();
   const observer = await openTeller(process.env, (line) => process.stdout.write(`${line}\n`));
   writeFileSync(hostPaths.process(directory), String(process.pid), { mode: 0o600 });

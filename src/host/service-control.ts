@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
-import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
+import { becomeLean } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { clusterPaths, readCluster, readMembers } from "../service/cluster-files.ts";
 import type { ClusterConfiguration, HostSettings } from "../service/cluster-files.ts";
@@ -22,18 +22,13 @@ export function ownMembership(directory: string): ClusterConfiguration & { reado
 }
 
 /**
- * Replaces this process with the Cluster Service, which so carries nothing of the command, and has the options of Node
- * that it needs however it was started. The process number stays: systemd knows it.
+ * Replaces this process with the Cluster Service, which so carries nothing of the command.
  *
  * @throws MusterError MUSTER_NOT_MEMBER, MUSTER_SERVICE_RUNS
  */
 export async function runService(directory: string, how: StartHow): Promise<void> {
   await daemonOf(directory).refuseRunning();
-  process.execve!(
-    process.execPath,
-    [process.execPath, ...LEAN_NODE_OPTIONS, ...serviceWords(directory, how)],
-    process.env,
-  );
+  becomeLean(serviceWords(directory, how));
 }
 
 /** The words of the command stay in it: administrators and their scripts find the process by them. */

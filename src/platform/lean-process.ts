@@ -24,3 +24,18 @@ export const LEAN_NODE_OPTIONS: readonly string[] = [
   "--v8-pool-size=1",
   ...(IS_MEASURED ? MEASURED : []),
 ];
+
+/**
+ * Replaces this process with one that has these options, however it was started. The process number stays: systemd
+ * knows it.
+ *
+ * @param words a program for Node, and its arguments
+ */
+export function becomeLean(words: readonly string[]): never {
+  return process.execve!(process.execPath, [process.execPath, ...LEAN_NODE_OPTIONS, ...words], process.env);
+}
+
+/** Whether this process has them. */
+export function isLean(): boolean {
+  return LEAN_NODE_OPTIONS.every((option) => process.execArgv.includes(option));
+}

@@ -20,7 +20,7 @@ export function People({ changes, fromMs, untilMs }: Props) {
           <div key={who}>
             <dt>{who}</dt>
             <dd>
-              <svg role="img" aria-label={`Changes by ${who}: ${own.length}`}>
+              <svg aria-label={`Changes by ${who}: ${own.length}`}>
                 {own.map(({ id, wallTimeMs, what, refusal }) => (
                   <text key={id} x={placeOf(wallTimeMs)} y="70%" class={refusal === null ? "good" : "bad"}>
                     <title>{`${momentText(wallTimeMs)}: ${what}`}</title>
