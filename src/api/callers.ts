@@ -1,3 +1,4 @@
+import type { FastifyRequest } from "fastify";
 import { checkAccess, userWith } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import { addressOf } from "../http/http-server.ts";
@@ -33,11 +34,15 @@ export function callerOf(facade: ServiceFacade, { token, certificate, login }: S
   return { name: user.name, check: (needs, names) => checkAccess(facade.state(), user, { ...names, needs }) };
 }
 
+/** No command line makes a batch, so all of them read the same. */
+const BATCH = { command: "database.batch", role: null } as const;
+
 /** What a command is written down as. */
 export function askedFor(
   state: ClusterState,
   command: Command,
 ): { readonly command: string; readonly role: string | null } {
+  if (command.verb === BATCH.command) return BATCH;
   const role = "group" in command && typeof command.group === "string" ? command.group : null;
   return { command: typedLine(hideSecretsOf(state, command)) ?? command.verb, role };
 }
@@ -49,16 +54,23 @@ export function writeDownChanges(server: ApiServer, facade: ServiceFacade): void
   server.addHook("onError", async (request, _reply, error) => {
     request.refusal = MusterError.from(error).message;
   });
-  server.addHook("onResponse", async (request) => {
-    const { asked, caller, refusal, routeOptions } = request;
+  server.addHook("onResponse", (request, _reply, done) => {
+    writeDown(request, facade);
+    done();
+  });
+}
+
+function writeDown(request: FastifyRequest, facade: ServiceFacade): void {
+    const { asked, caller, refusal } = request;
     const { dryRun } = request.query as { readonly dryRun?: string };
-    const isChange = request.method !== "GET" && routeOptions.config.needs !== "Read" && dryRun !== "true";
+    const isChange = request.method !== "GET" && request.routeOptions.config.needs !== "Read" && dryRun !== "true";
     // Who is not known is not written down: anybody could fill the disk with it.
     const isKnown = caller !== null || refusal === null || asked !== null;
     if (!isChange || !isKnown) return;
     const what = asked?.command ?? `${request.method} ${request.url.split("?")[0]}`;
     const who = caller?.name ?? "root";
     const from = addressOf(request) ?? facade.nodeName;
-    facade.history.events.own("Asked", askedText({ who, from, what, refusal }), { group: asked?.role ?? null });
-  });
+    const change = { who, from, what, refusal };
+  if (asked === BATCH) facade.history.events.repeated.add(change);
+  else facade.history.events.own("Asked", askedText(change), { group: asked?.role ?? null });
 }

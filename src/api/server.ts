@@ -70,8 +70,9 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     description: "Every node answers for the whole cluster.",
   });
   // Every answer says whether the node that gives it is in an active view.
-  server.addHook("onSend", async (_request, reply) => {
+  server.addHook("onSend", (_request, reply, _payload, done) => {
     void reply.header(PHASE_HEADER, facade.status.phase);
+ done();
   });
   writeDownChanges(server, facade);
   await server.register(

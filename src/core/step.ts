@@ -3,8 +3,9 @@ import type { ErrorBody, Refusal } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { CommandInput, CoreInput, CoreRequest, Effect, RequestId, Stamp, WeightsInput } from "../model/inputs.ts";
 import { configure } from "./commands/configure.ts";
+import { NO_REACTION } from "./commands/handler.ts";
 import type { Reaction } from "./commands/handler.ts";
-import { StepContext } from "./context/context.ts";
+import { clusterTimeAt, StepContext } from "./context/context.ts";
 import type { OwnerChange } from "./context/context.ts";
 import { reactToConnectivity } from "./inputs/connectivity.ts";
 import { reactToDue } from "./inputs/due.ts";
@@ -138,6 +139,11 @@ function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command }: 
   const outcome = { requestId, error: failure, duplicate: false, note: null };
   // Without a view this is a replay of the log: what runs is not known, and nothing is ordered.
   if (reaction === null || state.tables.view.get(ONLY) === undefined) return { ...NOTHING, changes, outcome };
+  if (reaction === NO_REACTION) {
+    state.begin("react");
+    finish(state, stamp);
+    return { ...NOTHING, changes, outcome };
+  }
 
   try {
     const { effects, events, ownerChanges, requests, note } = react(state, stamp, reaction);
@@ -167,13 +173,7 @@ function react(
   serveAll(context);
   for (const id of [...context.relieved].sort((left, right) => left - right)) settleDrain(context, id);
   for (const id of [...context.returning].sort((left, right) => left - right)) settleFailback(context, id);
-  state.tables.position.put(ONLY, {
-    epoch: stamp.epoch,
-    index: stamp.index,
-    clusterTimeMs: context.now,
-    wallTimeMs: stamp.wallTimeMs,
-  });
-  state.commit();
+  finish(state, stamp);
   return {
     effects: context.effects,
     events: context.events,
@@ -181,6 +181,13 @@ function react(
     requests: context.requests,
     note,
   };
+}
+
+/** Ends the second half of a step: the state stands at this entry. */
+function finish(state: ClusterState, stamp: Stamp): void {
+  const { epoch, index, wallTimeMs } = stamp;
+  state.tables.position.put(ONLY, { epoch, index, clusterTimeMs: clusterTimeAt(state, stamp), wallTimeMs });
+  state.commit();
 }
 
 /**

@@ -127,15 +127,18 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
   server.decorateRequest("caller", null);
   server.decorateRequest("shown", null);
   server.decorateRequest("behind", null);
-  server.addHook("onRequest", async (request, reply) => {
-    await authorize(request, options, attempts);
-    if (request.caller !== null) allowWhile(reply.raw, () => isStillAllowed(request, options));
+  // Hooks that every request passes take callbacks: a promise would cost more than they do.
+  server.addHook("onRequest", (request, reply, done) => {
+    if (needsNoProof(request)) return done();
+    authorize(request, options, attempts).then(() => {
+      if (request.caller !== null) allowWhile(reply.raw, () => isStillAllowed(request, options));
+      done();
+    }, done);
   });
   // An answer that stays in this process is neither written nor read again.
-  server.addHook("preSerialization", async ({ behind }, _reply, payload) => {
-    if (behind === null) return payload;
-    behind.answer = payload;
-    return null;
+  server.addHook("preSerialization", ({ behind }, _reply, payload, done) => {
+    if (behind !== null) behind.answer = payload;
+    done(null, behind === null ? payload : null);
   });
   server.setErrorHandler(async (error, _request, reply) => {
     const found = toMusterError(error);
@@ -221,17 +224,22 @@ export function addressOf(request: FastifyRequest): string | null {
   return local.has(socket) || logins.has(socket) ? null : (socket.remoteAddress ?? "");
 }
 
+/** Whether it asks for what is for all, or came through the socket of root. @throws MusterError MUSTER_OTHER_SITE */
+function needsNoProof(request: FastifyRequest): boolean {
+  if (request.routeOptions.config.isForAll === true) return true;
+  request.behind = asking.getStore() ?? null;
+  const from = request.behind?.request ?? request;
+  refuseOtherSites(from);
+  return local.has(from.socket);
+}
+
 /**
- * The one check before every handler: who asks, and whether that one may. Over TCP a token or a certificate is needed;
+ * The check of all other requests: who asks, and whether that one may. Over TCP a token or a certificate is needed;
  * it also keeps out pages that a browser on this machine shows.
  */
 async function authorize(request: FastifyRequest, options: HttpServerOptions, attempts: Attempts): Promise<void> {
   const { token, isOpen, callerOf } = options;
-  if (request.routeOptions.config.isForAll === true) return;
-  request.behind = asking.getStore() ?? null;
   const from = request.behind?.request ?? request;
-  refuseOtherSites(from);
-  if (local.has(from.socket)) return;
   const connection = from.socket as Partial<TLSSocket>;
   if (connection.encrypted === true && isOpen(request.url)) return;
   const login = (await logins.get(from.socket)) ?? null;

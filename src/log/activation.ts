@@ -137,7 +137,7 @@ function createView(
     acknowledged: new Map(acknowledged),
     answers: "group",
     ahead: new Map(),
-    hashes: new Map(),
+    hashes: [],
     newestHash: null,
     expectedHash: null,
     tickNumber: 0,

@@ -2,11 +2,10 @@ import type { EntryBody, LogEntry, LogMessage, Origin } from "./types.ts";
 
 /** How messages and entries are written: JSON, checked on the way in as far as the log relies on it. */
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function encodeMessage(message: LogMessage): Uint8Array {
-  return encoder.encode(JSON.stringify(message));
+  return Buffer.from(JSON.stringify(message));
 }
 
 /** @throws SyntaxError for what is not JSON, TypeError for what is not a message */

@@ -6,7 +6,7 @@ import { AHEAD_MAX, confirm, flush, noteAnswer, resendOverdue } from "./direct.t
 import { takeInOthers, startForming } from "./proposing.ts";
 import { finishReads, askAgain } from "./reads.ts";
 import type { LogState, View, Way } from "./state.ts";
-import { clusterNowMs, isOrderer, persist, send, sendDirectly } from "./state.ts";
+import { clusterNowMs, isOrderer, persist, send } from "./state.ts";
 import { settledWeights } from "./times.ts";
 import type { EntryBody, LogEntry, LogMessage, Origin } from "./types.ts";
 import { PENDING_ENTRIES_MAX } from "./types.ts";
@@ -52,7 +52,8 @@ export function resubmitRequests(state: LogState): void {
 }
 
 function submit(state: LogState, view: View, durable: boolean, number: number, payload: string): void {
-  const origin: Origin = { ...state.options.self, number };
+  const { node, incarnation } = state.options.self;
+  const origin: Origin = { node, incarnation, number };
   // They are kept in the order of their numbers.
   const lowest = durable ? state.requests.keys().next().value! : 0;
   if (isOrderer(state)) order(state, view, durable, origin, lowest, payload);
@@ -130,7 +131,7 @@ export function receive(state: LogState, view: View, entries: readonly LogEntry[
   if (durable.length > 0) {
     const index = durable.at(-1)!.index;
     persist(state, { append: durable }, () => {
-      if (state.view === view) sendAcknowledge(state, view, index);
+      if (state.view === view) sendAcknowledge(state, view, index, durable);
     });
   }
   if (hole) startForming(state, "an entry is missing");
@@ -155,12 +156,23 @@ function* withThoseAhead(view: View, entries: readonly LogEntry[]): Generator<Lo
   if (view.ahead.size > 0) for (const index of view.ahead.keys()) if (index <= view.appended) view.ahead.delete(index);
 }
 
-/** An acknowledgement goes the way that the entries came, because the other one may be closed. */
-export function sendAcknowledge(state: LogState, view: View, index: number): void {
+/**
+ * An acknowledgement goes the way that the entries came, because the other one may be closed.
+ *
+ * @param entries those that it is the first to acknowledge
+ */
+export function sendAcknowledge(state: LogState, view: View, index: number, entries: readonly LogEntry[] = []): void {
   view.durableIndex = Math.max(view.durableIndex, index);
   const message = { kind: "acknowledge", epoch: view.epoch, index } as const;
-  if (view.answers === "direct") sendDirectly(state, message);
+  if (view.answers === "direct") state.effects.push({ kind: "sendDirectly", message, awaitedBy: waiting(view, entries) });
   else send(state, message);
+}
+
+/** The orderer sends the next entries when these are committed, and the nodes that asked for them answer then. */
+function waiting(view: View, entries: readonly LogEntry[]): NodeId[] {
+  const nodes = [view.install.orderer.node];
+  for (const { origin } of entries) if (origin !== null && !nodes.includes(origin.node)) nodes.push(origin.node);
+  return nodes;
 }
 
 export function onAcknowledge(
@@ -300,9 +312,8 @@ function endLearning(state: LogState, view: View): void {
 export function onStepped(state: LogState, index: number, hash: string): void {
   const { view } = state;
   if (view === null) return;
-  view.hashes.set(index, hash);
   view.newestHash = { index, value: hash };
-  if (view.hashes.size > HASHES_KEPT) view.hashes.delete(view.hashes.keys().next().value!);
+  view.hashes[index % HASHES_KEPT] = view.newestHash;
   compareHash(state, view);
 }
 
@@ -312,16 +323,18 @@ export function onOrdererHash(
   hash: { readonly index: number; readonly value: string } | null,
 ): void {
   if (hash === null) return;
-  view.expectedHash = hash;
+  // A member that is always a little behind would never reach the newest one.
+  view.expectedHash ??= hash;
   compareHash(state, view);
 }
 
 function compareHash(state: LogState, view: View): void {
   const expected = view.expectedHash;
-  if (expected === null || view.stepped < expected.index) return;
-  const own = view.hashes.get(expected.index);
+  // Entries that are given to the core together come back one by one.
+  if (expected === null || (view.newestHash?.index ?? -1) < expected.index) return;
+  const own = view.hashes[expected.index % HASHES_KEPT];
   view.expectedHash = null;
-  if (own !== undefined && own !== expected.value) {
+  if (own?.index === expected.index && own.value !== expected.value) {
     state.effects.push({
       kind: "leave",
       cause: "diverged",

@@ -142,8 +142,8 @@ export interface View {
   answers: Way;
   /** Came past the group before those that precede them. */
   readonly ahead: Map<number, LogEntry>;
-  /** State hashes of this node by index, newest last, and the orderer's that is still to be compared. */
-  readonly hashes: Map<number, string>;
+  /** State hashes of this node in a ring by index, and the orderer's that is still to be compared. */
+  readonly hashes: { readonly index: number; readonly value: string }[];
   newestHash: { readonly index: number; readonly value: string } | null;
   expectedHash: { readonly index: number; readonly value: string } | null;
 

@@ -256,7 +256,7 @@ export type LogEffect =
    * To all members, this one included, past the group's order; only where {@link LogOptions.direct} says that there is
    * such a way.
    */
-  | { readonly kind: "sendDirectly"; readonly message: LogMessage }
+  | { readonly kind: "sendDirectly"; readonly message: LogMessage; readonly awaitedBy?: readonly NodeId[] }
   /** Answer with `persisted` once it is on the disk. */
   | { readonly kind: "persist"; readonly ticket: number; readonly write: LogWrite }
   /** Everything up to `sequence` is committed: remember it when convenient. */

@@ -26,7 +26,7 @@ export interface ReplicaEnvironment<Result> {
   utcOffsetMinutes?(): number;
   multicast(payload: Uint8Array): void;
   /** Past the group's order ({@link Engine.datagram}); absent where the engine has no such way. */
-  datagram?(payload: Uint8Array): void;
+  datagram?(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void;
   /** `done` gets the reply, or null when there is none. */
   fetch(from: Member, request: Uint8Array, done: (reply: Uint8Array | null) => void): void;
   write(write: DurableWrite, done: (error: Error | null) => void): void;

@@ -241,11 +241,12 @@ export class ClusterNode {
 
   #submitQueued(): void {
     if (this.#replica.status.phase !== "active") return;
+    const { node, incarnation } = this.#self;
     const queued = this.#queued;
     this.#queued = [];
     for (const { ticket, command, done } of queued) {
       const number = ++this.#lastRequestNumber;
-      const input: CommandInput = { kind: "command", requestId: { ...this.#self, number }, command };
+      const input: CommandInput = { kind: "command", requestId: { node, incarnation, number }, command };
       this.#commands.set(number, { ticket, done });
       this.#replica.request(true, number, JSON.stringify(input));
     }

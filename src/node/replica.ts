@@ -155,7 +155,7 @@ export class Replica<Result> {
         for (const piece of this.#fragmenter.cut(encodeMessage(effect.message))) environment.multicast(piece);
         return;
       case "sendDirectly":
-        return this.#sendDirectly(effect.message);
+        return this.#sendDirectly(effect);
       case "persist":
         this.#tellLeaseOfWeights(effect.write);
         return environment.write(this.#durableWrite(effect.write), (error) => {
@@ -211,10 +211,10 @@ export class Replica<Result> {
     }
   }
 
-  #sendDirectly(message: LogMessage): void {
+  #sendDirectly({ message, awaitedBy }: Extract<LogEffect, { kind: "sendDirectly" }>): void {
     const payload = encodeMessage(message);
     this.#ownDatagrams.set(payload, message);
-    this.#environment.datagram?.(payload);
+    this.#environment.datagram?.(payload, awaitedBy);
   }
 
   /** What came with an INSTALL was told with it. */

@@ -1,6 +1,7 @@
 /** The one clock of durations: settings of the time of day move none of them. */
 
-const NS_PER_US = 1_000n;
+const NS_PER_US = 1_000;
+const US_PER_SECOND = 1_000_000;
 
 /** CLOCK_MONOTONIC in nanoseconds, as the kernel and programs in it read it. */
 export function monotonicNs(): bigint {
@@ -12,7 +13,9 @@ export function monotonicNs(): bigint {
  * the same in another.
  */
 export function monotonicMs(): number {
-  return Number(monotonicNs() / NS_PER_US) / 1_000;
+  // Read several times for each entry of the log: big integers would be garbage each time.
+  const time = process.hrtime();
+  return (time[0] * US_PER_SECOND + Math.floor(time[1] / NS_PER_US)) / 1_000;
 }
 
 /** How far local time is from UTC now, in minutes, east positive. */

@@ -8,6 +8,7 @@ import type { ClusterEvent, OwnEventName } from "../model/events.ts";
 import { compareOrdinalIds } from "../model/identifiers.ts";
 import { EventFigures } from "./event-figures.ts";
 import type { NodeAnswered, OtherNodes } from "./other-nodes.ts";
+import { RepeatedChanges } from "./repeated-changes.ts";
 
 /** Events that were asked for. */
 export interface EventPage {
@@ -46,6 +47,7 @@ const OWN_EVENTS_MAX = 100;
 export class EventLog {
   readonly #options: EventLogOptions;
   readonly figures = new EventFigures();
+  readonly repeated = new RepeatedChanges((text) => this.own("Asked", text));
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   #state: ClusterState | null = null;
   /** The newest of the log that listeners were told. */

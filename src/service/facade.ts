@@ -39,7 +39,7 @@ export interface ServiceFacade {
   /** How other machines become nodes. */
   readonly joining: Pick<Joining, "issue" | "admit">;
   readonly history: Pick<ServiceHistory, "list" | "find" | "at" | "failovers"> & {
-    readonly events: Pick<EventLog, "list" | "listen" | "own" | "figures">;
+    readonly events: Pick<EventLog, "list" | "listen" | "own" | "figures" | "repeated">;
   };
   /** What the programs of roles wrote, on all nodes. */
   readonly output: Pick<OutputOfNodes, "list" | "follow">;

@@ -186,6 +186,7 @@ export class ServiceHistory {
   }
 
   close(): Promise<void> {
+    this.events.repeated.flush();
     return this.#store.close();
   }
 }

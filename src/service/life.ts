@@ -277,7 +277,7 @@ function environmentOf(
     clock: () => ({ nowMs: monotonicMs(), wallTimeMs: Date.now() }),
     utcOffsetMinutes,
     multicast: (payload) => engine.multicast(payload),
-    ...(engine.datagram === undefined ? {} : { datagram: (payload: Uint8Array) => engine.datagram!(payload) }),
+    ...(engine.datagram === undefined ? {} : { datagram: engine.datagram.bind(engine) }),
     fetch: (from, request, done) => {
       engine.fetch(from, request, FETCH_TIMEOUT_MS).then(done, () => done(null));
     },

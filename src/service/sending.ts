@@ -31,25 +31,25 @@ export async function sendCommand(
     throw new MusterError("MUSTER_LIMIT", { what: "One command", limit: `${COMMAND_BYTES_MAX} bytes` });
   const askedAtMs = monotonicMs();
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => {
-      clearTimeout(timer);
-      clearInterval(look);
-      reject(
-        node.forget(ticket)
-          ? new MusterError("MUSTER_NO_QUORUM", { reason: reason() })
-          : new MusterError("MUSTER_TIMEOUT", { timeoutMs }),
-      );
-    };
-    const timer = setTimeout(giveUp, timeoutMs);
-    const look = setInterval(() => {
-      if (view.isHopeless(askedAtMs) && node.isQueued(ticket)) giveUp();
-    }, LOOK_AGAIN_MS);
+    let timer: NodeJS.Timeout | undefined;
+    let isAnswered = false;
+    // Before any timer is set: it throws when too many are under way.
     const ticket = node.command(command, (outcome) => {
+      isAnswered = true;
       clearTimeout(timer);
-      clearInterval(look);
       if (outcome.error === null) resolve(outcome);
       else reject(MusterError.fromBody(outcome.error));
     });
+    const wait = (leftMs: number): void => {
+      timer = setTimeout(look, node.isQueued(ticket) ? Math.min(leftMs, LOOK_AGAIN_MS) : leftMs);
+    };
+    const look = (): void => {
+      const leftMs = askedAtMs + timeoutMs - monotonicMs();
+      if (leftMs > 0 && !(node.isQueued(ticket) && view.isHopeless(askedAtMs))) wait(leftMs);
+      else if (node.forget(ticket)) reject(new MusterError("MUSTER_NO_QUORUM", { reason: reason() }));
+      else reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs }));
+    };
+    if (!isAnswered) wait(timeoutMs);
   });
 }
 

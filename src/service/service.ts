@@ -9,7 +9,7 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
-import type { LeaseView, NodeTypes } from "../model/views.ts";
+import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import { Secrets } from "../security/secrets.ts";
@@ -314,6 +314,8 @@ export class ClusterService implements ServiceFacade {
 
   command(given: Command, timeoutMs: number): Promise<CommandOutcome> {
     const life = this.#current();
+    // Keys have no secrets, no types, and nothing that only a node can check.
+    if (given.verb === "database.batch") return this.#send(life, given, timeoutMs);
     const agent = this.agents.missing(given);
     if (agent !== null)
       return this.agents
@@ -380,9 +382,7 @@ export class ClusterService implements ServiceFacade {
 
   readonly information: ServiceFacade["information"] = (node) => this.#questions.ask(node, "information");
 
-  loadTypes(nodeName: string): Promise<NodeTypes | null> {
-    return this.#questions.ask<NodeTypes>(nodeName, "types");
-  }
+  readonly loadTypes: ServiceFacade["loadTypes"] = (node) => this.#questions.ask(node, "types");
 
   readonly crash: ServiceFacade["crash"] = (node) => this.#questions.ask(node, "crash");
 

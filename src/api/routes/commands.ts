@@ -66,8 +66,9 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
       url: route.url,
       config: { needs: declaration.isOperation === true ? "Operate" : "Full" },
       // Without a body all its fields are left out.
-      preValidation: async (request) => {
+      preValidation: (request, _reply, done) => {
         if (hasBody) request.body ??= {};
+ done();
       },
       schema: {
         operationId: route.operationId,

@@ -59,8 +59,10 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
       field: "verb",
       problem: `'${String(verb)}' is not a command`,
     });
-  refuseOnHold(configuring.state, command as Command);
   const handler: Handlers[Verb] = handlers[verb];
+  // Keys have nothing to do with roles, and there may be thousands of batches a second.
+  if (verb === "database.batch") return handler(configuring, command);
+  refuseOnHold(configuring.state, command as Command);
   const reactions = commandsFor(configuring.state, command as Command).map((one) =>
     handler(configuring, one as CommandOf<Verb>),
   );

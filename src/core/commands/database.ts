@@ -5,6 +5,7 @@ import { BATCH_OPERATIONS_MAX, KEYS_MAX, KEY_LENGTH_MAX, VALUE_LENGTH_MAX } from
 import { compareText } from "../state/order.ts";
 import { requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 export const databaseHandlers = {
@@ -23,7 +24,7 @@ function configureBatch({ state }: Configuring, command: CommandOf<"database.bat
     checkKey(operation.key, `${field}.key`);
     apply(state, operation, position + 1, field);
   }
-  return () => null;
+  return NO_REACTION;
 }
 
 /** Earlier operations of the batch are seen by later ones. */

@@ -35,3 +35,6 @@ export function sayChanged(
 export function renamed(before: string, name: string): string {
   return name === before ? "" : ` Its name is now '${name}'.`;
 }
+
+/** Of a command that changes nothing of what runs: its step does not look at any role. */
+export const NO_REACTION: Reaction = () => null;

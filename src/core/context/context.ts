@@ -32,6 +32,11 @@ export interface EventFields {
   readonly cause?: EventId | null;
 }
 
+/** Cluster time of the step of an entry; it never goes back. */
+export function clusterTimeAt(state: ClusterState, stamp: Stamp): number {
+  return Math.max(stamp.clusterTimeMs, state.tables.position.get(ONLY)?.clusterTimeMs ?? 0);
+}
+
 /** One step while it reacts: the state, the entry, and what the step has ordered and said so far. */
 export class StepContext {
   readonly state: ClusterState;
@@ -57,7 +62,7 @@ export class StepContext {
   constructor(state: ClusterState, stamp: Stamp) {
     this.state = state;
     this.stamp = stamp;
-    this.now = Math.max(stamp.clusterTimeMs, state.tables.position.get(ONLY)?.clusterTimeMs ?? 0);
+    this.now = clusterTimeAt(state, stamp);
   }
 
   /** The entry itself, as a cause. */

@@ -33,7 +33,14 @@ export function subtractHash(left: Hash, right: Hash): Hash {
 }
 
 export function printHash(hash: Hash): string {
-  return (hash.high >>> 0).toString(16).padStart(8, "0") + (hash.low >>> 0).toString(16).padStart(8, "0");
+  return printLane(hash.high) + printLane(hash.low);
+}
+
+/** A hash is printed after every entry, and `toString(16)` is slow for numbers of this size. */
+const BYTES = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+function printLane(lane: number): string {
+  return BYTES[lane >>> 24]! + BYTES[(lane >>> 16) & 0xff]! + BYTES[(lane >>> 8) & 0xff]! + BYTES[lane & 0xff]!;
 }
 
 /** Every bit of the input reaches every bit of the result. */

@@ -140,10 +140,11 @@ export class ClusterState {
   }
 
   #takeChanged(): Changeable[] {
-    const changed = this.#guard.changed.splice(0);
-    return changed.length < 2
-      ? changed
-      : changed.sort((left, right) => tablePlaces.get(left.name)! - tablePlaces.get(right.name)!);
+    const { changed } = this.#guard;
+    this.#guard.changed = [];
+    // Sorting is costly even for two, and most are in order.
+    const isSorted = changed.every((table, at) => at === 0 || compareTables(changed[at - 1]!, table) < 0);
+    return isSorted ? changed : changed.sort(compareTables);
   }
 
   /**
@@ -343,6 +344,10 @@ export class ClusterState {
       deadlines.set(deadlineKey("view", key), after?.inventoryDeadlineMs ?? null);
     };
   }
+}
+
+function compareTables(left: Changeable, right: Changeable): number {
+  return tablePlaces.get(left.name)! - tablePlaces.get(right.name)!;
 }
 
 /** The first instance of a role, web#1, is the role itself. */

@@ -19,7 +19,7 @@ export interface PhaseGuard {
   /** Sum of the hashes of all tables: it costs what a step changed, not what there is. */
   sum: Hash;
   /** Tables that the step has changed, in the order of their first change. */
-  readonly changed: Changeable[];
+  changed: Changeable[];
   /** Hears of each record that a step has changed, for those who are told of changes; no decision depends on it. */
   observer: Observer | null;
 }
@@ -45,8 +45,6 @@ type Before<Row> = Row | undefined;
 /** Called for every change and, with the sides swapped, when a change is taken back. */
 type Hook<Row> = (before: Row | undefined, after: Row | undefined, key: string) => void;
 
-const hashes = new WeakMap<object, Hash>();
-
 /**
  * Immutable records by key. While a step runs, the table remembers what each changed record was
  * before: that gives roll-back, the list of changes, and a hash that costs only what changed.
@@ -58,6 +56,8 @@ export class Table<Row extends object> {
   #rows: SharedMap<Row>;
   #hash: Hash;
   #before = new Map<string, Before<Row>>();
+  /** Of the records as they were last committed or loaded; a fork works out those that it needs. */
+  readonly #hashes = new Map<string, Hash>();
   #hook: Hook<Row> | null = null;
 
   constructor(
@@ -139,12 +139,14 @@ export class Table<Row extends object> {
       if (before === after) continue;
       this.#guard.observer?.(this.name, key, before, after);
       const value = after === undefined ? null : JSON.stringify(after);
-      if (before !== undefined) hash = subtractHash(hash, this.#hashOf(key, before, null));
-      if (after !== undefined) hash = addHash(hash, this.#hashOf(key, after, value));
+      if (before !== undefined) hash = subtractHash(hash, this.#hashes.get(key) ?? this.#hashOf(key, JSON.stringify(before)));
+      if (value === null) this.#hashes.delete(key);
+ else hash = addHash(hash, this.#keepHash(key, value));
       changes.push({ key, value });
     }
     this.#setHash(hash);
-    this.#before.clear();
+    // To clear a map that has lived long leaves garbage that only a full collection removes.
+    this.#before = new Map();
     return changes;
   }
 
@@ -167,7 +169,7 @@ export class Table<Row extends object> {
   recomputeHash(): Hash {
     let sum = ZERO_HASH;
     for (const key of this.#rows.keys()) {
-      sum = addHash(sum, hashText(`${this.name}\u0000${key}\u0000${JSON.stringify(this.#rows.get(key))}`));
+      sum = addHash(sum, this.#hashOf(key, JSON.stringify(this.#rows.get(key))));
     }
     return sum;
   }
@@ -176,7 +178,7 @@ export class Table<Row extends object> {
   load(rows: Iterable<readonly [string, Row]>): void {
     for (const [key, row] of rows) {
       this.#rows.set(key, row);
-      if (!this.#guard.rehearses) this.#setHash(addHash(this.#hash, this.#hashOf(key, row, null)));
+      if (!this.#guard.rehearses) this.#setHash(addHash(this.#hash, this.#keepHash(key, JSON.stringify(row))));
       this.#hook?.(undefined, row, key);
     }
   }
@@ -202,12 +204,13 @@ export class Table<Row extends object> {
     this.#before.set(key, before);
   }
 
-  #hashOf(key: string, row: Row, json: string | null): Hash {
-    let hash = hashes.get(row);
-    if (hash === undefined) {
-      hash = hashText(`${this.name}\u0000${key}\u0000${json ?? JSON.stringify(row)}`);
-      hashes.set(row, hash);
-    }
+  #hashOf(key: string, json: string): Hash {
+    return hashText(`${this.name}\u0000${key}\u0000${json}`);
+  }
+
+  #keepHash(key: string, json: string): Hash {
+    const hash = this.#hashOf(key, json);
+    this.#hashes.set(key, hash);
     return hash;
   }
 

@@ -4,6 +4,7 @@ import { isIPv6 } from "node:net";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { DATAGRAM_BYTES_MAX } from "../contract.ts";
 import { DatagramCipher } from "./datagram-cipher.ts";
+import { Paced } from "./paced.ts";
 
 export interface DatagramOptions {
   /** Of the cluster. */
@@ -23,12 +24,15 @@ interface Surroundings {
 
 /** A burst of entries is to find room while the loop is busy. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
+/** Between two messages to members that do not wait for them: each costs as much as several updates. */
+const UNAWAITED_MS = 10;
 
 /** Small messages from each member to each other, past corosync: no token is waited for, and nothing is promised. */
 export class Datagrams {
   readonly #options: DatagramOptions & Surroundings;
   readonly #cipher: DatagramCipher;
   readonly #sockets = new Map<"IPv4" | "IPv6", Socket>();
+  readonly #unawaited = new Paced(UNAWAITED_MS);
   #members: readonly Member[] = [];
 
   constructor(options: DatagramOptions & Surroundings) {
@@ -57,13 +61,22 @@ export class Datagrams {
     this.#members = members;
   }
 
-  /** To all other members; one that is too long is lost, like any other. */
-  send(payload: Uint8Array): void {
+  /**
+   * To all other members; one that is too long is lost, like any other.
+   *
+   * @param awaitedBy see `Engine.datagram`
+   */
+  send(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void {
     if (payload.length > DATAGRAM_BYTES_MAX) return;
-    const message = this.#cipher.seal(payload);
-    for (const { node } of this.#members) {
-      if (node !== this.#options.self.node) this.#sendTo(this.#options.addressesOf(node), message);
-    }
+    // Encrypted once, and not at all if nobody gets it.
+    let message: Buffer | undefined;
+    const sendWhere = (isAwaited: boolean): void => {
+      for (const { node } of this.#members)
+        if (node !== this.#options.self.node && (awaitedBy?.includes(node) ?? true) === isAwaited)
+          this.#sendTo(this.#options.addressesOf(node), (message ??= this.#cipher.seal(payload)));
+    };
+    sendWhere(true);
+    if (awaitedBy !== undefined) this.#unawaited.give(() => sendWhere(false));
   }
 
   /** What the machine refuses to send one way goes the next; what gets lost on its way is lost. */

@@ -89,7 +89,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   readonly #options: CorosyncEngineOptions;
   readonly #transfer: Transfer | null;
   readonly #datagrams: Datagrams | null;
-  readonly datagram?: (payload: Uint8Array) => void;
+  readonly datagram?: NonNullable<Engine["datagram"]>;
   #thread: CorosyncThread | null = null;
   #listener: EngineListener | null = null;
   #started: { resolve: () => void; reject: (error: MusterError) => void } | null = null;
@@ -127,7 +127,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
             onDatagram: (from, payload) => this.#isOver || this.#listener?.onDatagram?.(from, payload),
             onNotice: (text) => this.#notice(text),
           });
-    if (this.#datagrams !== null) this.datagram = (payload) => this.#sendDatagram(payload);
+    if (this.#datagrams !== null) this.datagram = (payload, awaitedBy) => this.#sendDatagram(payload, awaitedBy);
   }
 
   /**
@@ -159,13 +159,13 @@ class CorosyncGroupEngine implements CorosyncEngine {
     else this.#thread?.multicast(payload);
   }
 
-  #sendDatagram(payload: Uint8Array): void {
+  #sendDatagram(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void {
     if (!this.#isMember || this.#isOver) return;
     // To this process as well, but never inside of what it is doing now.
     setImmediate(() => {
       if (this.#isMember && !this.#isOver) this.#listener?.onDatagram?.(this.self, payload);
     });
-    if (!this.#isAlone) this.#datagrams?.send(payload);
+    if (!this.#isAlone) this.#datagrams?.send(payload, awaitedBy);
   }
 
   listenOn(addresses: readonly string[]): void {
