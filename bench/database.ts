@@ -1,11 +1,15 @@
 import { closeSync, fdatasyncSync, mkdirSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Lab } from "../src/lab/lab.ts";
+import type { Lab, LabHost } from "../src/lab/lab.ts";
 import { standardNetworks } from "../src/lab/plan.ts";
+import { activityOf, sumOf } from "../test/lab/support/activity.ts";
+import type { HostActivity } from "../test/lab/support/activity.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
-import { ETCD_STORE, MUSTER_STORE, stateFile } from "./database/stores.ts";
+import { BARE_STORE, ETCD_STORE, musterStore, stateFile } from "./database/stores.ts";
 import type { Store } from "./database/stores.ts";
+import { earlierBuild, THIS_BUILD } from "./support/builds.ts";
+import { pause } from "./support/wait.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
 import { succeed } from "./support/run.ts";
 import { quantile, spreadOf } from "./support/statistics.ts";
@@ -14,9 +18,9 @@ import type { Goal } from "./support/table.ts";
 
 /**
  * Updates of the Cluster Database beside etcd on the same machine in the same run: `sudo npm run bench:database`
- * [-- --trials 5] [-- --only etcd] [-- --json]. See docs/benchmarks.md.
+ * [-- --trials 5] [-- --only etcd] [-- --against COMMIT] [-- --json]. See docs/benchmarks.md.
  *
- * The two take turns, with a fresh cluster each time; one at a time has the machine.
+ * They take turns, with a fresh cluster each time; one at a time has the machine.
  */
 
 const ROUNDS = 5;
@@ -28,6 +32,9 @@ const RUN_LIMIT_MS = 60_000;
 const LOAD = fileURLToPath(new URL("./database/programs/load.mjs", import.meta.url));
 /** A directory on a disk: /run and /tmp may be memory, where syncing costs nothing. */
 const DISK = "/var/tmp";
+/** Processor time is counted inside the measured time, which begins when the program of the writers has started. */
+const MARGIN_MS = 300;
+const US_PER_PERCENT = 10_000;
 const SYNCS = 200;
 const MANY_WRITERS_TIMES = 2;
 
@@ -35,11 +42,25 @@ interface Measured {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  readonly processorUs: ProcessorTime;
+}
+
+/** For each update. */
+interface ProcessorTime {
+  /** All three. */
+  readonly members: number;
+  readonly leader: number;
+  readonly writers: number;
+  /** By host, process and thread. */
+  readonly threads: Readonly<Record<string, number>>;
 }
 
 needRoot();
 const options = readOptions();
-const stores = [MUSTER_STORE, ETCD_STORE].filter(({ name }) => chosen(["muster", "etcd"], options.only).includes(name));
+const known = [musterStore(THIS_BUILD), ETCD_STORE, BARE_STORE];
+const wanted = chosen(known.map(({ name }) => name), options.only);
+const stores = known.filter(({ name }) => wanted.includes(name));
+if (options.against !== null) stores.push(musterStore(earlierBuild(options.against)));
 const measured = new Map<string, Measured[]>();
 const syncs: number[] = [];
 const failures: string[] = [];
@@ -65,19 +86,7 @@ async function visit(store: Store): Promise<void> {
       const { host, kind, where } = await store.start(lab);
       syncs.push(...syncTimes(lab));
       for (const writers of WRITERS) {
-        const text = await succeed(
-          host,
-          [process.execPath, LOAD, kind, where, String(writers), String(WARM_UP_MS), String(MEASURE_MS)],
-          RUN_LIMIT_MS,
-        );
-        const { updates, seconds, latenciesMs } = JSON.parse(text) as {
-          readonly updates: number;
-          readonly seconds: number;
-          readonly latenciesMs: readonly number[];
-        };
-        if (updates === 0) throw new Error(`no update was acknowledged with ${writers} writers`);
-        const sorted = latenciesMs.toSorted((a, b) => a - b);
-        const one = { perSecond: updates / seconds, p50Ms: quantile(sorted, 0.5), p99Ms: quantile(sorted, 0.99) };
+        const one = await measure(lab, host, [kind, where, String(writers)]);
         measured.set(key(store.name, writers), [...of(store.name, writers), one]);
         talk(
           `  ${writers} writer${writers === 1 ? "" : "s"}: ${figure(one.perSecond)} a second, p50 ` +
@@ -88,6 +97,37 @@ async function visit(store: Store): Promise<void> {
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
+}
+
+async function measure(lab: Lab, leader: LabHost, words: readonly string[]): Promise<Measured> {
+  const hosts = [leader, ...lab.hosts.filter(({ name }) => name !== leader.name)];
+  const [text, activity] = await Promise.all([
+    succeed(leader, [process.execPath, LOAD, ...words, String(WARM_UP_MS), String(MEASURE_MS)], RUN_LIMIT_MS),
+    pause(WARM_UP_MS + MARGIN_MS).then(() =>
+      activityOf(hosts, (MEASURE_MS - 2 * MARGIN_MS) / 1_000, (line) => (line.includes(LOAD) ? "writers" : "member")),
+    ),
+  ]);
+  const { updates, seconds, latenciesMs } = JSON.parse(text) as {
+    readonly updates: number;
+    readonly seconds: number;
+    readonly latenciesMs: readonly number[];
+  };
+  if (updates === 0) throw new Error("no update was acknowledged");
+  const sorted = latenciesMs.toSorted((a, b) => a - b);
+  const perSecond = updates / seconds;
+  return { perSecond, p50Ms: quantile(sorted, 0.5), p99Ms: quantile(sorted, 0.99), processorUs: processorTime(activity, perSecond) };
+}
+
+/** @param hosts the leader's first */
+function processorTime(hosts: readonly HostActivity[], perSecond: number): ProcessorTime {
+  const threads = hosts.flatMap((host, place) =>
+    [...host.threads].map(([name, { busyPercent }]) => [
+      `${place === 0 ? "leader" : `follower ${place}`}/${name}`,
+      (busyPercent * US_PER_PERCENT) / perSecond,
+    ] as const),
+  );
+  const sum = (part: string): number => sumOf(threads.filter(([name]) => name.includes(part)).map(([, us]) => us));
+  return { members: sum("/member/"), leader: sum("leader/member/"), writers: sum("/writers/"), threads: Object.fromEntries(threads) };
 }
 
 /** What the disk takes for one small write and its sync, while the store idles. */
@@ -120,9 +160,53 @@ function median(values: readonly number[]): number | null {
   return values.length === 0 ? null : spreadOf(values).median;
 }
 
-function ratio(writers: number, value: (one: Measured) => number): number | null {
-  const [own, peer] = [median(of("muster", writers).map(value)), median(of("etcd", writers).map(value))];
+function ratio(writers: number, value: (one: Measured) => number, store = "muster", to = "etcd"): number | null {
+  const [own, peer] = [median(of(store, writers).map(value)), median(of(to, writers).map(value))];
   return own === null || peer === null ? null : own / peer;
+}
+
+/** A row for each store and number of writers that was measured. */
+function rowsOf(cells: (all: readonly Measured[]) => readonly string[]): string[][] {
+  return WRITERS.flatMap((writers) =>
+    stores
+      .filter(({ name }) => of(name, writers).length > 0)
+      .map(({ name }) => [`${name}, ${writers} writer${writers === 1 ? "" : "s"}`, ...cells(of(name, writers))]),
+  );
+}
+
+function spreadTable(title: string, value: (one: Measured) => number): string {
+  const rows = rowsOf((all) => {
+    const { count, min, median: middle, max } = spreadOf(all.map(value));
+    return [String(count), ...[min, middle, max].map(figure)];
+  });
+  return table(title, ["", "rounds", "min", "median", "max"], rows);
+}
+
+function processorTable(): string {
+  const parts = ["members", "leader", "writers"] as const;
+  const rows = rowsOf((all) => parts.map((part) => figure(median(all.map((one) => one.processorUs[part]))!)));
+  return table("Processor time for an update, µs, medians", ["", "all members", "the leader", "the writers"], rows);
+}
+
+function ratioTable(): string {
+  const pairs = stores.filter(({ name }) => name !== "muster").map(({ name }) => ["muster", name]);
+  const rows = [...pairs, [BARE_STORE.name, "etcd"]].flatMap(([store, to]) => {
+    const ratios = [
+      ratio(64, (one) => one.perSecond, store, to),
+      ratio(64, (one) => one.processorUs.members, store, to),
+      ratio(1, (one) => one.p50Ms, store, to),
+      ratio(1, (one) => one.processorUs.members, store, to),
+    ];
+    return ratios.every((one) => one !== null) ? [[`${store} to ${to}`, ...ratios.map(figure)]] : [];
+  });
+  const heading = ["", "64 writers: updates", "members' time", "1 writer: p50", "members' time"];
+  return table("Ratios of the medians", heading, rows);
+}
+
+function syncTable(): string {
+  const sorted = syncs.toSorted((a, b) => a - b);
+  const rows = syncs.length === 0 ? [] : [["sync", String(syncs.length), ...[0.5, 0.99].map((part) => figure(quantile(sorted, part)))]];
+  return table("The disk: a write of 512 bytes and fdatasync, ms, on the disk of all", ["", "syncs", "p50", "p99"], rows);
 }
 
 function report(): string {
@@ -137,62 +221,16 @@ function report(): string {
     { name: "p50 with one writer, Muster's median to etcd's", value: ratio(1, (one) => one.p50Ms), unit: "", limit: 1 },
   ];
   if (options.json) return inJson(goals);
-  const rows = (value: (one: Measured) => number): string[][] =>
-    WRITERS.flatMap((writers) =>
-      stores.flatMap(({ name }) => {
-        const values = of(name, writers).map(value);
-        if (values.length === 0) return [];
-        const { count, min, median: middle, max } = spreadOf(values);
-        return [
-          [`${name}, ${writers} writer${writers === 1 ? "" : "s"}`, String(count), ...[min, middle, max].map(figure)],
-        ];
-      }),
-    );
-  const heading = ["", "rounds", "min", "median", "max"];
-  const sync =
-    syncs.length === 0
-      ? []
-      : [
-          [
-            "sync",
-            String(syncs.length),
-            figure(
-              quantile(
-                syncs.toSorted((a, b) => a - b),
-                0.5,
-              ),
-            ),
-            figure(
-              quantile(
-                syncs.toSorted((a, b) => a - b),
-                0.99,
-              ),
-            ),
-          ],
-        ];
   return [
-    ...stores.map(({ name, setup }) => `${name}: ${setup}\n`),
-    "\n",
-    `${table(
-      "Acknowledged updates a second",
-      heading,
-      rows((one) => one.perSecond),
-    )}\n`,
-    `${table(
-      "p50 of an update, ms",
-      heading,
-      rows((one) => one.p50Ms),
-    )}\n`,
-    `${table(
-      "p99 of an update, ms",
-      heading,
-      rows((one) => one.p99Ms),
-    )}\n`,
-    table("The disk: a write of 512 bytes and fdatasync, ms, on the disk of both", ["", "syncs", "p50", "p99"], sync),
-    "\n",
-    goalLines(goals),
-    ...failures.map((failure) => `FAILED        ${failure}\n`),
-  ].join("");
+    stores.map(({ name, setup }) => `${name}: ${setup}\n`).join(""),
+    spreadTable("Acknowledged updates a second", (one) => one.perSecond),
+    spreadTable("p50 of an update, ms", (one) => one.p50Ms),
+    spreadTable("p99 of an update, ms", (one) => one.p99Ms),
+    processorTable(),
+    ratioTable(),
+    syncTable(),
+    goalLines(goals) + failures.map((failure) => `FAILED        ${failure}\n`).join(""),
+  ].join("\n");
 }
 
 function inJson(goals: readonly Goal[]): string {

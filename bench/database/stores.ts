@@ -1,10 +1,13 @@
+import { once } from "node:events";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { Build } from "../support/builds.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { apiOf, formCluster, socketOf, viewOf } from "../failover/muster.ts";
 import { succeed } from "../support/run.ts";
 import { until } from "../support/wait.ts";
 
-/** What is compared: two stores of three members each, on hosts of a lab, with their files on the same disk. */
+/** What is compared: stores of three members each, on hosts of a lab, with their files on the same disk. */
 
 export interface Store {
   readonly name: string;
@@ -17,12 +20,13 @@ const LIMIT_MS = 90_000;
 const TOOL_LIMIT_MS = 15_000;
 const CLIENT_PORT = 2_379;
 const PEER_PORT = 2_380;
+const BARE = fileURLToPath(new URL("./programs/bare.mjs", import.meta.url));
 
-export const MUSTER_STORE: Store = {
-  name: "muster",
+export const musterStore = (build: Build): Store => ({
+  name: build.name,
   setup: "Muster, profile standard, three nodes on corosync; writers on the orderer's host, over its Unix socket",
   async start(lab) {
-    await formCluster(lab, "standard");
+    await formCluster(lab, "standard", build);
     let orderer: string | null = null;
     await until("there is an orderer", LIMIT_MS, async () => {
       orderer = (await viewOf(lab, "n1"))?.orderer ?? null;
@@ -33,6 +37,21 @@ export const MUSTER_STORE: Store = {
       body: { operations: [{ operation: "set", key: "bench/0", value: { type: "number", value: 0 } }] },
     });
     return { host: lab.host(orderer!), kind: "muster", where: socketOf(lab, orderer!) };
+  },
+});
+
+export const BARE_STORE: Store = {
+  name: "bare node",
+  setup: "no store, but a limit: three processes of Node that only take updates over HTTP, pass them on and sync them",
+  async start({ hosts }) {
+    const [first, ...others] = hosts;
+    const where = join(first!.stateDirectory, "bare.sock");
+    for (const host of hosts) {
+      const words = host === first ? [where, ...others.map(addressOf)] : [];
+      const child = host.spawn([process.execPath, BARE, "/var/lib/muster/bare", ...words]);
+      await once(child.stdout!, "data", { signal: AbortSignal.timeout(TOOL_LIMIT_MS) });
+    }
+    return { host: first!, kind: "muster", where };
   },
 };
 

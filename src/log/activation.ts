@@ -155,7 +155,7 @@ function createView(
     clusterBaseMs: entryZero.clusterTimeMs,
     activeSinceMs: nowMs,
     outbox: [],
-    sentDurably: { index: 0, atMs: nowMs },
+    round: { index: 0, atMs: nowMs, entries: 0, expected: 0 },
     direct: createDirect(),
     ordered: new Map(),
     readsWaiting: [],

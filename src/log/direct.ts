@@ -1,4 +1,5 @@
 import type { Member, NodeId } from "../model/identifiers.ts";
+import { isGathering } from "./gathering.ts";
 import type { Direct, LogState, View } from "./state.ts";
 import { send, sendDirectly } from "./state.ts";
 import type { LogEntry, LogMessage } from "./types.ts";
@@ -26,9 +27,6 @@ const PROVEN_ENTRIES = 256;
 /** A tick may be faster than the datagram before it; not so often in a row. */
 const UNANSWERED_MAX = 3;
 
-/** Longest wait for those before; a quorum takes a few milliseconds. */
-const GATHER_MS = 50;
-const GATHER_MAX = 256;
 const BACK_OFF_MIN_MS = 1_000;
 const BACK_OFF_MAX_MS = 300_000;
 
@@ -60,17 +58,14 @@ export function createDirect(): Direct {
   };
 }
 
-/**
- * Sends what was ordered, in as few messages as fit. While durable entries are on their way to the disks of a quorum,
- * those that follow wait for each other: one message and one sync then serve all of them.
- */
+/** Sends what was ordered, in as few messages as fit, unless it waits for more. */
 export function flush(state: LogState): void {
   const { view } = state;
   if (view === null || view.outbox.length === 0 || isGathering(state, view)) return;
   const { direct } = view;
   const entries = view.outbox.splice(0);
   const newest = entries.findLast(({ sequence }) => sequence !== null);
-  if (newest !== undefined) view.sentDurably = { index: newest.index, atMs: state.clock.nowMs };
+  if (newest !== undefined) view.round = { index: newest.index, atMs: state.clock.nowMs, entries: entries.length, expected: 0 };
   const bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
   const isTooMuch =
     direct.unconfirmed.length + entries.length > UNCONFIRMED_MAX ||
@@ -84,17 +79,6 @@ export function flush(state: LogState): void {
   } else {
     multicast(state, view, entries);
   }
-}
-
-function isGathering(state: LogState, view: View): boolean {
-  const { outbox, sentDurably, committedIndex } = view;
-  if (
-    sentDurably.index <= committedIndex ||
-    state.clock.nowMs - sentDurably.atMs >= GATHER_MS ||
-    outbox.length >= GATHER_MAX
-  )
-    return false;
-  return outbox.every(({ sequence, body }) => sequence !== null && body.type === "input");
 }
 
 /**

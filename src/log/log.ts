@@ -17,6 +17,7 @@ import {
   onStateFetched,
   onWaiting,
 } from "./formation.ts";
+import { onGathered } from "./gathering.ts";
 import { longestHolds } from "./holds.ts";
 import { onHeard, onOwnRead, onPresent, onRead, onReadAt, onTick, presenceTick } from "./presence.ts";
 import {
@@ -176,6 +177,9 @@ function handle(state: LogState, input: LogInput): void {
       return onClaimed(state, input.epoch, input.outcome);
     case "holds":
       return onHolds(state, input.epoch, input.holds);
+    case "gathered":
+      onGathered(state, input.index);
+      return flush(state);
     case "flush":
       return flush(state);
   }

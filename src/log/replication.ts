@@ -3,6 +3,7 @@ import type { Member, NodeId } from "../model/identifiers.ts";
 import type { Weights } from "../model/votes.ts";
 import { admitStore, isAdmitted, isViewQuorum } from "../quorum/weights.ts";
 import { AHEAD_MAX, confirm, flush, noteAnswer, resendOverdue } from "./direct.ts";
+import { expectWriters } from "./gathering.ts";
 import { takeInOthers, startForming } from "./proposing.ts";
 import { finishReads, askAgain } from "./reads.ts";
 import type { LogState, View, Way } from "./state.ts";
@@ -202,19 +203,17 @@ export function noteAcknowledged(state: LogState, view: View, node: NodeId, inde
 /** Rule 9: committed is what a quorum has on its disks. All members see the acknowledgements, so each can tell. */
 export function advanceCommit(state: LogState, view: View): void {
   const weights = state.entries.weightsInForce(state.committed);
-  // What lies beyond the entries that are here may hold new weights, which would count as well.
-  const indices = [...new Set([...view.acknowledged.values()].map((index) => Math.min(index, view.appended)))].sort(
-    (a, b) => b - a,
-  );
-  for (const index of indices) {
-    if (index <= view.committedIndex) break;
+  const before = view.committedIndex;
+  for (const acknowledged of view.acknowledged.values()) {
+    // What lies beyond the entries that are here may hold new weights, which would count as well.
+    const index = Math.min(acknowledged, view.appended);
+    if (index <= view.committedIndex) continue;
     const voters = view.voters.filter((voter) => (view.acknowledged.get(voter.node) ?? 0) >= index);
-    if (isViewQuorum(weights, voters, view.voters, view.install.claim)) {
-      view.committedIndex = index;
-      drain(state, view);
-      break;
-    }
+    if (isViewQuorum(weights, voters, view.voters, view.install.claim)) view.committedIndex = index;
   }
+  if (view.committedIndex === before) return;
+  drain(state, view);
+  if (before < view.round.index && view.round.index <= view.committedIndex) expectWriters(state, view);
 }
 
 /** Gives the core what it may see: entries in index order, durable ones only when committed. */

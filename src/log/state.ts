@@ -168,8 +168,8 @@ export interface View {
   readonly clusterBaseMs: number;
   readonly activeSinceMs: number;
   readonly outbox: LogEntry[];
-  /** The newest durable entry that was sent. */
-  sentDurably: { readonly index: number; readonly atMs: number };
+  /** The durable entries that were sent last: the newest, when, how many, and how many the next round waits for. */
+  round: { readonly index: number; readonly atMs: number; readonly entries: number; expected: number };
   readonly direct: Direct;
   readonly ordered: Map<string, number>;
   readonly readsWaiting: {

@@ -192,6 +192,7 @@ export type LogInput =
   /** A message that came past the group's order. */
   | { readonly kind: "datagram"; readonly from: Member; readonly message: LogMessage }
   | { readonly kind: "tick" }
+  | { readonly kind: "gathered"; readonly index: number }
   | { readonly kind: "persisted"; readonly ticket: number }
   /** A request of this node's own service. Durable ones are numbered 1, 2, 3… and sent again until seen in an entry. */
   | { readonly kind: "request"; readonly durable: boolean; readonly number: number; readonly payload: string }
@@ -257,6 +258,8 @@ export type LogEffect =
    * such a way.
    */
   | { readonly kind: "sendDirectly"; readonly message: LogMessage; readonly awaitedBy?: readonly NodeId[] }
+  /** For what cannot wait for a tick: the log is to get this input after a time. */
+  | { readonly kind: "remind"; readonly afterMs: number; readonly input: LogInput }
   /** Answer with `persisted` once it is on the disk. */
   | { readonly kind: "persist"; readonly ticket: number; readonly write: LogWrite }
   /** Everything up to `sequence` is committed: remember it when convenient. */

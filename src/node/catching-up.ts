@@ -1,3 +1,4 @@
+import type { DurableChange } from "../database/contract.ts";
 import type { ReplicatedLog } from "../log/log.ts";
 import type { LogCopy, LogEntry, RuntimePosition } from "../log/types.ts";
 import type { Row, StateMachine } from "./state-machine.ts";
@@ -26,6 +27,19 @@ export function answerFetch(copy: Copy, request: FetchRequest): LogReply | State
   // A later epoch may have cut what was asked for.
   if (!copy.log.mayServe(request.epoch)) return null;
   return request.what === "log" ? logFor(copy, request) : stateOf(copy);
+}
+
+/** What must be written to a database with the former rows so that it has the fetched ones. */
+export function changesBetween(former: readonly Row[], fetched: readonly Row[]): DurableChange[] {
+  const before = new Map(former.map((row) => [`${row.table} ${row.key}`, row]));
+  const changes: DurableChange[] = [];
+  for (const row of fetched) {
+    const known = before.get(`${row.table} ${row.key}`);
+    before.delete(`${row.table} ${row.key}`);
+    if (known?.value !== row.value) changes.push(row);
+  }
+  for (const row of before.values()) changes.push({ table: row.table, key: row.key, value: null });
+  return changes;
 }
 
 function logFor(

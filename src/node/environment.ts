@@ -24,6 +24,8 @@ export interface ReplicaEnvironment<Result> {
    * out.
    */
   utcOffsetMinutes?(): number;
+  /** Calls `action` once, after about this time. */
+  after(delayMs: number, action: () => void): void;
   multicast(payload: Uint8Array): void;
   /** Past the group's order ({@link Engine.datagram}); absent where the engine has no such way. */
   datagram?(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void;
@@ -69,7 +71,7 @@ export interface KeeperTimes {
 /** What the node around it needs beside. */
 export interface NodeEnvironment extends Pick<
   ReplicaEnvironment<Handled>,
-  "clock" | "utcOffsetMinutes" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily"
+  "clock" | "utcOffsetMinutes" | "after" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily"
 > {
   /** To this node's resource monitor. */
   order(order: MonitorOrder): void;

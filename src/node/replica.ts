@@ -16,7 +16,7 @@ import type {
 import type { Member } from "../model/identifiers.ts";
 import type { DueInput, Stamp, ViewInput } from "../model/inputs.ts";
 import type { Weights } from "../model/votes.ts";
-import { answerFetch } from "./catching-up.ts";
+import { answerFetch, changesBetween } from "./catching-up.ts";
 import type { FetchRequest, LogReply, StateReply } from "./catching-up.ts";
 import { CommitNotes } from "./commit-notes.ts";
 import type { ReplicaEnvironment } from "./environment.ts";
@@ -156,6 +156,8 @@ export class Replica<Result> {
         return;
       case "sendDirectly":
         return this.#sendDirectly(effect);
+      case "remind":
+        return environment.after(effect.afterMs, () => this.#step(effect.input));
       case "persist":
         this.#tellLeaseOfWeights(effect.write);
         return environment.write(this.#durableWrite(effect.write), (error) => {
@@ -293,17 +295,11 @@ export class Replica<Result> {
       (reply) => reply.position.epoch === position.epoch && reply.position.index === position.index,
     );
     if (fetched === undefined) throw new Error("no fetched state at hand");
-    const before = new Map(this.#machine.rows().map((row) => [`${row.table} ${row.key}`, row]));
+    const before = this.#machine.rows();
     this.#machine.restore(fetched.state);
     this.#applied = fetched.applied;
     if (fetched.applied < this.#rowsApplied) return;
-    const changes: { table: string; key: string; value: string | null }[] = [];
-    for (const row of this.#machine.rows()) {
-      const known = before.get(`${row.table} ${row.key}`);
-      before.delete(`${row.table} ${row.key}`);
-      if (known?.value !== row.value) changes.push(row);
-    }
-    for (const row of before.values()) changes.push({ table: row.table, key: row.key, value: null });
+    const changes = changesBetween(before, this.#machine.rows());
     // Rows that differ at the same place are what a diverged copy left behind (rule 12).
     if (changes.length === 0 && fetched.applied === this.#rowsApplied) return;
     this.#rowsApplied = fetched.applied;

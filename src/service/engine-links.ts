@@ -38,6 +38,7 @@ export class EngineLinks {
   addressesOf(id: NodeId): readonly string[] {
     const node = this.#nodes().find((one) => one.id === id);
     if (node === undefined) return [];
+    if (node.addresses.length === 1) return node.addresses;
     const isConnected = node.addresses.map((_, place) => this.#isConnected(id, [linksOf(node)[place]!]));
     return [
       ...node.addresses.filter((_, place) => isConnected[place]),

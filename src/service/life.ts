@@ -276,6 +276,7 @@ function environmentOf(
   return {
     clock: () => ({ nowMs: monotonicMs(), wallTimeMs: Date.now() }),
     utcOffsetMinutes,
+    after: (delayMs, action) => void setTimeout(() => life.over || listener.guarded(action), delayMs),
     multicast: (payload) => engine.multicast(payload),
     ...(engine.datagram === undefined ? {} : { datagram: engine.datagram.bind(engine) }),
     fetch: (from, request, done) => {

@@ -50,7 +50,7 @@ export interface SimulatedProcess {
 
 export interface ProcessEnvironment extends Pick<
   ReplicaEnvironment<unknown>,
-  "clock" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily" | "claim"
+  "clock" | "after" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily" | "claim"
 > {
   readonly slot: Slot;
   /** Does something to the world outside: not any more when the process has died, later when it has been stopped. */
@@ -244,6 +244,7 @@ export class World {
       slot,
       act,
       clock: () => this.clockOf(slot),
+      after: (delayMs, action) => this.scheduler.after(delayMs, () => this.run(slot, member, action)),
       multicast: (payload) => act(() => this.network.multicast(member, payload)),
       datagram: (payload) => act(() => this.network.datagram(member, payload)),
       fetch: (from, request, done) =>

@@ -12,7 +12,7 @@ interface Sender {
    * The newest number read of each remainder by {@link WINDOW}: an equal or a lower one was read before, or is very
    * late.
    */
-  readonly read: BigUint64Array;
+  readonly read: Float64Array;
 }
 
 /** So many may overtake one. */
@@ -23,7 +23,8 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const SALT_BYTES = 16;
 const NUMBER_BYTES = 8;
-const SALT_AT = 2 + 8;
+const INCARNATION_AT = 2;
+const SALT_AT = INCARNATION_AT + NUMBER_BYTES;
 const NUMBER_AT = SALT_AT + SALT_BYTES;
 /** Node, incarnation, salt of the sender's life, number of the message. */
 const HEADER_BYTES = NUMBER_AT + NUMBER_BYTES;
@@ -32,28 +33,28 @@ export const SEAL_BYTES = HEADER_BYTES + TAG_BYTES;
 
 export class DatagramCipher {
   readonly #clusterId: string;
-  readonly #self: Member;
   readonly #clusterKey: Buffer;
   readonly #own: Sender;
   readonly #senders = new Map<NodeId, Sender>();
-  #number = 0n;
+  /** Only the number differs from one message to the next. */
+  readonly #header = Buffer.alloc(HEADER_BYTES);
+  #number = 0;
 
   /** @param clusterKey from which each life of a node makes the key it encrypts with */
   constructor(clusterId: string, self: Member, clusterKey: Buffer) {
     this.#clusterId = clusterId;
-    this.#self = self;
     this.#clusterKey = clusterKey;
     // The salt keeps two lives apart should they have one incarnation: no key is used for the same number twice.
     const salt = randomBytes(SALT_BYTES);
     this.#own = this.#sender(self, salt);
+    this.#header.writeUInt16BE(self.node, 0);
+    writeNumber(this.#header, INCARNATION_AT, self.incarnation);
+    salt.copy(this.#header, SALT_AT);
   }
 
   seal(payload: Uint8Array): Buffer {
-    const header = Buffer.alloc(HEADER_BYTES);
-    header.writeUInt16BE(this.#self.node, 0);
-    header.writeBigUInt64BE(BigInt(this.#self.incarnation), 2);
-    this.#own.salt.copy(header, SALT_AT);
-    header.writeBigUInt64BE(++this.#number, NUMBER_AT);
+    const header = this.#header;
+    writeNumber(header, NUMBER_AT, ++this.#number);
     const cipher = createCipheriv(CIPHER, this.#own.key, nonceOf(header));
     cipher.setAAD(header);
     return Buffer.concat([header, cipher.update(payload), cipher.final(), cipher.getAuthTag()]);
@@ -63,8 +64,8 @@ export class DatagramCipher {
   senderOf(message: Buffer, members: readonly Member[]): Member | null {
     if (message.length < SEAL_BYTES) return null;
     const node = message.readUInt16BE(0);
-    const incarnation = message.readBigUInt64BE(2);
-    return members.find((member) => member.node === node && BigInt(member.incarnation) === incarnation) ?? null;
+    const incarnation = readNumber(message, INCARNATION_AT);
+    return members.find((member) => member.node === node && member.incarnation === incarnation) ?? null;
   }
 
   /** @returns null for what this member did not encrypt, and for what was read before */
@@ -73,14 +74,16 @@ export class DatagramCipher {
     const known = this.#senders.get(from.node);
     const isKnown = known !== undefined && known.incarnation === from.incarnation && known.salt.equals(salt);
     const sender = isKnown ? known : this.#sender(from, Buffer.from(salt));
-    const number = message.readBigUInt64BE(NUMBER_AT);
-    const place = Number(number % BigInt(WINDOW));
+    const number = readNumber(message, NUMBER_AT);
+    const place = number % WINDOW;
     if (number <= sender.read[place]!) return null;
     try {
       const decipher = createDecipheriv(CIPHER, sender.key, nonceOf(message));
       decipher.setAAD(message.subarray(0, HEADER_BYTES));
       decipher.setAuthTag(message.subarray(-TAG_BYTES));
-      const payload = Buffer.concat([decipher.update(message.subarray(HEADER_BYTES, -TAG_BYTES)), decipher.final()]);
+      const payload = decipher.update(message.subarray(HEADER_BYTES, -TAG_BYTES));
+      // It checks the tag, and has no more bytes in this mode.
+      decipher.final();
       // Not before it has proved to be the sender's.
       this.#senders.set(from.node, sender);
       sender.read[place] = number;
@@ -91,7 +94,7 @@ export class DatagramCipher {
   }
 
   #sender(member: Member, salt: Buffer): Sender {
-    return { incarnation: member.incarnation, salt, key: this.#keyOf(member, salt), read: new BigUint64Array(WINDOW) };
+    return { incarnation: member.incarnation, salt, key: this.#keyOf(member, salt), read: new Float64Array(WINDOW) };
   }
 
   #keyOf({ node, incarnation }: Member, salt: Buffer): KeyObject {
@@ -109,9 +112,21 @@ export class DatagramCipher {
   }
 }
 
+/** In eight bytes; ours stay below 2^53. */
+function writeNumber(bytes: Buffer, at: number, number: number): void {
+  bytes.writeUInt32BE(Math.floor(number / 2 ** 32), at);
+  bytes.writeUInt32BE(number % 2 ** 32, at + 4);
+}
+
+function readNumber(bytes: Buffer, at: number): number {
+  return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
+}
+
+/** A cipher copies it when it is made. */
+const nonce = Buffer.alloc(NONCE_BYTES);
+
 /** The number of the message: each key is one life's, which counts. */
 function nonceOf(header: Buffer): Buffer {
-  const nonce = Buffer.alloc(NONCE_BYTES);
   header.copy(nonce, NONCE_BYTES - NUMBER_BYTES, NUMBER_AT, HEADER_BYTES);
   return nonce;
 }

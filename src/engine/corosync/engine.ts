@@ -164,7 +164,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   #sendDatagram(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void {
     if (!this.#isMember || this.#isOver) return;
     // To this process as well, but never inside of what it is doing now.
-    setImmediate(() => {
+    process.nextTick(() => {
       if (this.#isMember && !this.#isOver) this.#listener?.onDatagram?.(this.self, payload);
     });
     if (!this.#isAlone) this.#datagrams?.send(payload, awaitedBy);
