@@ -9,12 +9,12 @@ import { withLab } from "../test/lab/support/with-lab.ts";
 import { BARE_STORE, ETCD_STORE, musterStore, stateFile } from "./database/stores.ts";
 import type { Store } from "./database/stores.ts";
 import { earlierBuild, THIS_BUILD } from "./support/builds.ts";
-import { pause } from "./support/wait.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
 import { succeed } from "./support/run.ts";
 import { quantile, spreadOf } from "./support/statistics.ts";
 import { figure, goalLines, isMet, table } from "./support/table.ts";
 import type { Goal } from "./support/table.ts";
+import { pause } from "./support/wait.ts";
 
 /**
  * Updates of the Cluster Database beside etcd on the same machine in the same run: `sudo npm run bench:database`
@@ -58,7 +58,10 @@ interface ProcessorTime {
 needRoot();
 const options = readOptions();
 const known = [musterStore(THIS_BUILD), ETCD_STORE, BARE_STORE];
-const wanted = chosen(known.map(({ name }) => name), options.only);
+const wanted = chosen(
+  known.map(({ name }) => name),
+  options.only,
+);
 const stores = known.filter(({ name }) => wanted.includes(name));
 if (options.against !== null) stores.push(musterStore(earlierBuild(options.against)));
 const measured = new Map<string, Measured[]>();
@@ -115,19 +118,32 @@ async function measure(lab: Lab, leader: LabHost, words: readonly string[]): Pro
   if (updates === 0) throw new Error("no update was acknowledged");
   const sorted = latenciesMs.toSorted((a, b) => a - b);
   const perSecond = updates / seconds;
-  return { perSecond, p50Ms: quantile(sorted, 0.5), p99Ms: quantile(sorted, 0.99), processorUs: processorTime(activity, perSecond) };
+  return {
+    perSecond,
+    p50Ms: quantile(sorted, 0.5),
+    p99Ms: quantile(sorted, 0.99),
+    processorUs: processorTime(activity, perSecond),
+  };
 }
 
 /** @param hosts the leader's first */
 function processorTime(hosts: readonly HostActivity[], perSecond: number): ProcessorTime {
   const threads = hosts.flatMap((host, place) =>
-    [...host.threads].map(([name, { busyPercent }]) => [
-      `${place === 0 ? "leader" : `follower ${place}`}/${name}`,
-      (busyPercent * US_PER_PERCENT) / perSecond,
-    ] as const),
+    [...host.threads].map(
+      ([name, { busyPercent }]) =>
+        [
+          `${place === 0 ? "leader" : `follower ${place}`}/${name}`,
+          (busyPercent * US_PER_PERCENT) / perSecond,
+        ] as const,
+    ),
   );
   const sum = (part: string): number => sumOf(threads.filter(([name]) => name.includes(part)).map(([, us]) => us));
-  return { members: sum("/member/"), leader: sum("leader/member/"), writers: sum("/writers/"), threads: Object.fromEntries(threads) };
+  return {
+    members: sum("/member/"),
+    leader: sum("leader/member/"),
+    writers: sum("/writers/"),
+    threads: Object.fromEntries(threads),
+  };
 }
 
 /** What the disk takes for one small write and its sync, while the store idles. */
@@ -205,8 +221,15 @@ function ratioTable(): string {
 
 function syncTable(): string {
   const sorted = syncs.toSorted((a, b) => a - b);
-  const rows = syncs.length === 0 ? [] : [["sync", String(syncs.length), ...[0.5, 0.99].map((part) => figure(quantile(sorted, part)))]];
-  return table("The disk: a write of 512 bytes and fdatasync, ms, on the disk of all", ["", "syncs", "p50", "p99"], rows);
+  const rows =
+    syncs.length === 0
+      ? []
+      : [["sync", String(syncs.length), ...[0.5, 0.99].map((part) => figure(quantile(sorted, part)))]];
+  return table(
+    "The disk: a write of 512 bytes and fdatasync, ms, on the disk of all",
+    ["", "syncs", "p50", "p99"],
+    rows,
+  );
 }
 
 function report(): string {

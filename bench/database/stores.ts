@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Build } from "../support/builds.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { apiOf, formCluster, socketOf, viewOf } from "../failover/muster.ts";
+import type { Build } from "../support/builds.ts";
 import { succeed } from "../support/run.ts";
 import { until } from "../support/wait.ts";
 

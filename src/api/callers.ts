@@ -61,16 +61,16 @@ export function writeDownChanges(server: ApiServer, facade: ServiceFacade): void
 }
 
 function writeDown(request: FastifyRequest, facade: ServiceFacade): void {
-    const { asked, caller, refusal } = request;
-    const { dryRun } = request.query as { readonly dryRun?: string };
-    const isChange = request.method !== "GET" && request.routeOptions.config.needs !== "Read" && dryRun !== "true";
-    // Who is not known is not written down: anybody could fill the disk with it.
-    const isKnown = caller !== null || refusal === null || asked !== null;
-    if (!isChange || !isKnown) return;
-    const what = asked?.command ?? `${request.method} ${request.url.split("?")[0]}`;
-    const who = caller?.name ?? "root";
-    const from = addressOf(request) ?? facade.nodeName;
-    const change = { who, from, what, refusal };
+  const { asked, caller, refusal } = request;
+  const { dryRun } = request.query as { readonly dryRun?: string };
+  const isChange = request.method !== "GET" && request.routeOptions.config.needs !== "Read" && dryRun !== "true";
+  // Who is not known is not written down: anybody could fill the disk with it.
+  const isKnown = caller !== null || refusal === null || asked !== null;
+  if (!isChange || !isKnown) return;
+  const what = asked?.command ?? `${request.method} ${request.url.split("?")[0]}`;
+  const who = caller?.name ?? "root";
+  const from = addressOf(request) ?? facade.nodeName;
+  const change = { who, from, what, refusal };
   if (asked === BATCH) facade.history.events.repeated.add(change);
   else facade.history.events.own("Asked", askedText(change), { group: asked?.role ?? null });
 }

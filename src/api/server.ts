@@ -72,7 +72,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
   // Every answer says whether the node that gives it is in an active view.
   server.addHook("onSend", (_request, reply, _payload, done) => {
     void reply.header(PHASE_HEADER, facade.status.phase);
- done();
+    done();
   });
   writeDownChanges(server, facade);
   await server.register(

@@ -22,7 +22,7 @@ export interface Engine {
    * overtaken. Absent: this engine has no such way. Too much at once, or more than {@link DATAGRAM_BYTES_MAX}, is lost.
    *
    * @param awaitedBy for a message that contains all earlier ones of its kind: the nodes that wait for it. The others
-   * may get it some milliseconds later, or a newer one in its place
+   *   may get it some milliseconds later, or a newer one in its place
    */
   datagram?(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void;
   /**

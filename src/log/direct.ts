@@ -65,7 +65,8 @@ export function flush(state: LogState): void {
   const { direct } = view;
   const entries = view.outbox.splice(0);
   const newest = entries.findLast(({ sequence }) => sequence !== null);
-  if (newest !== undefined) view.round = { index: newest.index, atMs: state.clock.nowMs, entries: entries.length, expected: 0 };
+  if (newest !== undefined)
+    view.round = { index: newest.index, atMs: state.clock.nowMs, entries: entries.length, expected: 0 };
   const bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
   const isTooMuch =
     direct.unconfirmed.length + entries.length > UNCONFIRMED_MAX ||

@@ -165,7 +165,8 @@ function* withThoseAhead(view: View, entries: readonly LogEntry[]): Generator<Lo
 export function sendAcknowledge(state: LogState, view: View, index: number, entries: readonly LogEntry[] = []): void {
   view.durableIndex = Math.max(view.durableIndex, index);
   const message = { kind: "acknowledge", epoch: view.epoch, index } as const;
-  if (view.answers === "direct") state.effects.push({ kind: "sendDirectly", message, awaitedBy: waiting(view, entries) });
+  if (view.answers === "direct")
+    state.effects.push({ kind: "sendDirectly", message, awaitedBy: waiting(view, entries) });
   else send(state, message);
 }
 

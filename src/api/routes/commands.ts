@@ -68,7 +68,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
       // Without a body all its fields are left out.
       preValidation: (request, _reply, done) => {
         if (hasBody) request.body ??= {};
- done();
+        done();
       },
       schema: {
         operationId: route.operationId,

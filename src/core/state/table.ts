@@ -139,9 +139,10 @@ export class Table<Row extends object> {
       if (before === after) continue;
       this.#guard.observer?.(this.name, key, before, after);
       const value = after === undefined ? null : JSON.stringify(after);
-      if (before !== undefined) hash = subtractHash(hash, this.#hashes.get(key) ?? this.#hashOf(key, JSON.stringify(before)));
+      if (before !== undefined)
+        hash = subtractHash(hash, this.#hashes.get(key) ?? this.#hashOf(key, JSON.stringify(before)));
       if (value === null) this.#hashes.delete(key);
- else hash = addHash(hash, this.#keepHash(key, value));
+      else hash = addHash(hash, this.#keepHash(key, value));
       changes.push({ key, value });
     }
     this.#setHash(hash);

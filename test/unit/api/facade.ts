@@ -25,6 +25,7 @@ import type { ClusterConfiguration } from "../../../src/service/cluster-files.ts
 import { EventFigures } from "../../../src/service/event-figures.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
 import { Joining } from "../../../src/service/joining.ts";
+import { RepeatedChanges } from "../../../src/service/repeated-changes.ts";
 import type { UnitFixRequest } from "../../../src/service/unit-watch.ts";
 
 /**
@@ -55,6 +56,7 @@ export class FacadeOfCore implements ServiceFacade {
         this.#eventListeners.add(listener);
         return () => this.#eventListeners.delete(listener);
       },
+      repeated: new RepeatedChanges((text) => this.history.events.own("Asked", text)),
       own: (name, text) => void this.written.push(`${name}: ${text}`),
     },
   };

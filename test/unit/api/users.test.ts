@@ -196,3 +196,22 @@ test("what has words of its own on the command line is written down in these", a
     ],
   );
 });
+
+test("batches that follow each other are counted, for each user and each answer", async ({ mock }) => {
+  const ada = await made("ada", "Full");
+  facade.written.splice(0);
+  mock.timers.enable({ apis: ["setTimeout"] });
+  const batch = (token: string, operation: string): Promise<unknown> =>
+    ask(token, "POST", "/v1/database/batch", { operations: [{ operation, key: "a" }] });
+  for (const token of [ada, ada, OWN, ada, ada]) await batch(token, "delete");
+  await batch(ada, "exists");
+  assert.match(facade.written.pop()!, /^Asked: ada .* database.batch. Refused/);
+  mock.timers.tick(1_000);
+  await batch(ada, "delete");
+  assert.deepEqual(facade.written, [
+    "Asked: ada (192.0.2.9): database.batch",
+    "Asked: root (192.0.2.9): database.batch",
+    "Asked: ada (192.0.2.9): database.batch (3 more)",
+    "Asked: ada (192.0.2.9): database.batch",
+  ]);
+});

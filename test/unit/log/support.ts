@@ -49,6 +49,12 @@ export class LogNode {
   nowMs = 0;
   /** What it sent past the group's order. */
   datagrams: LogMessage[] = [];
+  /** Who waits for the last of those. */
+  awaitedBy: readonly number[] | undefined;
+  /** What it wants to be given after a time. */
+  readonly reminders: LogInput[] = [];
+  /** Of its state, after every entry. */
+  hash = "equal";
   readonly #hasDatagrams: boolean;
   /** What it sends reaches nobody else. */
   lost = false;
@@ -98,12 +104,16 @@ export class LogNode {
   step(input: LogInput): void {
     for (const effect of this.log.step({ nowMs: this.nowMs, wallTimeMs: 1_000_000 + this.nowMs }, input)) {
       if (effect.kind === "send") this.sent.push(effect.message);
-      if (effect.kind === "sendDirectly") this.datagrams.push(effect.message);
+      if (effect.kind === "sendDirectly") {
+        this.datagrams.push(effect.message);
+        this.awaitedBy = effect.awaitedBy;
+      }
+      if (effect.kind === "remind") this.reminders.push(effect.input);
       if (effect.kind === "persist") this.waiting.push(effect);
       if (effect.kind === "fetchState" || effect.kind === "fetchLog") this.fetches.push(effect);
       if (effect.kind === "apply") {
         this.applied.push(effect.entry);
-        this.step({ kind: "stepped", index: effect.entry.index, hash: "equal" });
+        this.step({ kind: "stepped", index: effect.entry.index, hash: this.hash });
       }
       if (effect.kind === "leave") this.left.push(effect.cause);
       if (effect.kind === "activate") this.#disk.lastActive = effect.install.epoch;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { createSocket } from "node:dgram";
-import type { Socket } from "node:dgram";
+import { createSocket, Socket } from "node:dgram";
 import { once } from "node:events";
 import { afterEach, beforeEach, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -129,6 +128,20 @@ describe("datagrams on the wire", () => {
       other.send(message, port, "127.0.0.1");
     await until(() => received.length > 0);
     assert.deepEqual(received, ["1: true"]);
+  });
+
+  test("who waits gets each message at once; the others get the first, and after a pause the newest", ({ mock }) => {
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const one = new DatagramCipher("c", ONE, KEY);
+    let sent = "";
+    mock.method(Socket.prototype, "send", (message: Buffer) => void (sent += String(one.open(TWO, message))));
+    for (const text of "abc") two.send(Buffer.from(text), [TWO.node]);
+    assert.equal(sent, "a");
+    mock.timers.tick(100);
+    assert.equal(sent, "ac");
+    for (const text of "de") two.send(Buffer.from(text), [ONE.node]);
+    two.send(Buffer.from("f"));
+    assert.equal(sent, "acdef");
   });
 
   test("the longest arrives; one that is longer is not sent", async () => {
