@@ -10,9 +10,9 @@ const GATHER_MS = 50;
 const GATHER_MAX = 256;
 
 /** So many entries at once come from programs that write in a loop. Fewer never wait for entries yet to come. */
-const CROWD_MIN = 8;
+const CROWD_MIN = 12;
 /** Longest wait for the writers that were just answered. */
-const CROWD_MS = 5;
+const CROWD_MS = 10;
 
 /** Whether what was ordered waits: for the round before it, or for the next entries of that round's writers. */
 export function isGathering(state: LogState, { outbox, round, committedIndex }: View): boolean {

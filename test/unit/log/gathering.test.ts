@@ -23,7 +23,7 @@ function write(count: number, at = 1): number {
 }
 
 test("a few writers never wait for others", () => {
-  assert.deepEqual([write(7), write(1), write(3), write(1)], [0, 0, 0, 0]);
+  assert.deepEqual([write(11), write(1), write(3), write(1)], [0, 0, 0, 0]);
   assert.deepEqual(cluster.at(1).reminders, []);
 });
 
