@@ -1,7 +1,7 @@
 import type { LogState, View } from "./state.ts";
 
 /**
- * When the orderer lets entries wait for each other. A round of messages and syncs costs all members as much as a dozen
+ * When the orderer lets entries wait for each other. A round of messages and syncs costs all members as much as several
  * entries, however many it carries. Waiting changes neither their content nor their order.
  */
 

@@ -1,7 +1,7 @@
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import type { CommandOutcome } from "../node/environment.ts";
-import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
+import { clampTimerMs, monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import type { Life } from "./life.ts";
 import type { ViewWatch } from "./view-watch.ts";
 
@@ -41,7 +41,7 @@ export async function sendCommand(
       else reject(MusterError.fromBody(outcome.error));
     });
     const wait = (leftMs: number): void => {
-      timer = setTimeout(look, node.isQueued(ticket) ? Math.min(leftMs, LOOK_AGAIN_MS) : leftMs);
+      timer = setTimeout(look, node.isQueued(ticket) ? Math.min(leftMs, LOOK_AGAIN_MS) : clampTimerMs(leftMs));
     };
     const look = (): void => {
       const leftMs = askedAtMs + timeoutMs - monotonicMs();
