@@ -142,8 +142,8 @@ export interface View {
   answers: Way;
   /** Came past the group before those that precede them. */
   readonly ahead: Map<number, LogEntry>;
-  /** State hashes of this node by index, newest last, and the orderer's that is still to be compared. */
-  readonly hashes: Map<number, string>;
+  /** State hashes of this node in a ring by index, and the orderer's that is still to be compared. */
+  readonly hashes: { readonly index: number; readonly value: string }[];
   newestHash: { readonly index: number; readonly value: string } | null;
   expectedHash: { readonly index: number; readonly value: string } | null;
 
@@ -168,8 +168,8 @@ export interface View {
   readonly clusterBaseMs: number;
   readonly activeSinceMs: number;
   readonly outbox: LogEntry[];
-  /** The newest durable entry that was sent. */
-  sentDurably: { readonly index: number; readonly atMs: number };
+  /** The durable entries that were sent last: the newest, when, how many, and how many the next round waits for. */
+  round: { readonly index: number; readonly atMs: number; readonly entries: number; expected: number };
   readonly direct: Direct;
   readonly ordered: Map<string, number>;
   readonly readsWaiting: {

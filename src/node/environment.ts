@@ -24,9 +24,11 @@ export interface ReplicaEnvironment<Result> {
    * out.
    */
   utcOffsetMinutes?(): number;
+  /** Calls `action` once, after about this time. */
+  after(delayMs: number, action: () => void): void;
   multicast(payload: Uint8Array): void;
   /** Past the group's order ({@link Engine.datagram}); absent where the engine has no such way. */
-  datagram?(payload: Uint8Array): void;
+  datagram?(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void;
   /** `done` gets the reply, or null when there is none. */
   fetch(from: Member, request: Uint8Array, done: (reply: Uint8Array | null) => void): void;
   write(write: DurableWrite, done: (error: Error | null) => void): void;
@@ -69,7 +71,7 @@ export interface KeeperTimes {
 /** What the node around it needs beside. */
 export interface NodeEnvironment extends Pick<
   ReplicaEnvironment<Handled>,
-  "clock" | "utcOffsetMinutes" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily"
+  "clock" | "utcOffsetMinutes" | "after" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily"
 > {
   /** To this node's resource monitor. */
   order(order: MonitorOrder): void;

@@ -281,8 +281,9 @@ function environmentOf(
   return {
     clock: () => ({ nowMs: monotonicMs(), wallTimeMs: Date.now() }),
     utcOffsetMinutes,
+    after: (delayMs, action) => void setTimeout(() => life.over || listener.guarded(action), delayMs),
     multicast: (payload) => engine.multicast(payload),
-    ...(engine.datagram === undefined ? {} : { datagram: (payload: Uint8Array) => engine.datagram!(payload) }),
+    ...(engine.datagram === undefined ? {} : { datagram: engine.datagram.bind(engine) }),
     fetch: (from, request, done) => {
       engine.fetch(from, request, FETCH_TIMEOUT_MS).then(done, () => done(null));
     },
