@@ -1,12 +1,14 @@
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Balanced } from "../test/nlb/support/balanced.ts";
-import { summarize } from "./report.ts";
-import type { CaseResult } from "./report.ts";
+import { ENGINES } from "./nlb-figures.ts";
+import type { Contender, Engine, Kind, Turn } from "./nlb-figures.ts";
+import { processorWatch } from "./support/cost.ts";
+import { talk } from "./support/options.ts";
 
 /**
  * How much a client gets: by way of the balanced hosts, of one server alone, and of dispatchers in front of three
@@ -21,32 +23,37 @@ const HAPROXY_PORT = 91;
 const NGINX_PORT = 92;
 const FILE_BYTES = 1_048_576;
 const STREAM_MODULE = "/usr/lib/nginx/modules/ngx_stream_module.so";
-const START_LIMIT_MS = 5_000;
+const START_LIMIT_MS = 15_000;
+const FLOOR = { address: "10.77.0.101", hardwareAddress: "02:bf:0a:4d:00:65" } as const;
+/** The kernel carries a packet to its receivers on the sender's time, so a single thread would be the limit. */
+const CLIENT_THREADS = Math.min(8, availableParallelism());
+/** The children of kthreadd. */
+const KERNEL_THREADS = "/proc/2/task/2/children";
 
-type Kind = "new" | "kept" | "bytes";
-const KINDS: readonly (readonly [kind: Kind, name: string, unit: string])[] = [
-  ["new", "a new connection for each request", "1/s"],
-  ["kept", "connections that stay", "1/s"],
-  ["bytes", "throughput, files of 1 MiB", "MiB/s"],
-];
-export type Contender = "one server" | "3 hosts, nftables" | "3 hosts, XDP" | "haproxy" | "nginx";
+type Outcome = Omit<Turn, "engine" | "kind" | "contender">;
 
 /** Web servers and dispatchers; they end with {@link Stage.close}. */
 export class Stage {
-  readonly contenders: readonly (readonly [name: Contender, address: string])[];
+  readonly #contenders: readonly (readonly [name: Contender, address: string])[];
   readonly #cluster: Balanced;
+  readonly #services: readonly number[];
   readonly #children: ChildProcess[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), "muster-nlb-bench-"));
 
-  constructor(cluster: Balanced, virtual: string) {
+  /** @param withPeers false = only the hosts and one server are measured */
+  constructor(cluster: Balanced, virtual: string, withPeers: boolean) {
     this.#cluster = cluster;
+    this.#services = HOSTS.flatMap((number) => cluster.processes(number));
     const dispatcher = cluster.lab.machine(DISPATCHER).address;
-    this.contenders = [
-      ["one server", `${cluster.lab.machine(SERVERS[0]).address}:${WEB_PORT}`],
-      ["3 hosts, nftables", `${virtual}:${WEB_PORT}`],
-      ["3 hosts, XDP", `${virtual}:${WEB_PORT}`],
+    const peers = [
+      ["floor", `${FLOOR.address}:${WEB_PORT}`],
       ["haproxy", `${dispatcher}:${HAPROXY_PORT}`],
       ...(existsSync(STREAM_MODULE) ? [["nginx", `${dispatcher}:${NGINX_PORT}`] as const] : []),
+    ] as const;
+    this.#contenders = [
+      ["one server", `${cluster.lab.machine(SERVERS[0]).address}:${WEB_PORT}`],
+      ["3 hosts", `${virtual}:${WEB_PORT}`],
+      ...(withPeers ? peers : []),
     ];
   }
 
@@ -55,8 +62,9 @@ export class Stage {
     lab.on(clientNumber, ["sysctl", "-qw", "net.ipv4.ip_local_port_range=1024 65000"]);
     lab.on(DISPATCHER, ["sysctl", "-qw", "net.ipv4.ip_local_port_range=1024 65000"]);
     // Frames for the cluster are for its hosts: an administrator keeps them from the ports of others.
-    for (const number of [DISPATCHER, ...SERVERS, clientNumber])
-      this.#cluster.onSwitch(["bridge", "link", "set", "dev", `p${number}`, "flood", "off"]);
+    this.#flood([DISPATCHER, ...SERVERS, clientNumber], "off");
+    for (const number of SERVERS) lab.on(number, ["ip", "address", "add", `${FLOOR.address}/32`, "dev", "lo"]);
+    lab.on(clientNumber, ["ip", "neighbour", "add", FLOOR.address, "lladdr", FLOOR.hardwareAddress, "dev", "eth0"]);
     writeFileSync(join(this.#directory, "file"), Buffer.alloc(FILE_BYTES, "x"));
     for (const number of [...HOSTS, ...SERVERS])
       this.#nginx(
@@ -80,7 +88,41 @@ export class Stage {
         `roundrobin\n${servers.map((server, position) => `  server s${position} ${server}\n`).join("")}`,
     );
     this.#spawn(DISPATCHER, ["haproxy", "-db", "-q", "-f", configuration]);
-    for (const [name, address] of this.contenders) await this.#answers(name, address);
+    for (const [name, address] of this.#contenders) await this.#answers(name, address);
+  }
+
+  #flood(machines: readonly number[], state: "on" | "off"): void {
+    for (const number of machines)
+      this.#cluster.onSwitch(["bridge", "link", "set", "dev", `p${number}`, "flood", state]);
+  }
+
+  /**
+   * The least that hosts without a dispatcher can cost on this wire. Three servers get every frame, and each has one
+   * rule, which takes a third of them by the low byte of the client's port. It is gone in the turns of others.
+   */
+  #onFloor(turn: () => Outcome): Outcome {
+    const { lab } = this.#cluster;
+    const firstOf = (place: number): number => Math.round((256 * place) / SERVERS.length);
+    for (const [place, number] of SERVERS.entries())
+      lab.on(number, [
+        "nft",
+        "add table netdev floor; add chain netdev floor in { type filter hook ingress device eth0 priority 0; }; " +
+          `add rule netdev floor in @th,8,8 ${firstOf(place)}-${firstOf(place + 1) - 1} meta pkttype set host`,
+      ]);
+    this.#flood(SERVERS, "on");
+    this.#flood(HOSTS, "off");
+    try {
+      return turn();
+    } finally {
+      this.#flood(HOSTS, "on");
+      this.#flood(SERVERS, "off");
+      for (const number of SERVERS) lab.on(number, ["nft", "delete table netdev floor"]);
+    }
+  }
+
+  #turn(name: Contender, address: string, kind: Kind, seconds: number): Outcome {
+    const turn = (): Outcome => this.#wrk(address, kind, seconds);
+    return name === "floor" ? this.#onFloor(turn) : turn();
   }
 
   #nginx(number: number, server: string, first = ""): void {
@@ -112,16 +154,17 @@ export class Stage {
     );
   }
 
-  async #answers(name: string, address: string): Promise<void> {
+  async #answers(name: Contender, address: string): Promise<void> {
     const deadlineMs = performance.now() + START_LIMIT_MS;
-    while (this.#wrk(address, "kept", 0.1).perSecond === 0) {
+    while (this.#turn(name, address, "kept", 1).perSecond === 0) {
       if (performance.now() > deadlineMs) throw new Error(`${name} does not answer at ${address}`);
       await sleep(100);
     }
   }
 
   /** The hosts filter with this from now on. */
-  async #use(engine: "nftables" | "xdp"): Promise<void> {
+  async #use(name: Engine): Promise<void> {
+    const engine = name.toLowerCase();
     for (const number of HOSTS) {
       await this.#cluster.api(number).send("PATCH", "/v1/nlb/host", { body: { engine } });
       const deadlineMs = performance.now() + START_LIMIT_MS;
@@ -133,18 +176,21 @@ export class Stage {
     await this.#cluster.settled();
   }
 
-  #wrk(address: string, kind: Kind, seconds: number): { readonly perSecond: number; readonly errors: number } {
+  #wrk(address: string, kind: Kind, seconds: number): Outcome {
     const path = kind === "bytes" ? "file" : "";
     const words = [
       "wrk",
-      "-t1",
+      `-t${CLIENT_THREADS}`,
       `-c${kind === "bytes" ? 8 : 64}`,
-      `-d${Math.max(1, Math.round(seconds))}s`,
+      `-d${seconds}s`,
       "--timeout",
       "5s",
       ...(kind === "new" ? ["-H", "Connection: close"] : []),
       `http://${address}/${path}`,
     ];
+    // The client counts as a child of this process that has ended.
+    const traffic = processorWatch([process.pid, ...this.#children.map((child) => child.pid!), ...kernelThreads()]);
+    const services = processorWatch(this.#services);
     const { stdout, stderr } = spawnSync(
       "ip",
       ["netns", "exec", this.#cluster.lab.machine(this.#cluster.clientNumber).namespace, ...words],
@@ -156,48 +202,28 @@ export class Stage {
     ].reduce((sum, [, count]) => sum + Number(count), 0);
     // Nobody listens yet, or any more: that is no answer, and counts as such.
     if (stdout === "" && stderr !== "" && !stderr.includes("Connection refused")) throw new Error(stderr);
-    return { perSecond, errors };
+    const requests = Number(/(\d+) requests in/.exec(stdout)?.[1] ?? 0);
+    return { requests, perSecond, errors, servicesUs: services(), trafficUs: traffic() };
   }
 
   /** All contenders in turn, so often: what disturbs the machine disturbs all of them. */
-  async measure(
-    rounds: number,
-    seconds: number,
-    talk: (text: string) => void,
-  ): Promise<{ readonly results: readonly CaseResult[]; readonly medians: ReadonlyMap<string, number> }> {
-    const values = new Map<string, number[]>();
-    let errors = 0;
-    for (let round = 1; round <= rounds; round++) {
-      talk(`rates: round ${round} of ${rounds}`);
-      for (const [kind] of KINDS) {
-        // Whoever is first after a pause is not always the same.
-        const order = this.contenders.map(
-          (_, position) => this.contenders[(position + round) % this.contenders.length]!,
-        );
-        for (const [name, address] of order) {
-          if (name === "3 hosts, nftables") await this.#use("nftables");
-          if (name === "3 hosts, XDP") await this.#use("xdp");
-          const outcome = this.#wrk(address, kind, seconds);
-          errors += outcome.errors;
-          const key = `${kind} ${name}`;
-          values.set(key, [
-            ...(values.get(key) ?? []),
-            kind === "bytes" ? (outcome.perSecond * FILE_BYTES) / 1_048_576 : outcome.perSecond,
-          ]);
-        }
+  async measure(kinds: readonly Kind[], rounds: number, seconds: number): Promise<readonly Turn[]> {
+    const turns: Turn[] = [];
+    for (const engine of ENGINES) {
+      await this.#use(engine);
+      for (let round = 1; round <= rounds; round++) {
+        talk(`rates with ${engine}: round ${round} of ${rounds}`);
+        // Nobody always comes after the same contender, whose connections the kernel still clears away.
+        const order = round % 2 === 1 ? this.#contenders : this.#contenders.toReversed();
+        for (const kind of kinds)
+          for (const [contender, address] of order) {
+            const outcome = this.#turn(contender, address, kind, seconds);
+            if (outcome.requests === 0) throw new Error(`${contender}: no request was answered`);
+            turns.push({ engine, kind, contender, ...outcome });
+          }
       }
     }
-    const results = KINDS.flatMap(([kind, text, unit]) =>
-      this.contenders.map(([name]) => summarize(`${text}: ${name}`, unit, values.get(`${kind} ${name}`) ?? [])),
-    );
-    const medians = new Map(
-      KINDS.flatMap(([kind], row) =>
-        this.contenders.map(
-          ([name], column) => [`${kind} ${name}`, results[row * this.contenders.length + column]!.median] as const,
-        ),
-      ),
-    );
-    return { results: [...results, summarize("errors of the client in all of these", "", [errors])], medians };
+    return turns;
   }
 
   async close(): Promise<void> {
@@ -210,4 +236,9 @@ export class Stage {
     );
     rmSync(this.#directory, { recursive: true, force: true });
   }
+}
+
+/** They do what the kernel puts off. In a container they cannot be seen. */
+function kernelThreads(): number[] {
+  return existsSync(KERNEL_THREADS) ? readFileSync(KERNEL_THREADS, "latin1").trim().split(" ").map(Number) : [];
 }

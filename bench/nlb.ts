@@ -3,12 +3,18 @@ import { Balanced } from "../test/nlb/support/balanced.ts";
 import { FOUR } from "../test/nlb/support/traffic.ts";
 import { CANNOT } from "../test/unit/network/lab.ts";
 import { changed, killed, planned } from "./nlb-changes.ts";
+import { figuresOf } from "./nlb-figures.ts";
+import type { Measured, Turn } from "./nlb-figures.ts";
 import { Stage } from "./nlb-rates.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
+import { THIS_BUILD, commandOf, earlierBuild } from "./support/builds.ts";
+import type { Build } from "./support/builds.ts";
+import { talk } from "./support/options.ts";
 
 /**
  * Network load balancing: `sudo npm run bench:nlb [-- --json] [-- --rounds 5 --seconds 2 --kills 5 --changes 200]`.
+ * `--against COMMIT` measures the rates of that build too, and `--only connections` nothing but new connections.
  * Needs haproxy, wrk and nginx with its stream module. All of it is on one machine: hosts, client and dispatcher share
  * its processors.
  */
@@ -19,6 +25,8 @@ const CHANGES_TIMED = 10;
 const { values } = parseArgs({
   options: {
     json: { type: "boolean" },
+    against: { type: "string" },
+    only: { type: "string" },
     rounds: { type: "string" },
     seconds: { type: "string" },
     kills: { type: "string" },
@@ -33,7 +41,6 @@ const [rounds, seconds, kills, changes] = [
   whole(values.kills, 5, 50),
   whole(values.changes, 200, 10_000),
 ];
-const talk = (text: string): void => void process.stderr.write(`${text}\n`);
 const results: CaseResult[] = [];
 const goals: Goal[] = [];
 
@@ -41,16 +48,21 @@ if (CANNOT !== false) {
   talk(`This benchmark ${CANNOT}.`);
   process.exit(1);
 }
-const cluster = await Balanced.form({ spare: 4, rules: false, ports: [80] });
+const isWhole = values.only === undefined;
+if (!isWhole && values.only !== "connections") {
+  talk("--only: 'connections' is the only part that runs alone.");
+  process.exit(1);
+}
+const earlier = values.against === undefined ? null : await measureEarlier(earlierBuild(values.against));
+const cluster = await form(THIS_BUILD);
 try {
-  cluster.muster(1, "rule", "create", "--ports", "80", "--protocol", "tcp", "--affinity", "none");
-  cluster.muster(1, "rule", "create", "--ports", "90", "--protocol", "tcp", "--affinity", "none");
-  await cluster.settled();
   await part("rates", rates);
-  cluster.muster(1, "rule", "delete", "90");
-  await part("times of changes", timings);
-  await part("planned changes", plannedChanges);
-  await part("dead hosts", deaths);
+  if (isWhole) {
+    cluster.muster(1, "rule", "delete", "90");
+    await part("times of changes", timings);
+    await part("planned changes", plannedChanges);
+    await part("dead hosts", deaths);
+  }
 } finally {
   await cluster.close();
 }
@@ -67,26 +79,38 @@ async function part(name: string, measure: () => Promise<void>): Promise<void> {
   }
 }
 
-async function rates(): Promise<void> {
-  const stage = new Stage(cluster, FOUR);
+function form(build: Build): Promise<Balanced> {
+  talk(`three hosts of ${build.name}`);
+  return Balanced.form({ spare: 4, rules: false, ports: [80], command: commandOf(build) });
+}
+
+/** In a lab of its own, which is gone before the next is made: its services would take time from the other build. */
+async function measureEarlier(build: Build): Promise<Measured> {
+  const hosts = await form(build);
+  try {
+    return { name: build.name, turns: await turnsOf(hosts, false) };
+  } finally {
+    await hosts.close();
+  }
+}
+
+async function turnsOf(hosts: Balanced, withPeers: boolean): Promise<readonly Turn[]> {
+  for (const port of ["80", "90"])
+    hosts.muster(1, "rule", "create", "--ports", port, "--protocol", "tcp", "--affinity", "none");
+  await hosts.settled();
+  const stage = new Stage(hosts, FOUR, withPeers);
   try {
     await stage.start();
-    const { results: measured, medians } = await stage.measure(rounds, seconds, talk);
-    results.push(...measured);
-    for (const engine of ["nftables", "XDP"] as const) {
-      const ratio = (kind: string, other: string): number =>
-        medians.get(`${kind} 3 hosts, ${engine}`)! / medians.get(`${kind} ${other}`)!;
-      goals.push(
-        goal(`${engine}: new connections, to haproxy's`, ratio("new", "haproxy"), ">= 1.35"),
-        goal(`${engine}: new connections, to one server's`, ratio("new", "one server"), ">= 0.85"),
-      );
-      for (const [name] of stage.contenders.filter(([other]) => !other.startsWith("3 hosts")))
-        for (const kind of ["new", "kept", "bytes"])
-          results.push(summarize(`${engine}, ratio to ${name}: ${kind}`, "", [ratio(kind, name)]));
-    }
+    return await stage.measure(isWhole ? ["new", "kept", "bytes"] : ["new"], rounds, seconds);
   } finally {
     await stage.close();
   }
+}
+
+async function rates(): Promise<void> {
+  const figures = figuresOf(await turnsOf(cluster, true), earlier);
+  results.push(...figures.results);
+  goals.push(...figures.goals);
 }
 
 async function timings(): Promise<void> {

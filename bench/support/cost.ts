@@ -102,6 +102,16 @@ export async function busyPercent(
   });
 }
 
+/** Begins to count. @returns what tells the microseconds that the processes, and children that ended, have used since */
+export function processorWatch(processIds: readonly number[]): () => number {
+  const before = ticksOf(processIds);
+  return () => {
+    let ticks = 0;
+    for (const [processId, count] of ticksOf(processIds)) ticks += count - (before.get(processId) ?? 0);
+    return (ticks / TICKS_PER_SECOND) * 1_000_000;
+  };
+}
+
 const STAT_USER = 14;
 const STAT_CHILDREN_SYSTEM = 17;
 

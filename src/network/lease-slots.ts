@@ -55,33 +55,9 @@ export function slotLines({ key }: SlotFamily, open: string): string[] {
 }
 
 /**
- * Emptied and filled in one transaction: a plain `add` would not prolong an element that is there (reference: NLB data
- * plane 3.3).
+ * For {@link replaceBatch}. Emptied and filled in one transaction: a plain `add` would not prolong an element that is
+ * there (reference: NLB data plane 3.3).
  */
-export function armSlots(families: readonly SlotFamily[], table: string, slot: number, timeoutMs: number): string {
-  checkSlot(slot);
-  checkTimeout(timeoutMs);
-  return families
-    .flatMap(({ name, values }) => {
-      const elements = values.map((value) => `${value} timeout ${timeoutMs}ms`).join(", ");
-      const set = `${name} ${table} slot${slot}`;
-      return [`flush set ${set}`, `add element ${set} { ${elements} }`];
-    })
-    .join("\n");
-}
-
-export function pointSlots(families: readonly SlotFamily[], table: string, slot: number): string {
-  checkSlot(slot);
-  return families
-    .flatMap(({ name, values }) => {
-      const elements = values.map((value) => `${value} : goto slot${slot}`).join(", ");
-      const map = `${name} ${table} pointed`;
-      return [`flush map ${map}`, `add element ${map} { ${elements} }`];
-    })
-    .join("\n");
-}
-
-/** What {@link armSlots} says in text, for {@link replaceBatch}. */
 export function armedSlots(
   families: readonly SlotFamily[],
   table: string,
@@ -98,7 +74,7 @@ export function armedSlots(
   }));
 }
 
-/** What {@link pointSlots} says in text, for {@link replaceBatch}. */
+/** The map that leads to a slot, for {@link replaceBatch}. */
 export function pointedSlots(families: readonly SlotFamily[], table: string, slot: number): SetContent[] {
   checkSlot(slot);
   return families.map(({ name, values }) => ({

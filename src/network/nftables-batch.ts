@@ -13,6 +13,7 @@ const NETLINK_NETFILTER = 12;
 const SUBSYSTEM_NFTABLES = 10;
 const BATCH_BEGIN = 0x10;
 const BATCH_END = 0x11;
+const GET_CHAIN = 4;
 const NEW_ELEMENTS = 12;
 const DELETE_ELEMENTS = 14;
 const REQUEST = 1;
@@ -25,9 +26,11 @@ const SEQUENCE_AT = 8;
 const FLAGS_AT = 6;
 const HEADER_BYTES = 16;
 const PERMISSION = 1;
+const NO_ENTRY = 2;
 
 /** What the kernel calls the families of tables. */
-export const TABLE_FAMILY = { inet: 1, arp: 3 } as const;
+export const TABLE_FAMILY = { inet: 1, arp: 3, netdev: 5 } as const;
+const ChainAttribute = { table: 1, name: 3 } as const;
 const ListAttribute = { table: 1, set: 2, elements: 3 } as const;
 const ElementAttribute = { key: 1, data: 2, timeout: 4 } as const;
 const DataAttribute = { value: 1, verdict: 2 } as const;
@@ -127,11 +130,31 @@ export class NftablesSocket {
    * @param batch of {@link replaceBatch} @throws MusterError MUSTER_NEEDS_CAPABILITY, MUSTER_PACKET_FILTER
    */
   run(batch: Buffer): void {
+    const errno = this.#ask(batch);
+    if (errno === 0) return;
+    if (errno === PERMISSION)
+      throw new MusterError("MUSTER_NEEDS_CAPABILITY", { what: "Setting up nftables", capability: "CAP_NET_ADMIN" });
+    throw new MusterError("MUSTER_PACKET_FILTER", {
+      problem: errno === null ? "the kernel did not answer" : `the kernel refused it: ${errorName(errno)}`,
+    });
+  }
+
+  /** Whether the kernel says that it has no such chain, or no such table. @throws MusterError MUSTER_PACKET_FILTER */
+  lacksChain(family: keyof typeof TABLE_FAMILY, table: string, chain: string): boolean {
+    const body = Buffer.concat([
+      header(TABLE_FAMILY[family], 0),
+      attribute(ChainAttribute.table, text(table)),
+      attribute(ChainAttribute.name, text(chain)),
+    ]);
+    return this.#ask(message((SUBSYSTEM_NFTABLES << 8) | GET_CHAIN, REQUEST | ACKNOWLEDGE, 1, body)) === NO_ENTRY;
+  }
+
+  /** @returns the kernel's error; 0 = done; null = no answer */
+  #ask(request: Buffer): number | null {
     try {
-      this.#socket.send(batch);
-      this.#readAnswers();
+      this.#socket.send(request);
+      return this.#readAnswers();
     } catch (error) {
-      if (error instanceof MusterError) throw error;
       throw new MusterError(
         "MUSTER_PACKET_FILTER",
         { problem: error instanceof Error ? error.message : String(error) },
@@ -141,19 +164,15 @@ export class NftablesSocket {
   }
 
   /** One error for each message that was refused, or one answer that all is done. */
-  #readAnswers(): void {
+  #readAnswers(): number | null {
     let errno: number | null = null;
     for (let answer = this.#socket.receive(); answer !== null; answer = this.#socket.receive()) {
       if (answer.length < HEADER_BYTES + 4 || u16(answer, 4) !== ERROR) continue;
       // The first problem is the cause of the others; nothing follows an answer without one.
       if (errno === null || errno === 0) errno = -i32(answer, HEADER_BYTES);
-      if (errno === 0 && u32(answer, SEQUENCE_AT) > 0) return;
+      if (errno === 0 && u32(answer, SEQUENCE_AT) > 0) return 0;
     }
-    if (errno === PERMISSION)
-      throw new MusterError("MUSTER_NEEDS_CAPABILITY", { what: "Setting up nftables", capability: "CAP_NET_ADMIN" });
-    throw new MusterError("MUSTER_PACKET_FILTER", {
-      problem: errno === null ? "the kernel did not answer" : `the kernel refused it: ${errorName(errno)}`,
-    });
+    return errno === 0 ? null : errno;
   }
 
   close(): void {

@@ -35,7 +35,8 @@ export function outputLines(
   if (operationMode === "windowsUnicast") return [];
   const option = `0x${hardwareAddress.replaceAll(":", "")}`;
   const balance = `0x${balanceOf(delivery.hardwareAddress, hardwareAddress).toString(16)}`;
-  const out = `oifname "${delivery.adapter}"`;
+  // Every packet that leaves is tested, and the protocol is cheaper to compare than a name.
+  const out = `meta l4proto ipv6-icmp oifname "${delivery.adapter}"`;
   const change = `@th,208,48 set ${option} @th,48,16 set ${balance}`;
   return virtualAddresses
     .filter(({ family }) => family === 6)

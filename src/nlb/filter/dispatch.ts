@@ -18,7 +18,9 @@ export function dispatchChains(family: "inet" | "netdev", dispatch: Dispatch): M
   const { name, plan, otherwise } = dispatch;
   const chains = new Map<string, readonly string[]>();
   const own = plan.virtualAddresses.filter(({ address }) => plan.rules.some((rule) => rule.virtualAddress === address));
-  chains.set(`${family} ${name}_all`, [...portLines(dispatch, null), otherwise]);
+  const ofAll = [...portLines(dispatch, null), otherwise];
+  if (own.length === 0) return chains.set(`${family} ${name}`, ofAll);
+  chains.set(`${family} ${name}_all`, ofAll);
   own.forEach(({ address }, position) =>
     chains.set(`${family} ${name}_of_${position}`, [...portLines(dispatch, address), `goto ${name}_all`]),
   );

@@ -1,5 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
-import { armSlots, closeSlots, pointSlots } from "../../network/lease-slots.ts";
+import { armedSlots, closeSlots, pointedSlots } from "../../network/lease-slots.ts";
+import { NftablesSocket, replaceBatch } from "../../network/nftables-batch.ts";
 import type { Nftables } from "../../network/nftables.ts";
 import type { FilterLeftover, FilterPlan, LeaseOrder } from "../core/filter-contract.ts";
 import type { AffinityEntry, KernelFilter, TakenCounts } from "./contract.ts";
@@ -13,10 +14,10 @@ const NOTHING: Ruleset = { chains: new Map(), kept: new Map() };
 const ELEMENTS_AT_ONCE = 2_000;
 const VERSIONS = [4, 6] as const;
 /** One in each table. */
-const SMALL_PLACES = [
-  ["set inet", "life"],
-  ["chain arp", "output"],
-  ["chain netdev", "ingress"],
+const HOOKED_CHAINS = [
+  ["inet", "prerouting"],
+  ["arp", "output"],
+  ["netdev", "ingress"],
 ] as const;
 
 /** The filter in nftables. A change writes the chains that differ, and nothing else. */
@@ -28,6 +29,7 @@ export class NftFilter implements KernelFilter {
   readonly #incarnation: number;
   /** Numbers of rules, for the names of their chains. */
   readonly #numbers = new Map<string, number>();
+  #openSocket: NftablesSocket | null = null;
   #loaded: Ruleset = NOTHING;
   #masks = false;
   #decides = true;
@@ -103,11 +105,10 @@ export class NftFilter implements KernelFilter {
     const families = [LEASE_FAMILY];
     // A new life closes what a former one left, if there is anything.
     if (this.#plan === null && order.do === "close" && !this.#isThere()) return;
-    if (order.do === "arm") this.#nftables.run(armSlots(families, this.#table, order.slot, order.lengthMs));
-    else
-      this.#nftables.run(
-        order.do === "point" ? pointSlots(families, this.#table, order.slot) : closeSlots(families, this.#table),
-      );
+    if (order.do === "arm")
+      this.#socket.run(replaceBatch(armedSlots(families, this.#table, order.slot, order.lengthMs)));
+    else if (order.do === "point") this.#socket.run(replaceBatch(pointedSlots(families, this.#table, order.slot)));
+    else this.#nftables.run(closeSlots(families, this.#table));
   }
 
   taken(): TakenCounts {
@@ -157,6 +158,8 @@ export class NftFilter implements KernelFilter {
   }
 
   remove(): void {
+    this.#openSocket?.close();
+    this.#openSocket = null;
     this.#nftables.run(removeText(this.#table));
     this.#loaded = NOTHING;
     this.#decides = true;
@@ -167,17 +170,13 @@ export class NftFilter implements KernelFilter {
     return this.#nftables.run("list tables").split("\n").includes(`table inet ${this.#table}`);
   }
 
-  /**
-   * Of each table something small: to name the tables, the library reads all that others have in theirs, which takes
-   * long.
-   */
   #isGone(): boolean {
-    try {
-      for (const [where, name] of SMALL_PLACES) this.#nftables.run(`list ${where} ${this.#table} ${name}`);
-      return false;
-    } catch (error) {
-      return MusterError.from(error).message.includes("No such file or directory");
-    }
+    return HOOKED_CHAINS.some(([family, chain]) => this.#socket.lacksChain(family, this.#table, chain));
+  }
+
+  /** For what is done every second: the library would read all tables each time. */
+  get #socket(): NftablesSocket {
+    return (this.#openSocket ??= new NftablesSocket());
   }
 
   #elements(set: string, entries: readonly AffinityEntry[], version: 4 | 6): string[] {

@@ -11,19 +11,11 @@ import { affinitySets, coldLines, mineLines, numberSet, ruleLines } from "./rule
 /**
  * What the kernel of one host has, as nftables: pure. Three tables of one name, for an adapter.
  *
- * ## | table, hook          | what it does
- *
- * |
- *
- * | -------------------- |
- *
- * |
- * | netdev, ingress      | takes frames for the cluster's hardware address; drops what is certainly another host's,
- * before connection tracking  |
- * | inet, prerouting     | decides: a pure SYN, a UDP datagram and all else by rule, behind the lease; other TCP if its
- * connection is open here |
- * | inet and arp, output | tells the cluster's hardware address in ARP and neighbour discovery
- * |
+ * - netdev, ingress: takes frames for the cluster's hardware address, and drops what is certainly another host's before
+ *   connection tracking.
+ * - inet, prerouting: decides. A pure SYN, a UDP datagram and all else go by rule, behind the lease; other TCP passes if
+ *   its connection is open here.
+ * - inet and arp, output: tells the cluster's hardware address in ARP and neighbour discovery.
  *
  * What is not this host's is dropped without a word: its owner sees the same packet.
  */
@@ -172,14 +164,16 @@ function keptTarget(number: number, { action }: FilterRule): string {
 
 function virtualLines(plan: FilterPlan): readonly string[] {
   if (!plan.isMember) return ["counter drop"];
+  const areAllKept = plan.rules.every((rule) => keptTarget(0, rule) === "pass");
   return [
+    // Most packets end here.
+    `tcp flags & (syn | ack | rst | fin) != syn ct state established ${areAllKept ? "accept" : "goto kept"}`,
     // What routers and clients say of open connections.
     "ct state related accept",
     plan.filtersIcmp ? "icmp type echo-request goto echo" : "meta l4proto icmp accept",
     plan.filtersIcmp ? "icmpv6 type echo-request goto echo" : "meta l4proto ipv6-icmp accept",
     ...(plan.filtersIcmp ? ["meta l4proto { icmp, ipv6-icmp } accept"] : []),
     "tcp flags & (syn | ack | rst | fin) == syn goto lease",
-    "meta l4proto tcp ct state established goto kept",
     "meta l4proto tcp counter drop",
     "goto lease",
   ];

@@ -109,6 +109,10 @@ export class NlbAgent implements NlbFacade {
     );
     this.#counter = new ConnectionCounter(
       () => this.configuration.cluster,
+      () => {
+        const snapshot = this.#life.thread?.snapshot;
+        return { isDraining: snapshot?.mode === "draining", map: snapshot?.map?.id.hash ?? null };
+      },
       (open) => this.#life.thread?.send({ kind: "connections", open }),
       options.log,
     );
@@ -153,6 +157,7 @@ export class NlbAgent implements NlbFacade {
   }
 
   async status(): Promise<NlbStatus> {
+    await this.#counter.refresh();
     const snapshot = await this.snapshot();
     await this.#others.learnNames(snapshot.peers);
     this.#missSilent(snapshot);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicMs } from "../../platform/clock.ts";
 import { readKernelTable } from "../../platform/kernel-file.ts";
 import type { ClusterParameters } from "../core/parameters.ts";
@@ -5,21 +6,24 @@ import { virtualAddresses } from "../core/parameters.ts";
 import { parseTracked, TRACKING_TABLE } from "../filter/xdp-connections.ts";
 import { countByRule, forwarded, keyOf, parseSockets } from "./connections.ts";
 import type { OpenConnection } from "./connections.ts";
+import { CountingPace, PAUSE_MIN_MS } from "./counting-pace.ts";
+import type { CountingSituation } from "./counting-pace.ts";
 import type { ConnectionList } from "./facade.ts";
 
 const SOCKET_TABLES = ["/proc/net/tcp", "/proc/net/tcp6"] as const;
-const EVERY_MS = 1_000;
-/**
- * The kernel's tables are long on a busy host, with all that has just ended: reading them takes at most this part of
- * the time.
- */
-const COUNTING_PART = 1 / 10;
+/** A little more than the shortest pause, as a timer may fire early. */
+const CHECK_EVERY_MS = PAUSE_MIN_MS + 10;
+/** If a count takes longer, whoever asked sees the one before. */
+const ASKED_LIMIT_MS = 500;
 
 /** Looks again and again at what is open here. */
 export class ConnectionCounter {
   readonly #cluster: () => ClusterParameters;
+  readonly #situation: () => CountingSituation;
   readonly #onCount: (open: Readonly<Record<string, number>>) => void;
   readonly #log: (line: string) => void;
+  readonly #pace = new CountingPace();
+  #counting: Promise<void> | null = null;
   #timer: NodeJS.Timeout | null = null;
   #isStopped = false;
   #trackingProblem: string | null = null;
@@ -27,16 +31,18 @@ export class ConnectionCounter {
 
   constructor(
     cluster: () => ClusterParameters,
+    situation: () => CountingSituation,
     onCount: (open: Readonly<Record<string, number>>) => void,
     log: (line: string) => void,
   ) {
     this.#cluster = cluster;
+    this.#situation = situation;
     this.#onCount = onCount;
     this.#log = log;
   }
 
   start(): void {
-    this.#later(EVERY_MS);
+    this.#later();
   }
 
   stop(): void {
@@ -65,11 +71,25 @@ export class ConnectionCounter {
     };
   }
 
-  #later(afterMs: number): void {
-    this.#timer = setTimeout(() => void this.#count(), afterMs);
+  /** Counts for somebody who wants to see the numbers, unless that was just done. */
+  async refresh(): Promise<void> {
+    await Promise.race([this.#countIfDue(true), sleep(ASKED_LIMIT_MS, undefined, { ref: false })]);
   }
 
-  async #count(): Promise<void> {
+  #later(): void {
+    if (this.#isStopped) return;
+    this.#timer = setTimeout(() => void this.#countIfDue(false).then(() => this.#later()), CHECK_EVERY_MS);
+  }
+
+  /** A count begins when the last one has been told: of two that come after something, the second knows of it. */
+  async #countIfDue(isAsked: boolean): Promise<void> {
+    const situation = this.#situation();
+    if (this.#pace.isDue(situation, isAsked, monotonicMs()))
+      this.#counting ??= this.#count(situation).finally(() => (this.#counting = null));
+    await this.#counting;
+  }
+
+  async #count(situation: CountingSituation): Promise<void> {
     const startedMs = monotonicMs();
     try {
       const open = countByRule(await this.#look(), this.#cluster());
@@ -81,8 +101,7 @@ export class ConnectionCounter {
       if (message !== this.#said) this.#log(`open connections cannot be counted: ${message}`);
       this.#said = message;
     }
-    // The next one begins when this one has been told: of two that come after something, the second knows of it.
-    if (!this.#isStopped) this.#later(Math.max(EVERY_MS, (monotonicMs() - startedMs) / COUNTING_PART));
+    this.#pace.counted(situation, startedMs, monotonicMs());
   }
 
   async #look(): Promise<OpenConnection[]> {

@@ -26,6 +26,8 @@ export interface FormOptions {
   readonly talks?: readonly number[];
   /** How long hosts may take to agree: more with slow heartbeats. */
   readonly patienceMs?: number;
+  /** The words that run `muster`, if not from the sources of this clone. */
+  readonly command?: readonly string[];
 }
 
 export interface CommandResult {
@@ -35,6 +37,7 @@ export interface CommandResult {
 }
 
 const MAIN = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
+const COMMAND = [process.execPath, "--disable-warning=ExperimentalWarning", MAIN];
 const ADDRESSES = ["10.77.0.100/24", "fd77::100/64"];
 const SYNACKS = "answers";
 
@@ -50,8 +53,10 @@ export class Balanced {
   readonly #directory = mkdtempSync(join(tmpdir(), "muster-nlb-test-"));
   readonly #clientNumber: number;
   readonly #patienceMs: number;
+  readonly #command: readonly string[];
 
-  private constructor({ hosts = 3, spare = 0, patienceMs = PATIENCE_MS }: FormOptions) {
+  private constructor({ hosts = 3, spare = 0, patienceMs = PATIENCE_MS, command = COMMAND }: FormOptions) {
+    this.#command = command;
     this.#patienceMs = patienceMs;
     this.size = hosts;
     this.lab = new Lab(hosts + spare + 1);
@@ -206,9 +211,7 @@ export class Balanced {
       "netns",
       "exec",
       this.lab.machine(number).namespace,
-      process.execPath,
-      "--disable-warning=ExperimentalWarning",
-      MAIN,
+      ...this.#command,
       "nlb",
       ...words,
       "--directory",

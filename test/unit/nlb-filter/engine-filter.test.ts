@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { NftablesSocket } from "../../../src/network/nftables-batch.ts";
 import type { Nftables } from "../../../src/network/nftables.ts";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
 import { NftFilter } from "../../../src/nlb/filter/nft-filter.ts";
@@ -23,7 +25,7 @@ const PLAN: FilterPlan = {
 };
 
 /** Tables that are always there, and a kernel that says no once to what begins like this. */
-function filterOf(log: string[]): { readonly filter: EngineFilter; refuse: (start: string) => void } {
+function filterOf(t: TestContext, log: string[]): { readonly filter: EngineFilter; refuse: (start: string) => void } {
   let refused: string | null = null;
   const run = (commands: string): string => {
     // Nothing of the tables is missing.
@@ -33,6 +35,12 @@ function filterOf(log: string[]): { readonly filter: EngineFilter; refuse: (star
     refused = null;
     throw new Error("no");
   };
+  t.mock.method(NftablesSocket.prototype, "lacksChain", () => false);
+  // A batch counts as the first thing that it does.
+  t.mock.method(NftablesSocket.prototype, "run", (batch: Buffer) => {
+    const [name] = /pointed|slot\d/.exec(batch.toString("latin1"))!;
+    run(`flush ${name === "pointed" ? "map" : "set"} inet muster_nlb_none0 ${name}`);
+  });
   const tables = new NftFilter(
     { run } as unknown as Nftables,
     { adapter: "none0", hardwareAddress: "0a:00:00:00:00:01" },
@@ -49,9 +57,9 @@ function filterOf(log: string[]): { readonly filter: EngineFilter; refuse: (star
   return { filter, refuse: (start) => (refused = start) };
 }
 
-test("a slot that the kernel may still point at is not armed: who could not point or close does so first", () => {
+test("a slot that the kernel may still point at is not armed: who could not point or close does so first", (t) => {
   const log: string[] = [];
-  const { filter, refuse } = filterOf(log);
+  const { filter, refuse } = filterOf(t, log);
   const [closing, arming] = ["flush map inet muster_nlb_none0 pointed", "flush set inet muster_nlb_none0 slot3"];
   filter.apply(PLAN);
   for (const order of [{ do: "close" }, { do: "point", slot: 4 }] as const) {
@@ -80,7 +88,7 @@ test("a program of a former life that could not be taken off is tried again with
     },
   };
   t.mock.method(LeftoverProgram, "find", () => leftover as unknown as LeftoverProgram);
-  const { filter } = filterOf([]);
+  const { filter } = filterOf(t, []);
   filter.lease({ do: "close" });
   assert.equal(closed, 1);
   assert.throws(() => filter.apply(PLAN));
