@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import koffi from "koffi";
 import { Nftables } from "../src/network/nftables.ts";
@@ -12,6 +12,7 @@ import { NftFilter } from "../src/nlb/filter/nft-filter.ts";
 import { XdpFront } from "../src/nlb/filter/xdp-front.ts";
 import { Tcp, tcpFrame, udpFrame } from "../test/unit/nlb-filter/xdp-frames.ts";
 import { goal, print, summarize } from "./report.ts";
+import { compileBpf } from "./support/bpf.ts";
 
 /**
  * What it costs a host to drop a packet that is another's: `node bench/nlb-discard.ts [--json]`. The kernel makes the
@@ -58,19 +59,7 @@ async function generator(program: string): Promise<XdpFront> {
   const directory = mkdtempSync(join(tmpdir(), "muster-bench-"));
   try {
     const object = join(directory, "generator.o");
-    command(
-      "clang",
-      "-O2",
-      "-g",
-      "-target",
-      "bpf",
-      "-mcpu=v3",
-      `-I/usr/include/${command("clang", "-print-multiarch")}`,
-      "-c",
-      join(dirname(own), "nlb-discard.bpf.c"),
-      "-o",
-      object,
-    );
+    compileBpf(new URL("./nlb-discard.bpf.c", import.meta.url), object);
     return await XdpFront.load(ADAPTER, 1, object, program);
   } finally {
     rmSync(directory, { recursive: true, force: true });

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Balanced } from "../test/nlb/support/balanced.ts";
 import { ENGINES } from "./nlb-figures.ts";
 import type { Contender, Engine, Kind, Turn } from "./nlb-figures.ts";
+import { compileBpf } from "./support/bpf.ts";
 import { processorWatch } from "./support/cost.ts";
 import { talk } from "./support/options.ts";
 
@@ -39,6 +40,7 @@ export class Stage {
   readonly #services: readonly number[];
   readonly #children: ChildProcess[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), "muster-nlb-bench-"));
+  #engine: Engine = "nftables";
 
   /** @param withPeers false = only the hosts and one server are measured */
   constructor(cluster: Balanced, virtual: string, withPeers: boolean) {
@@ -98,17 +100,13 @@ export class Stage {
 
   /**
    * The least that hosts without a dispatcher can cost on this wire. Three servers get every frame, and each has one
-   * rule, which takes a third of them by the low byte of the client's port. It is gone in the turns of others.
+   * rule, which takes a third of them by the low byte of the client's port; beside hosts with XDP, a program in front
+   * of it drops the rest. Both are gone in the turns of others.
    */
   #onFloor(turn: () => Outcome): Outcome {
     const { lab } = this.#cluster;
     const firstOf = (place: number): number => Math.round((256 * place) / SERVERS.length);
-    for (const [place, number] of SERVERS.entries())
-      lab.on(number, [
-        "nft",
-        "add table netdev floor; add chain netdev floor in { type filter hook ingress device eth0 priority 0; }; " +
-          `add rule netdev floor in @th,8,8 ${firstOf(place)}-${firstOf(place + 1) - 1} meta pkttype set host`,
-      ]);
+    for (const [place, number] of SERVERS.entries()) this.#giveShare(number, firstOf(place), firstOf(place + 1) - 1);
     this.#flood(SERVERS, "on");
     this.#flood(HOSTS, "off");
     try {
@@ -116,8 +114,25 @@ export class Stage {
     } finally {
       this.#flood(HOSTS, "on");
       this.#flood(SERVERS, "off");
-      for (const number of SERVERS) lab.on(number, ["nft", "delete table netdev floor"]);
+      for (const number of SERVERS) {
+        lab.on(number, ["nft", "delete table netdev floor"]);
+        lab.on(number, ["ip", "link", "set", "eth0", "xdpdrv", "off"]);
+      }
     }
+  }
+
+  #giveShare(number: number, first: number, last: number): void {
+    const { lab } = this.#cluster;
+    lab.on(number, [
+      "nft",
+      "add table netdev floor; add chain netdev floor in { type filter hook ingress device eth0 priority 0; }; " +
+        `add rule netdev floor in @th,8,8 ${first}-${last} meta pkttype set host`,
+    ]);
+    if (this.#engine !== "XDP") return;
+    const object = join(this.#directory, `floor-${number}.o`);
+    if (!existsSync(object))
+      compileBpf(new URL("./nlb-floor.bpf.c", import.meta.url), object, { FIRST: first, LAST: last });
+    lab.on(number, ["ip", "link", "set", "eth0", "xdpdrv", "object", object, "section", "xdp"]);
   }
 
   #turn(name: Contender, address: string, kind: Kind, seconds: number): Outcome {
@@ -164,6 +179,7 @@ export class Stage {
 
   /** The hosts filter with this from now on. */
   async #use(name: Engine): Promise<void> {
+    this.#engine = name;
     const engine = name.toLowerCase();
     for (const number of HOSTS) {
       await this.#cluster.api(number).send("PATCH", "/v1/nlb/host", { body: { engine } });

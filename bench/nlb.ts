@@ -14,8 +14,8 @@ import { talk } from "./support/options.ts";
 
 /**
  * Network load balancing: `sudo npm run bench:nlb [-- --json] [-- --rounds 5 --seconds 2 --kills 5 --changes 200]`.
- * `--against COMMIT` measures the rates of that build too, and `--only connections` nothing but new connections.
- * Needs haproxy, wrk and nginx with its stream module. All of it is on one machine: hosts, client and dispatcher share
+ * `--against COMMIT` measures the rates of that build too, and `--only connections` nothing but new connections. Needs
+ * clang, haproxy, wrk and nginx with its stream module. All of it is on one machine: hosts, client and dispatcher share
  * its processors.
  */
 

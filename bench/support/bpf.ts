@@ -1,0 +1,15 @@
+import { execFileSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
+
+const LIMIT_MS = 60_000;
+
+/** Compiles a program for the kernel. @throws Error with what clang said */
+export function compileBpf(source: URL, object: string, constants: Readonly<Record<string, number>> = {}): void {
+  const defined = Object.entries(constants).map(([name, value]) => `-D${name}=${value}`);
+  const headers = `-I/usr/include/${clang("-print-multiarch").trim()}`;
+  clang("-O2", "-g", "-target", "bpf", "-mcpu=v3", headers, ...defined, "-c", fileURLToPath(source), "-o", object);
+}
+
+function clang(...words: readonly string[]): string {
+  return execFileSync("clang", words, { encoding: "utf8", timeout: LIMIT_MS });
+}
