@@ -102,7 +102,7 @@ export async function busyPercent(
   });
 }
 
-/** Begins to count. @returns what tells the microseconds that the processes, and children that ended, have used since */
+/** Begins to count. @returns what tells the microseconds that the processes, and ended children, have used since */
 export function processorWatch(processIds: readonly number[]): () => number {
   const before = ticksOf(processIds);
   return () => {
