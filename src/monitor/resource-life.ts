@@ -155,6 +155,7 @@ export class ResourceLife {
         token: formatRoleToken({ clusterId: monitor.clusterId, resource: this.#resource.id, generation }),
       },
       END_LIMIT_MS,
+      type.startsNoPrograms !== true,
     );
     this.#lock = await this.#acquiring;
     if (this.#lock.ended.length > 0)

@@ -111,6 +111,8 @@ export class KernelSocket {
    *   at the moment
    */
   send(data: Uint8Array, address: Uint8Array = new Uint8Array(0)): void {
+    // Its number may be that of another file by now.
+    if (this.#isClosed) throw new SystemCallError("send", koffi.os.errno["EBADF"]!);
     const sent = kernel().sendto(
       this.#descriptor,
       data,
@@ -149,9 +151,9 @@ export class KernelSocket {
   receive(): Buffer | null {
     const bytes = kernel().recv(this.#descriptor, this.#buffer, this.#buffer.length, 0);
     if (bytes >= 0) return this.#buffer.subarray(0, bytes);
-    const error = new SystemCallError("receive", koffi.errno());
-    if (error.code === "EAGAIN" || error.code === "EWOULDBLOCK" || error.code === "EINTR") return null;
-    throw error;
+    const errno = koffi.errno();
+    if (["EAGAIN", "EWOULDBLOCK", "EINTR"].includes(errorName(errno))) return null;
+    throw new SystemCallError("receive", errno);
   }
 
   #read(onMessage: (bytes: Buffer) => void, onError: (error: SystemCallError) => void): void {

@@ -46,6 +46,7 @@ export class GatedAddresses {
   /** Without the addresses of roles: they come and go with them and say nothing of the machine. */
   readonly adapters: AdapterReader = {
     ...machineAdapters,
+    withoutCarrier: () => this.#table?.withoutCarrier ?? new Map(),
     glance: () => this.#kept?.read() ?? machineAdapters.adapters(),
     isAnswered: (adapter, by) => this.#outside.isAnswered(adapter, by),
     adapters: () => {
