@@ -13,8 +13,8 @@ import { affinitySets, coldLines, mineLines, numberSet, ruleLines } from "./rule
  *
  * - netdev, ingress: takes frames for the cluster's hardware address, and drops what is certainly another host's before
  *   connection tracking.
- * - inet, prerouting: decides. A pure SYN, UDP and the rest go by rule, behind the lease; other TCP passes if
- *   its connection is open here.
+ * - inet, prerouting: decides. A pure SYN, UDP and the rest go by rule, behind the lease; other TCP passes if its
+ *   connection is open here.
  * - inet and arp, output: tells the cluster's hardware address in ARP and neighbour discovery.
  *
  * What is not this host's is dropped without a word: its owner sees the same packet.
