@@ -16,6 +16,7 @@ import { noteStatus } from "../roles/reported-status.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
+import { mayRunOn } from "../state/on-hold.ts";
 import { compareText } from "../state/order.ts";
 import { initialResourceRow } from "../state/records.ts";
 import { noteHoldOver } from "./on-hold.ts";
@@ -29,6 +30,9 @@ import { openWhenAllReported, touchWaitingGroups } from "./view.ts";
 export function reactToInventory(context: StepContext, input: InventoryInput): void {
   if (!isCurrent(context, input.from)) return;
   const node = input.from.node;
+  // What it may have run on hold was left alone until now.
+  if (!context.node(node).inventoryKnown && mayRunOn(context.state, node))
+    for (const id of context.state.groupIdsOwnedBy(node)) context.touched.add(id);
   noteHoldOver(context, input);
   const items = new Map<ResourceId, InventoryItem>();
   for (const item of [...input.resources].sort((left, right) => compareText(left.resource, right.resource))) {

@@ -95,5 +95,7 @@ export function unheardOwner(state: ClusterState, id: GroupId): NodeId | null {
   if (group === undefined || (unheardOf(state).length === 0 && clusterHold(state) === null)) return null;
   const node = state.tables.groupRuntime.get(id)?.owner ?? lastOwner(state, group);
   if (node === null || !mayRunOn(state, node)) return null;
-  return state.tables.nodeRuntime.get(String(node))?.state === "Up" ? null : node;
+  // A node that is back has not been heard before it has said what it runs.
+  const row = state.tables.nodeRuntime.get(String(node));
+  return row?.state === "Up" && row.inventoryKnown ? null : node;
 }
