@@ -9,7 +9,7 @@ import { ClusterClient } from "../client/cluster-client.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterView } from "../model/views.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
-import { packageUrl, programPath } from "../platform/programs.ts";
+import { isSource, packageUrl, programPath } from "../platform/programs.ts";
 import { checkClusterName, clusterPaths, createCluster, readCluster } from "../service/cluster-files.ts";
 import type { ClusterConfiguration } from "../service/cluster-files.ts";
 import {
@@ -140,12 +140,13 @@ export class LocalCluster {
       endWithParent: true,
     };
     const main = programPath("nodeProcess");
-    const compileCache = packageUrl("bin/compile-cache.js").href;
+    // What was built starts quickly without the cache, which would stay in memory.
+    const preloads = isSource ? ["--import", packageUrl("bin/compile-cache.js").href] : [];
     const log = openSync(clusterPaths.serviceLog(this.directory, node.name), "a", 0o600);
     // A session of its own: Ctrl-C reaches this process, which ends the nodes in order.
     const child = fork(main, [JSON.stringify(options)], {
       detached: true,
-      execArgv: [...LEAN_NODE_OPTIONS, "--import", compileCache],
+      execArgv: [...LEAN_NODE_OPTIONS, ...preloads],
       stdio: ["ignore", log, log, "ipc"],
     });
     closeSync(log);

@@ -2,6 +2,9 @@
 const IS_MEASURED = process.versions.node.startsWith("24.");
 
 const MEASURED = [
+  // Heaps stay small, but the young generation may grow under load: with 1 MB, the database is much slower.
+  "--memory-saver-mode",
+  "--max-semi-space-size=8",
   // To wake helpers takes longer than to collect a young generation of this size.
   "--no-parallel-scavenge",
   // With the snapshot, every thread keeps the compiled form of all modules of Node, used or not.
@@ -11,18 +14,15 @@ const MEASURED = [
   "--bytecode-old-time=30",
   "--flush-baseline-code",
   "--gc-memory-reducer-start-delay-ms=45000",
-  // The last of three compilers: 5 MB, and processor time for hours, for code that mostly waits.
+  // The last of three compilers: without it a node takes 6 MB less, and large decisions a fifth longer.
   "--no-opt",
 ];
 
 /** How Node is started for a process of Muster that stays. docs/benchmarks.md has what these save. */
 export const LEAN_NODE_OPTIONS: readonly string[] = [
   "--disable-warning=ExperimentalWarning",
-  // Garbage is small and frequent, and heaps shrink again.
-  "--max-semi-space-size=1",
-  "--optimize-for-size",
   "--v8-pool-size=1",
-  ...(IS_MEASURED ? MEASURED : []),
+  ...(IS_MEASURED ? MEASURED : ["--optimize-for-size"]),
 ];
 
 /**
