@@ -50,7 +50,8 @@ describe("services of systemd as roles", () => {
           ),
         );
         const plan = await cluster.muster(watcher, "status", "--fix", "--dry-run");
-        assert.match(plan, new RegExp(`${first} +systemctl disable --now nginx\\.service`));
+        // The lot may have brought the role back there: then it must not be stopped.
+        assert.match(plan, new RegExp(`${first} +systemctl disable ${third === first ? "" : "--now "}nginx\\.service`));
         assert.deepEqual(copies.now(), [third]);
         await cluster.muster(watcher, "status", "--fix");
         assert.match((await lab.host(first).run(["systemctl", "is-enabled", "nginx"])).stdout, /disabled/);

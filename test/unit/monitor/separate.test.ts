@@ -124,6 +124,8 @@ describe("separate monitors", () => {
     await node.bringOnline(bench.online(resource("f1", "Sound", { SeparateMonitor: 1 }), 4));
     node.host.send({ kind: "offline", effect: bench.effect(), generation: 4, resource: "f1", reason: "test" });
     await until("the others to end", () => node.host.processIds().length === 1);
+    // A monitor leaves that list when it is told to end, which is before its last word.
+    await until("its last word", () => (figures("Sound", "online")?.[0] ?? 0) >= 5);
     assert.deepEqual(figures("Sound", "online"), [5, 0, 0]);
   });
 });
