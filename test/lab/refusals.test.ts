@@ -230,7 +230,8 @@ async function otherVersion(context: TestContext, refusals: Refusals): Promise<v
       await cluster.muster("n3", "node", "start");
       await cluster.untilUp("n1", 2);
     });
-  assert.doesNotMatch(await says("n1"), /protocol version/);
+  // A finding goes when it has been gone for some seconds.
+  await cluster.until("n1 no longer says it", async () => !(await says("n1")).includes("protocol version"));
 }
 
 /** The disk of a node in another machine, which has other addresses. */
