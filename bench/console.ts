@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Browser, CDPSession, Page } from "playwright-core";
+import { LEAN_NODE_OPTIONS } from "../src/platform/lean-process.ts";
 import { openBrowser } from "../test/console/support/browser.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { Jobs } from "./support/console-node.ts";
@@ -35,7 +36,9 @@ const trials = Math.min(40, Math.max(3, Number(values.trials)));
 
 const talk = (text: string): void => void process.stderr.write(`${text}\n`);
 talk(`making ${roles} roles`);
-const node = fork(new URL("./support/console-node.ts", import.meta.url), [String(NODES), String(roles), TOKEN]);
+const node = fork(new URL("./support/console-node.ts", import.meta.url), [String(NODES), String(roles), TOKEN], {
+  execArgv: [...LEAN_NODE_OPTIONS],
+});
 node.on("exit", (code) => {
   if (code !== 0) throw new Error("The node has ended.");
 });
