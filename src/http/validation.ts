@@ -6,7 +6,7 @@ type Compilers = NonNullable<NonNullable<FastifyServerOptions["schemaController"
 
 /**
  * What Fastify makes of the schemas of routes. A check is compiled for the first request that needs it: most routes of
- * a node are never asked, and to compile all of them takes most of its start. Answers are written as they are.
+ * a node are never asked, and each check takes memory. Answers are written as they are.
  */
 export const compilers = {
   buildValidator: (named: Readonly<Record<string, AnySchema>>) => {

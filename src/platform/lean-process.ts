@@ -2,14 +2,14 @@
 const IS_MEASURED = process.versions.node.startsWith("24.");
 
 const MEASURED = [
-  // Heaps stay small, but the young generation may grow under load: with 1 MB, the database is much slower.
+  // Heaps stay small, but the young generation may grow under load, so that it is collected less often.
   "--memory-saver-mode",
   "--max-semi-space-size=8",
-  // To wake helpers takes longer than to collect a young generation of this size.
+  // A young generation of this size is not worth waking other threads for.
   "--no-parallel-scavenge",
   // With the snapshot, every thread keeps the compiled form of all modules of Node, used or not.
   "--no-node-snapshot",
-  // Code that only the start needed goes within a minute. V8 would keep it for six collections, which take hours.
+  // Code that only the start needed may go after half a minute. V8 would keep it for six full collections.
   "--flush-code-based-on-time",
   "--bytecode-old-time=30",
   "--flush-baseline-code",

@@ -1,7 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { Type } from "@fastify/type-provider-typebox";
 import {
-  brokenThings,
+  describeHealth,
   clusterHold,
   describeNetworkInterfaces,
   describeNetworks,
@@ -14,7 +14,6 @@ import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { METRICS_CONTENT_TYPE } from "../../http/prometheus.ts";
 import { MusterError } from "../../model/errors.ts";
-import { healthOf } from "../../model/health.ts";
 import type { HealthLevel } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
@@ -84,7 +83,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
     const nodes = describeNodes(state);
     const groups = describeRoles(state);
     return {
-      level: healthOf(brokenThings(state, nodes, groups), facade.risks()).level,
+      level: describeHealth(state, facade.risks(), nodes, groups).level,
       nodes,
       groups,
       resources: describeRoleResources(state),

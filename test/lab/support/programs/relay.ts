@@ -1,4 +1,4 @@
-import { connect, createServer } from "node:net";
+import { passOn } from "../pass-on.ts";
 
 /**
  * What comes to a port of a host goes to a socket in the file system, which a process outside of the lab serves.
@@ -6,14 +6,4 @@ import { connect, createServer } from "node:net";
  */
 const [address = "", port = "", path = ""] = process.argv.slice(2);
 
-createServer((from) => {
-  const to = connect(path);
-  for (const [one, other] of [
-    [from, to],
-    [to, from],
-  ] as const)
-    one
-      .on("error", () => other.destroy())
-      .on("close", () => other.destroy())
-      .pipe(other);
-}).listen(Number(port), address);
+await passOn({ host: address, port: Number(port) }, { path });
