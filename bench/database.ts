@@ -57,13 +57,14 @@ interface ProcessorTime {
 
 needRoot();
 const options = readOptions();
-const known = [musterStore(THIS_BUILD), ETCD_STORE, BARE_STORE];
+const byRequests = musterStore(THIS_BUILD, "requests");
+const known = [musterStore(THIS_BUILD, "writer"), byRequests, ETCD_STORE, BARE_STORE];
 const wanted = chosen(
   known.map(({ name }) => name),
   options.only,
 );
 const stores = known.filter(({ name }) => wanted.includes(name));
-if (options.against !== null) stores.push(musterStore(earlierBuild(options.against)));
+if (options.against !== null) stores.push(musterStore(earlierBuild(options.against), "requests"));
 const measured = new Map<string, Measured[]>();
 const syncs: number[] = [];
 const failures: string[] = [];
@@ -206,7 +207,8 @@ function processorTable(): string {
 
 function ratioTable(): string {
   const pairs = stores.filter(({ name }) => name !== "muster").map(({ name }) => ["muster", name]);
-  const rows = [...pairs, [BARE_STORE.name, "etcd"]].flatMap(([store, to]) => {
+  const others = stores.filter(({ name }) => name !== "muster" && name !== "etcd");
+  const rows = [...pairs, ...others.map(({ name }) => [name, "etcd"])].flatMap(([store, to]) => {
     const ratios = [
       ratio(64, (one) => one.perSecond, store, to),
       ratio(64, (one) => one.processorUs.members, store, to),
@@ -233,16 +235,21 @@ function syncTable(): string {
 }
 
 function report(): string {
-  const goals: readonly Goal[] = [
+  const goals = ["muster", byRequests.name].flatMap((store): Goal[] => [
     {
-      name: "updates a second with 64 writers, Muster's median to etcd's",
-      value: ratio(64, (one) => one.perSecond),
+      name: `${store}: updates a second with 64 writers, median to etcd's`,
+      value: ratio(64, (one) => one.perSecond, store),
       unit: "",
       limit: MANY_WRITERS_TIMES,
       isAtLeast: true,
     },
-    { name: "p50 with one writer, Muster's median to etcd's", value: ratio(1, (one) => one.p50Ms), unit: "", limit: 1 },
-  ];
+    {
+      name: `${store}: p50 with one writer, median to etcd's`,
+      value: ratio(1, (one) => one.p50Ms, store),
+      unit: "",
+      limit: 1,
+    },
+  ]);
   if (options.json) return inJson(goals);
   return [
     stores.map(({ name, setup }) => `${name}: ${setup}\n`).join(""),

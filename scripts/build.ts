@@ -16,9 +16,13 @@ import { buildConsole } from "./build-console.ts";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const output = join(root, "dist");
 /** What other packages may import: "exports" in package.json. */
-const DOORS = ["src/automation/index", "src/client/index", "src/monitor/resource-type"];
-/** What is imported from outside, and what becomes a process or a thread. */
-const ENTRIES = [...DOORS.map((door) => `${door}.ts`), ...Object.values(programs).map((place) => `src/${place}.ts`)];
+const DOORS = ["automation/index", "client/index", "monitor/resource-type"];
+const NODES: readonly string[] = [programs.service, programs.nodeProcess];
+/**
+ * What is imported from outside, and what becomes a process or a thread. Those of one list share their parts, and a
+ * part has all that any of them needs: so a node, which stays in memory, shares none with the command.
+ */
+const ENTRIES = [NODES, [...DOORS, ...Object.values(programs).filter((place) => !NODES.includes(place))]];
 /** The command that people type most. */
 const QUICK = "cli/status-main";
 /** Has a part that is no JavaScript, or is no library. */
@@ -54,23 +58,28 @@ const OPTIONS = {
   plugins: [places(), withoutUnused()],
   logLevel: "warning",
 } as const satisfies BuildOptions;
-const { metafile } = await build({
-  ...OPTIONS,
-  entryPoints: ENTRIES,
-  outdir: "dist",
-  outbase: ".",
-  chunkNames: "src/parts/[hash]",
-  splitting: true,
-  // Every process keeps its source text in memory. Names stay, and lines are short, for those who read a stack trace.
-  minifyWhitespace: true,
-  lineLimit: 200,
-  format: "esm",
-  // Packages of the older kind call it.
-  banner: {
-    js: `const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);`,
-  },
-  metafile: true,
-});
+const joined: Metafile["inputs"] = {};
+for (const entries of ENTRIES) {
+  const { metafile } = await build({
+    ...OPTIONS,
+    entryPoints: entries.map((place) => `src/${place}.ts`),
+    outdir: "dist",
+    outbase: ".",
+    chunkNames: "src/parts/[hash]",
+    splitting: true,
+    // Every process keeps its source text in memory. Names stay, and lines are short, for those who read a stack trace.
+    minifyWhitespace: true,
+    minifySyntax: true,
+    lineLimit: 200,
+    format: "esm",
+    // Packages of the older kind call it.
+    banner: {
+      js: `const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);`,
+    },
+    metafile: true,
+  });
+  Object.assign(joined, metafile.inputs);
+}
 // One file of the older kind: Node finds and loads it in half the time, and its rarer parts when they are needed.
 await build({
   ...OPTIONS,
@@ -82,7 +91,7 @@ await build({
   banner: { js: `const moduleUrl = require("node:url").pathToFileURL(__filename).href;` },
 });
 const { inputs } = await buildConsole(join(output, "console"), true);
-writeFileSync(join(output, NOTICES), notices({ inputs: { ...metafile.inputs, ...inputs } }));
+writeFileSync(join(output, NOTICES), notices({ inputs: { ...joined, ...inputs } }));
 
 /** Declarations of what no door leads to are a promise that nobody made. */
 function pruneDeclarations(): void {
@@ -93,7 +102,7 @@ function pruneDeclarations(): void {
     for (const [, target] of readFileSync(path, "utf8").matchAll(/(?:from|import\()\s*"(\.[^"]+)\.[jt]s"/g))
       keep(join(dirname(path), `${target}.d.ts`));
   };
-  for (const door of DOORS) keep(join(output, `${door}.d.ts`));
+  for (const door of DOORS) keep(join(output, "src", `${door}.d.ts`));
   for (const file of globSync("**/*.d.ts", { cwd: output }))
     if (!kept.has(join(output, file))) rmSync(join(output, file));
 }

@@ -9,11 +9,14 @@ import { until } from "../support/wait.ts";
 
 /** What is compared: stores of three members each, on hosts of a lab, with their files on the same disk. */
 
+/** How writers send their updates (programs/load.mjs). */
+type Speech = "writer" | "requests" | "etcd";
+
 export interface Store {
   readonly name: string;
   readonly setup: string;
   /** Makes it. @returns where its writers run and what they speak to */
-  start(lab: Lab): Promise<{ readonly host: LabHost; readonly kind: "muster" | "etcd"; readonly where: string }>;
+  start(lab: Lab): Promise<{ readonly host: LabHost; readonly kind: Speech; readonly where: string }>;
 }
 
 const LIMIT_MS = 90_000;
@@ -22,9 +25,11 @@ const CLIENT_PORT = 2_379;
 const PEER_PORT = 2_380;
 const BARE = fileURLToPath(new URL("./programs/bare.mjs", import.meta.url));
 
-export const musterStore = (build: Build): Store => ({
-  name: build.name,
-  setup: "Muster, profile standard, three nodes on corosync; writers on the orderer's host, over its Unix socket",
+export const musterStore = (build: Build, kind: Exclude<Speech, "etcd">): Store => ({
+  name: kind === "writer" ? build.name : `${build.name} by requests`,
+  setup:
+    "Muster, profile standard, three nodes on corosync; writers on the orderer's host, over its Unix socket, " +
+    (kind === "writer" ? "with the writer of its client" : "with one HTTP request for each update"),
   async start(lab) {
     await formCluster(lab, "standard", build);
     let orderer: string | null = null;
@@ -36,7 +41,7 @@ export const musterStore = (build: Build): Store => ({
     await apiOf(lab, orderer!).send("POST", "/v1/database/batch", {
       body: { operations: [{ operation: "set", key: "bench/0", value: { type: "number", value: 0 } }] },
     });
-    return { host: lab.host(orderer!), kind: "muster", where: socketOf(lab, orderer!) };
+    return { host: lab.host(orderer!), kind, where: socketOf(lab, orderer!) };
   },
 });
 
@@ -51,7 +56,7 @@ export const BARE_STORE: Store = {
       const child = host.spawn([process.execPath, BARE, "/var/lib/muster/bare", ...words]);
       await once(child.stdout!, "data", { signal: AbortSignal.timeout(TOOL_LIMIT_MS) });
     }
-    return { host: first!, kind: "muster", where };
+    return { host: first!, kind: "requests", where };
   },
 };
 

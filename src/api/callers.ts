@@ -36,6 +36,8 @@ export function callerOf(facade: ServiceFacade, { token, certificate, login }: S
 
 /** No command line makes a batch, so all of them read the same. */
 const BATCH = { command: "database.batch", role: null } as const;
+/** A request of which each batch is written down by itself. */
+const BATCHES = { ...BATCH };
 
 /** What a command is written down as. */
 export function askedFor(
@@ -55,21 +57,35 @@ export function writeDownChanges(server: ApiServer, facade: ServiceFacade): void
     request.refusal = MusterError.from(error).message;
   });
   server.addHook("onResponse", (request, _reply, done) => {
-    writeDown(request, facade);
+    if (request.asked !== BATCHES) writeDown(request, facade);
     done();
   });
 }
 
+/** For a request with many batches. @returns what writes one down, with why it was refused; null = it was not */
+export function writeDownBatches(request: FastifyRequest, facade: ServiceFacade): (refusal: string | null) => void {
+  request.asked = BATCHES;
+  if (!isChange(request)) return () => undefined;
+  const { who, from } = originOf(request, facade);
+  return (refusal) => facade.history.events.repeated.add({ who, from, what: BATCH.command, refusal });
+}
+
+function isChange(request: FastifyRequest): boolean {
+  const { dryRun } = request.query as { readonly dryRun?: string };
+  return request.method !== "GET" && request.routeOptions.config.needs !== "Read" && dryRun !== "true";
+}
+
+function originOf(request: FastifyRequest, facade: ServiceFacade): { readonly who: string; readonly from: string } {
+  return { who: request.caller?.name ?? "root", from: addressOf(request) ?? facade.nodeName };
+}
+
 function writeDown(request: FastifyRequest, facade: ServiceFacade): void {
   const { asked, caller, refusal } = request;
-  const { dryRun } = request.query as { readonly dryRun?: string };
-  const isChange = request.method !== "GET" && request.routeOptions.config.needs !== "Read" && dryRun !== "true";
   // Who is not known is not written down: anybody could fill the disk with it.
   const isKnown = caller !== null || refusal === null || asked !== null;
-  if (!isChange || !isKnown) return;
+  if (!isChange(request) || !isKnown) return;
   const what = asked?.command ?? `${request.method} ${request.url.split("?")[0]}`;
-  const who = caller?.name ?? "root";
-  const from = addressOf(request) ?? facade.nodeName;
+  const { who, from } = originOf(request, facade);
   const change = { who, from, what, refusal };
   if (asked === BATCH) facade.history.events.repeated.add(change);
   else facade.history.events.own("Asked", askedText(change), { group: asked?.role ?? null });

@@ -16,6 +16,7 @@ import { withNearest } from "./nearest.ts";
 import { alertRoutes } from "./routes/alerts.ts";
 import { backupRoutes } from "./routes/backup.ts";
 import { balancingRoutes } from "./routes/balancing.ts";
+import { batchRoutes } from "./routes/batches.ts";
 import { changeRoutes } from "./routes/changes.ts";
 import { bodySchemas, commandRoutes } from "./routes/commands.ts";
 import { consoleRoutes } from "./routes/console.ts";
@@ -87,6 +88,8 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       failoverRoutes(routes as ApiServer, facade);
       balancingRoutes(routes as ApiServer, facade);
       databaseRoutes(routes as ApiServer, facade);
+      // By itself, because it reads its body in another way.
+      void routes.register((own) => batchRoutes(own as ApiServer, facade));
       eventRoutes(routes as ApiServer, facade);
       changeRoutes(routes as ApiServer, facade);
       joiningRoutes(routes as ApiServer, facade);

@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import * as Type from "typebox";
 import { failures, mutable } from "../http/answers.ts";
 import type { ApiServer, Shown } from "../http/http-server.ts";
 import { component, names, orNull, ref, text } from "../http/schemas.ts";

@@ -1,8 +1,9 @@
-import type { IncomingMessage } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import type { EventSourceMessage } from "eventsource-parser";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
+import type { Exchange } from "./database-writer.ts";
 import { callSocket } from "./socket-call.ts";
 
 /** Where a node answers: its Unix socket, or a URL with a token. */
@@ -125,6 +126,23 @@ export class ApiClient {
     yield* textOf(response);
   }
 
+  /** Begins a request with lines of JSON in both directions. Its time limit is for the beginning alone. */
+  protected async exchange(path: string, options: RequestOptions): Promise<Exchange> {
+    const late = new AbortController();
+    const limit = setTimeout(() => late.abort(), options.timeoutMs ?? TIMEOUT_DEFAULT_MS);
+    const headers = { "content-type": "application/x-ndjson" };
+    let request!: ClientRequest;
+    try {
+      const response = await this.#open("POST", path, options, late.signal, headers, (open) => (request = open));
+      return { request, response };
+    } catch (error) {
+      late.abort();
+      throw error;
+    } finally {
+      clearTimeout(limit);
+    }
+  }
+
   async #call(method: string, path: string, options: RequestOptions): Promise<unknown> {
     if ("socket" in this.endpoint) return this.#callSocket(this.endpoint.socket, method, path, options);
     const response = await this.#open(
@@ -155,6 +173,7 @@ export class ApiClient {
     options: RequestOptions,
     signal: AbortSignal | undefined,
     headers: Record<string, string>,
+    keepOpen?: (request: ClientRequest) => void,
   ): Promise<IncomingMessage> {
     const limitMs = options.timeoutMs ?? TIMEOUT_DEFAULT_MS;
     const body = options.body === undefined ? undefined : JSON.stringify(options.body);
@@ -170,6 +189,7 @@ export class ApiClient {
       body,
       signal,
       limitMs,
+      keepOpen,
     }).catch((error: Error) => {
       throw this.#unreachable(error, limitMs);
     });

@@ -2,6 +2,7 @@ import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Command, FieldsOf, NameOfCommand } from "../model/commands/index.ts";
 import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
 import { ApiClient } from "./api-client.ts";
+import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
 import { questions } from "./questions.ts";
 import type { AnswerOf, QuestionName } from "./questions.ts";
@@ -72,6 +73,13 @@ export class ClusterClient extends ApiClient {
       query: { ...query, dryRun: dryRun === true ? "true" : undefined, timeoutMs: String(timeoutMs) },
       timeoutMs: timeoutMs + ANSWER_MARGIN_MS,
     });
+  }
+
+  /** For a program that writes to the Cluster Database all the time. Several writers work side by side. */
+  writer({ dryRun, timeoutMs = RUN_TIMEOUT_MS }: RunOptions = {}): DatabaseWriter {
+    const query = { dryRun: dryRun === true ? "true" : undefined, timeoutMs: String(timeoutMs) };
+    const limitMs = timeoutMs + ANSWER_MARGIN_MS;
+    return new DatabaseWriter(() => this.exchange("/v1/database/batches", { query, timeoutMs: limitMs }), limitMs);
   }
 
   /**

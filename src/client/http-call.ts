@@ -1,5 +1,5 @@
 import { request as httpRequest } from "node:http";
-import type { IncomingMessage } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { TLSSocket } from "node:tls";
 import { connectPinned } from "../security/pinned.ts";
@@ -13,6 +13,8 @@ export interface HttpCall {
   readonly body: string | undefined;
   readonly signal: AbortSignal | undefined;
   readonly limitMs: number;
+  /** Gets the request instead of a body, to write to it while the answer is read. */
+  readonly keepOpen?: (request: ClientRequest) => void;
 }
 
 /** @throws NotPinnedError, or the error of the connection */
@@ -30,7 +32,11 @@ export async function callHttp(endpoint: Endpoint, call: HttpCall): Promise<Inco
       if (socket !== null) return httpRequest({ ...common, host: url.hostname, port: url.port, path: target }, resolve);
       return (url.protocol === "https:" ? httpsRequest : httpRequest)(url, common, resolve);
     };
-    open().on("error", reject).end(body);
+    const request = open().on("error", reject);
+    if (call.keepOpen === undefined) return void request.end(body);
+    request.setNoDelay();
+    request.flushHeaders();
+    call.keepOpen(request);
   });
 }
 

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import {
   accessSync,
   closeSync,
@@ -16,6 +15,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { MusterError } from "../model/errors.ts";
+import { randomHex } from "../platform/random.ts";
 
 /**
  * The files around a store. Nothing here opens the store itself: closing any descriptor of it would drop SQLite's lock.
@@ -30,7 +30,7 @@ const COMPANIONS = ["-wal", "-shm", "-journal"] as const;
  * @throws MusterError MUSTER_DATABASE_UNWRITABLE, MUSTER_DISK_FULL
  */
 export function assertWritable(path: string): void {
-  const trial = `${path}.trial-${randomBytes(6).toString("hex")}`;
+  const trial = `${path}.trial-${randomHex(6)}`;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory())
       throw Object.assign(new Error("it is a directory"), { code: "EISDIR" });
@@ -74,7 +74,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 /** A name for a store that is still being made. */
 export function unfinishedName(path: string): string {
-  return `${path}.new-${process.pid}-${randomBytes(6).toString("hex")}`;
+  return `${path}.new-${process.pid}-${randomHex(6)}`;
 }
 
 /** Removes stores that a crash left unfinished. */

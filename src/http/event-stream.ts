@@ -13,6 +13,11 @@ export function allowWhile(response: ServerResponse, isAllowed: () => boolean): 
   allowed.set(response, isAllowed);
 }
 
+/** Whether the caller of a stream still has the rights with which it began. */
+export function isAllowedNow(response: ServerResponse): boolean {
+  return allowed.get(response)?.() ?? true;
+}
+
 /** One reader of server-sent events. */
 export interface EventStream {
   send(id: string, event: string, data: unknown): void;

@@ -35,7 +35,7 @@ export type ApiServer = FastifyInstance<
   TypeBoxTypeProvider
 >;
 
-const BODY_BYTES_MAX = 64 * 1024;
+export const BODY_BYTES_MAX = 64 * 1024;
 
 /** What a caller shows to be known. */
 export interface Shown {
@@ -338,7 +338,8 @@ interface ValidationFailure {
   readonly message: string;
 }
 
-function toMusterError(error: unknown): MusterError {
+/** Also what Fastify and the checks of schemas throw. */
+export function toMusterError(error: unknown): MusterError {
   if (error instanceof MusterError) return error;
   const failure = error as ValidationFailure;
   const [first] = failure.validation ?? [];

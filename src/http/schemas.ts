@@ -1,4 +1,4 @@
-import { Type } from "typebox";
+import * as Type from "typebox";
 import type { Static, TSchema } from "typebox";
 
 export const text = (description: string) => Type.String({ description });

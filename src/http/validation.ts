@@ -1,8 +1,9 @@
 import { Ajv } from "ajv";
 import type { AnySchema, ValidateFunction } from "ajv";
-import type { FastifyServerOptions } from "fastify";
+import type { FastifyRequest, FastifyServerOptions } from "fastify";
 
 type Compilers = NonNullable<NonNullable<FastifyServerOptions["schemaController"]>["compilersFactory"]>;
+type Check = (value: unknown) => true | { readonly error: unknown };
 
 /**
  * What Fastify makes of the schemas of routes. A check is compiled for the first request that needs it: most routes of
@@ -17,6 +18,13 @@ export const compilers = {
   // Fastify's types describe its own compilers, and not what it needs of others.
 } as unknown as Compilers;
 
+/** Checks a part of a body that Fastify has not read. @throws what Fastify throws for a whole body */
+export function checkPart<Part>(request: FastifyRequest, schema: Record<string, unknown>, part: unknown): Part {
+  const result = (request.compileValidationSchema(schema) as Check)(part);
+  if (result !== true) throw Object.assign(new Error("not valid"), { validation: result.error });
+  return part as Part;
+}
+
 /** Wrong types and unknown fields are errors with a name, not silently mended. */
 function createAjv(named: Readonly<Record<string, AnySchema>>): Ajv {
   return new Ajv({
@@ -29,7 +37,7 @@ function createAjv(named: Readonly<Record<string, AnySchema>>): Ajv {
   });
 }
 
-function onFirstUse(compile: () => ValidateFunction): (value: unknown) => true | { readonly error: unknown } {
+function onFirstUse(compile: () => ValidateFunction): Check {
   let isValid: ValidateFunction | undefined;
   return (value) => (isValid ??= compile())(value) || { error: isValid.errors };
 }

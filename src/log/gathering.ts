@@ -10,7 +10,7 @@ const GATHER_MS = 50;
 const GATHER_MAX = 256;
 
 /** So many entries at once come from programs that write in a loop. Fewer never wait for entries yet to come. */
-const CROWD_MIN = 12;
+export const CROWD_MIN = 12;
 /** Longest wait for the writers that were just answered. */
 const CROWD_MS = 10;
 

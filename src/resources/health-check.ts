@@ -1,5 +1,3 @@
-import { request as requestHttp } from "node:http";
-import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
 import { getSystemErrorMap } from "node:util";
 import { MusterError } from "../model/errors.ts";
@@ -56,7 +54,9 @@ function checkHttp(url: URL, limitMs: number, signal: AbortSignal): Promise<Chec
       headers: { "user-agent": "muster-health-check", connection: "close" },
       rejectUnauthorized: false,
     };
-    const request = url.protocol === "https:" ? requestHttps(url, options) : requestHttp(url, options);
+    // Loaded now, because TLS alone takes 2 MB of each monitor.
+    const client = process.getBuiltinModule(url.protocol === "https:" ? "node:https" : "node:http");
+    const request = client.request(url, options);
     const finish = bounded(limitMs, `${url.href} did not answer within ${limitMs} ms`, signal, (result) => {
       request.destroy();
       resolve(result);

@@ -30,6 +30,7 @@ import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
 import { ServiceHistory } from "./history.ts";
 import { HostEngines } from "./host-engines.ts";
 import { linksOf, rolesEnding, whyWaiting } from "./information.ts";
+import { JoinedBatches } from "./joined-batches.ts";
 import { Joining } from "./joining.ts";
 import { leaseView } from "./lease-view.ts";
 import type { Life } from "./life.ts";
@@ -77,6 +78,7 @@ export class ClusterService implements ServiceFacade {
   readonly #types: UserTypes;
   readonly #questions: NodeQuestions;
   readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#lives.current));
+  readonly #batches = new JoinedBatches((batch, timeoutMs) => this.#send(batch, timeoutMs));
   #status: ServiceStatus = { phase: "starting", reason: "the service is starting" };
   #evicted = false;
 
@@ -313,9 +315,8 @@ export class ClusterService implements ServiceFacade {
   }
 
   command(given: Command, timeoutMs: number): Promise<CommandOutcome> {
-    const life = this.#current();
     // Keys have no secrets, no types, and nothing that only a node can check.
-    if (given.verb === "database.batch") return this.#send(life, given, timeoutMs);
+    if (given.verb === "database.batch") return this.#batches.write(given, timeoutMs);
     const agent = this.agents.missing(given);
     if (agent !== null)
       return this.agents
@@ -326,12 +327,11 @@ export class ClusterService implements ServiceFacade {
     this.#check(meant);
     const command = sealCommand(this.state(), this.secrets, meant);
     const proof = proofOf(meant, this.configuration.clusterId) ?? this.#refuseNowhere(command, false);
-    if (proof === null) return this.#send(life, command, timeoutMs);
-    return proof.then(() => this.#send(this.#current(), command, timeoutMs));
+    return proof === null ? this.#send(command, timeoutMs) : proof.then(() => this.#send(command, timeoutMs));
   }
 
-  #send(life: Life, command: Command, timeoutMs: number): Promise<CommandOutcome> {
-    return sendCommand(life, command, { timeoutMs, view: this.#view, reason: () => this.#reason() });
+  #send(command: Command, timeoutMs: number): Promise<CommandOutcome> {
+    return sendCommand(this.#current(), command, { timeoutMs, view: this.#view, reason: () => this.#reason() });
   }
 
   read(timeoutMs: number): Promise<void> {

@@ -1,17 +1,24 @@
 import { Agent, request } from "node:http";
 import { connect as connectHttp2, constants } from "node:http2";
+import { ClusterClient } from "../../../dist/src/client/index.js";
 
 /**
  * Writers that each set a key of their own again and again, each over a connection of its own and with one update on
- * its way. Prints what came back in the measured time: {"updates", "seconds", "latenciesMs"}. KIND (muster | etcd)
- * WHERE (path of the socket | host:port) WRITERS WARM_UP_MS MEASURE_MS
+ * its way. Prints what came back in the measured time: {"updates", "seconds", "latenciesMs"}.
+ * KIND (writer | requests | etcd) WHERE (path of the socket | host:port) WRITERS WARM_UP_MS MEASURE_MS
  */
 const [kind, where, writersText, warmUpText, measureText] = process.argv.slice(2);
 const writers = Number(writersText);
 const REQUEST_LIMIT_MS = 20_000;
 
-/** One update of Muster's Cluster Database, over its API. */
-function musterWriter(agent) {
+/** One update of Muster's Cluster Database, with the writer of its own client. */
+function musterWriter() {
+  const writer = new ClusterClient({ socket: where }).writer();
+  return (key, value) => writer.write([{ operation: "set", key, value: { type: "number", value } }]);
+}
+
+/** The same as a request of its own, as every HTTP client can send it. */
+function requestWriter(agent) {
   return (key, value) => {
     const body = JSON.stringify({ operations: [{ operation: "set", key, value: { type: "number", value } }] });
     return new Promise((resolve, reject) => {
@@ -80,7 +87,7 @@ const beginMs = performance.now() + Number(warmUpText);
 const endMs = beginMs + Number(measureText);
 await Promise.all(
   Array.from({ length: writers }, async (_, writer) => {
-    const write = kind === "etcd" ? etcdWriter() : musterWriter(agent);
+    const write = { writer: musterWriter, requests: requestWriter, etcd: etcdWriter }[kind](agent);
     for (let value = 0; ; value++) {
       const sentMs = performance.now();
       if (sentMs >= endMs) return;

@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
 import type { FastifyRequest } from "fastify";
+import * as Type from "typebox";
 import { sessionRoutes } from "../../browser/session-routes.ts";
 import type { ConsoleSessions } from "../../browser/sessions.ts";
 import { describeUser, shareState } from "../../core/index.ts";

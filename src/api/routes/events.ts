@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { fits } from "../../history/events.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";

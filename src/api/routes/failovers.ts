@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";

@@ -1,5 +1,5 @@
 import { statfs } from "node:fs/promises";
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import {
   describeHealth,
   clusterHold,

@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import type { TSchema } from "typebox";
 import { questions } from "../../client/questions.ts";
 import type { AnswerOf, ClusterAnswer, QuestionName } from "../../client/questions.ts";

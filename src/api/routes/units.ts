@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { describeNodes } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";

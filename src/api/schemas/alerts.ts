@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { choice, component, orNull, text } from "../../http/schemas.ts";
 import type { AlertTrial, AlertView } from "../../model/alerts.ts";
 import { EVENT_LEVELS } from "../../model/events.ts";

@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import type { ClusterAnswer } from "../../client/questions.ts";
 import { choice, component, number, orNull, ref, text } from "../../http/schemas.ts";
 import { healthLevels } from "../../model/health.ts";

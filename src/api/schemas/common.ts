@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import type { Mutable } from "../../http/answers.ts";
 import { closed, component, number, orNull, text } from "../../http/schemas.ts";
 

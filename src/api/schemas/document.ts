@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import type { TSchema } from "typebox";
 import { choice, closed, component, ref, text } from "../../http/schemas.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";

@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { choice, closed, component, names, orNull, ref } from "../../http/schemas.ts";
 import type { Command } from "../../model/commands/index.ts";
 import type { Explanation, Hypothesis, NodeExplanation, Plan, ResourceExplanation } from "../../model/explanations.ts";

@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { choice, component, number, orNull, text } from "../../http/schemas.ts";
 import { FAILOVER_STEPS } from "../../model/failovers.ts";
 import type { Failover } from "../../model/failovers.ts";

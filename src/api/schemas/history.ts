@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { orNull, ref, text } from "../../http/schemas.ts";
 import type { HistoryLine, PastView } from "../../model/history.ts";
 import { ClusterSchema } from "./cluster.ts";

@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { closed } from "../../http/schemas.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
 

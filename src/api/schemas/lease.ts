@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { component, orNull } from "../../http/schemas.ts";
 
 const number = (description: string) => Type.Number({ description });

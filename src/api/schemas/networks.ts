@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { component, names, orNull, ref } from "../../http/schemas.ts";
 import { NetworkInterfaceState, NetworkState } from "../../model/states.ts";
 import type { NetworkInterfaceView, NetworkView } from "../../model/views.ts";

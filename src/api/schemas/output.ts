@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { component } from "../../http/schemas.ts";
 import type { OutputLine } from "../../model/history.ts";
 import type { Same } from "./common.ts";

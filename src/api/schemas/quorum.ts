@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { component, orNull, ref } from "../../http/schemas.ts";
 import type { QuorumExplanation } from "../../model/explanations.ts";
 import { WitnessKinds } from "../../model/states.ts";

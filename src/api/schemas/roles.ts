@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { component, names, number, orNull, ref, text } from "../../http/schemas.ts";
 import type { ResourceTypeAnswer } from "../../model/calls.ts";
 import { GroupState, ResourceState } from "../../model/states.ts";

@@ -1,5 +1,5 @@
-import { Type } from "@fastify/type-provider-typebox";
-import type { Static } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
+import type { Static } from "typebox";
 import { closed, component, names, orNull, text } from "../../http/schemas.ts";
 import { Access } from "../../model/states.ts";
 import type { UserView } from "../../model/users.ts";

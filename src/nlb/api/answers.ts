@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { choice, component, orNull, ref, text } from "../../http/schemas.ts";
 import { EVENT_LEVELS } from "../../model/events.ts";
 import { HOST_STATES, OUT_REASONS } from "../core/states.ts";

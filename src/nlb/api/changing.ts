@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { Errors } from "typebox/value";
 import { closed, ref } from "../../http/schemas.ts";
 import { MusterError } from "../../model/errors.ts";

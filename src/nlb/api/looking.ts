@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { ref } from "../../http/schemas.ts";
 import {
   AffinityListSchema,

@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { choice, closed, component, ref } from "../../http/schemas.ts";
 
 /**

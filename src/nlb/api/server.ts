@@ -1,4 +1,4 @@
-import { Type } from "@fastify/type-provider-typebox";
+import * as Type from "typebox";
 import { SessionSchema } from "../../browser/session-routes.ts";
 import { ConsoleSessions } from "../../browser/sessions.ts";
 import { failures } from "../../http/answers.ts";

@@ -1,0 +1,55 @@
+import * as Type from "typebox";
+import { failures } from "../../http/answers.ts";
+import { toMusterError } from "../../http/http-server.ts";
+import type { ApiServer } from "../../http/http-server.ts";
+import { exchangeLines, LINES_TYPE } from "../../http/line-exchange.ts";
+import { checkPart } from "../../http/validation.ts";
+import { invalid } from "../../model/errors.ts";
+import type { DatabaseOperation } from "../../model/inputs.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { writeDownBatches } from "../callers.ts";
+import { ChangeQuerySchema } from "../schemas/common.ts";
+import { change } from "./answers.ts";
+
+const BATCH_SCHEMA = { $ref: "DatabaseBatch#" };
+
+/** Batches for programs that write all the time: a request for each costs a node more than the update in it. */
+export async function batchRoutes(server: ApiServer, facade: ServiceFacade): Promise<void> {
+  server.removeAllContentTypeParsers();
+  server.addContentTypeParser(LINES_TYPE, (_request, _body, done) => done(null));
+  server.post(
+    "/database/batches",
+    {
+      schema: {
+        operationId: "databaseBatches",
+        tags: ["database"],
+        summary: `Many batches (${LINES_TYPE}): each line is a body of /database/batch, and is answered by a line`,
+        querystring: ChangeQuerySchema,
+        response: { 200: Type.String(), ...failures },
+      },
+    },
+    (request, reply) => {
+      reply.hijack();
+      const writeDown = writeDownBatches(request, facade);
+      exchangeLines(request.raw, reply.raw, async (line) => {
+        try {
+          const { operations } = checkPart<{ operations: DatabaseOperation[] }>(request, BATCH_SCHEMA, parse(line));
+          const done = await change(facade, { verb: "database.batch", operations }, request.query);
+          writeDown(null);
+          return done;
+        } catch (error) {
+          writeDown(toMusterError(error).message);
+          throw error;
+        }
+      });
+    },
+  );
+}
+
+function parse(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    throw invalid("body", "each line must be JSON");
+  }
+}
