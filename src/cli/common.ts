@@ -63,6 +63,16 @@ export function waiting(command: Program): Program {
     .addOption(common("--no-wait", "return as soon as the cluster has the command"));
 }
 
+/** Of `muster status` and `muster nlb status`. */
+export function checkOption(): Option {
+  return new Option(
+    "--check [level]",
+    "exit with 1 when something is broken; --check=risk: also when a loss would do harm",
+  )
+    .choices(["broken", "risk"])
+    .preset("broken");
+}
+
 /** @throws MusterError naming the option */
 export function timeoutMs({ timeout = WAIT_DEFAULT }: ChangeOptions): number {
   const ms = lengthMs(timeout, 1_000);

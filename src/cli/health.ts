@@ -1,4 +1,3 @@
-import { Option } from "commander";
 import type { HealthLevel } from "../model/health.ts";
 
 /** What `muster status` and `muster nlb status` have in common: levels in words, what helps, exit codes. */
@@ -15,15 +14,6 @@ export const LEVEL_WORDS: Readonly<Record<HealthLevel, string>> = {
   checking: "is being checked",
   well: "is well",
 };
-
-export function checkOption(): Option {
-  return new Option(
-    "--check [level]",
-    "exit with 1 when something is broken; --check=risk: also when a loss would do harm",
-  )
-    .choices(["broken", "risk"])
-    .preset("broken");
-}
 
 /** @param check absent = it was not asked for */
 export function exitAsChecked(check: CheckLevel | undefined, level: HealthLevel): void {

@@ -1,4 +1,5 @@
 import { createProgram } from "./program.ts";
+import { run } from "./run.ts";
 import { start } from "./start.ts";
 
-await start(process.argv.slice(2), createProgram);
+await start(process.argv.slice(2), (words) => run(words, createProgram));

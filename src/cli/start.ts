@@ -1,16 +1,14 @@
-import type { Command as Program } from "commander";
 import { MusterError } from "../model/errors.ts";
-import { run } from "./run.ts";
 
 /** Runs the command line; every error ends in a sentence, what to do next and a documented exit code. */
-export async function start(words: readonly string[], create: () => Program): Promise<void> {
+export async function start(words: readonly string[], run: (words: readonly string[]) => Promise<void>): Promise<void> {
   // A pager or `head` that has seen enough is not an error.
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") process.exit(0);
     throw error;
   });
   try {
-    await run(words, create);
+    await run(words);
   } catch (error) {
     const known = MusterError.from(error);
     if (isJson(words)) process.stderr.write(`${JSON.stringify({ error: known.toBody() })}\n`);

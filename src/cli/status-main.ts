@@ -1,18 +1,28 @@
-import type { Command as Program } from "commander";
-import { statusCommand } from "./commands/status.ts";
-import { createFrame, inheritSettings } from "./frame.ts";
+import { answersAreLastKnown, LAST_KNOWN_EXIT_CODE } from "./connect.ts";
 import { start } from "./start.ts";
+import { showStatus } from "./status.ts";
 
 /**
  * `muster status` alone (`bin/muster.js`). People type it a hundred times a day, and most of what a command costs is to
- * load the others.
+ * load the others, and what reads options.
  */
-function createStatusProgram(): Program {
-  const program = createFrame();
-  statusCommand(program);
-  inheritSettings(program);
-  return program;
+async function runStatus(words: readonly string[]): Promise<void> {
+  if (words.length > 1) return runWithOptions(words);
+  await showStatus({});
+  if (answersAreLastKnown()) process.exitCode = LAST_KNOWN_EXIT_CODE;
+}
+
+async function runWithOptions(words: readonly string[]): Promise<void> {
+  const { statusCommand } = await import("./commands/status.ts");
+  const { createFrame, inheritSettings } = await import("./frame.ts");
+  const { run } = await import("./run.ts");
+  await run(words, () => {
+    const program = createFrame();
+    statusCommand(program);
+    inheritSettings(program);
+    return program;
+  });
 }
 
 // Built as a module of the older kind (scripts/build.ts), which may not wait here.
-void start(process.argv.slice(2), createStatusProgram);
+void start(process.argv.slice(2), runStatus);

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ApiClient } from "./api-client.ts";
@@ -35,6 +34,7 @@ export async function* followChanges(
       if (isOver()) return;
       if (error instanceof MusterError && error.code !== "MUSTER_NOT_REACHABLE") throw error;
     }
+    const { setTimeout: sleep } = await import("node:timers/promises");
     await sleep(waitMs, undefined, { signal }).catch(() => undefined);
     waitMs = Math.min(2 * waitMs, RETRY_LAST_MS);
   }

@@ -11,7 +11,6 @@ import {
 } from "node:fs";
 import { createServer } from "node:net";
 import type { Server } from "node:net";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { MusterError } from "../model/errors.ts";
 
@@ -21,7 +20,10 @@ const RUNNING_FILE = "running.json";
 
 function runtimeRootPath(): string {
   const base = process.env["XDG_RUNTIME_DIR"];
-  return base === undefined || base === "" ? join(tmpdir(), `muster-${process.getuid?.() ?? 0}`) : join(base, "muster");
+  if (base !== undefined && base !== "") return join(base, "muster");
+  // As `tmpdir` does it. Every command comes here, and none has to load `node:os` for it.
+  const { TMPDIR, TMP, TEMP } = process.env;
+  return join(TMPDIR || TMP || TEMP || "/tmp", `muster-${process.getuid?.() ?? 0}`);
 }
 
 /** Made when it is not there. @throws MusterError when the directory belongs to another user */

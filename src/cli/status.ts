@@ -1,0 +1,161 @@
+import { basename } from "node:path";
+import type { ClusterClient } from "../client/cluster-client.ts";
+import type { ClusterAnswer, NodeAnswer } from "../client/questions.ts";
+import { quoteWord } from "../model/command-line.ts";
+import { invalid } from "../model/errors.ts";
+import type { HealthView } from "../model/health.ts";
+import type { GroupView, HoldView } from "../model/views.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import type { CommonOptions } from "./common.ts";
+import { askNodeItself, connectAndSee } from "./connect.ts";
+import { exitAsChecked, healthPart, LEVEL_WORDS, nextHelp } from "./health.ts";
+import type { CheckLevel } from "./health.ts";
+import { data, duration, json, list, table } from "./output.ts";
+import { stateWord, whereIs } from "./where.ts";
+
+/** A node that is down may still have something to say. */
+type AskedNode = NodeAnswer & { readonly says: string | null };
+
+/** What a single loss would do is worked out after each change: how long that is waited for. */
+const CHECKED_MS = { shown: 2_000, needed: 30_000 } as const;
+const ASK_AGAIN_MS = 200;
+
+type StatusOptions = CommonOptions & {
+  readonly check?: CheckLevel;
+  readonly fix?: boolean;
+  readonly dryRun?: boolean;
+};
+
+/** What `muster status` does. @throws MusterError */
+export async function showStatus(options: StatusOptions): Promise<void> {
+  const { client, view } = await connectAndSee(options);
+  if (options.fix === true) return (await import("./unit-fix.ts")).fix(client, options);
+  if (options.dryRun === true) throw invalid("--dry-run", "it goes with --fix");
+  const [cluster, known, groups] = await Promise.all([
+    checkedCluster(client, view, options),
+    client.ask("node list"),
+    client.ask("role list"),
+  ]);
+  const nodes = await Promise.all(
+    known.map(async (node): Promise<AskedNode> => ({
+      ...node,
+      says: node.state === "Down" ? await askNodeItself(options, node.name) : null,
+    })),
+  );
+  if (options.json) json({ cluster, nodes, groups });
+  else data(statusText(cluster, nodes, groups));
+  const isOnHold = cluster.hold !== null && cluster.hold.phase !== "over";
+  exitAsChecked(options.check, isOnHold ? "broken" : cluster.health.level);
+}
+
+/** A moment after a change nobody knows yet what the next loss would do. */
+async function checkedCluster(
+  client: ClusterClient,
+  seen: ClusterAnswer | null,
+  { check }: StatusOptions,
+): Promise<ClusterAnswer> {
+  // Node loads its own "performance" when it is first read, which takes a tenth of the time of this command.
+  const untilMs = monotonicMs() + (check === "risk" ? CHECKED_MS.needed : CHECKED_MS.shown);
+  let cluster = seen ?? (await client.ask("cluster show"));
+  while (cluster.health.level === "checking" && monotonicMs() <= untilMs) {
+    await sleepMs(ASK_AGAIN_MS);
+    cluster = await client.ask("cluster show");
+  }
+  return cluster;
+}
+
+/** An update of the machine restarts no role: that is left to whoever knows when it suits. */
+function outdatedLines({ name, information }: AskedNode): readonly string[] {
+  return (information?.outdated ?? []).map(
+    ({ role, file }) =>
+      `  ${role} on ${name} uses an old ${basename(file)}. Next: muster role restart ${quoteWord(role)}`,
+  );
+}
+
+/** The first thing to know: what looks like a failure may be left so on purpose. */
+function holdLines(hold: HoldView | null): string[] {
+  if (hold === null) return [];
+  const unheard = hold.unheard.length === 0 ? [] : [`Nobody hears ${list(hold.unheard)}: roles may be running there.`];
+  const off = `If a machine is off: muster node declare-off ${hold.unheard.join(" ")}`;
+  if (hold.phase === "over") return unheard.length === 0 ? [] : [[...unheard, off].join(" ")];
+  const why = hold.why === "" ? "" : ` (${hold.why})`;
+  const left = hold.leftMs === null ? "" : ` It ends by itself in ${duration(hold.leftMs)}.`;
+  const lasted = duration(Math.max(0, Date.now() - hold.sinceWallMs));
+  return [
+    [
+      `ON HOLD for ${lasted}${why}: the cluster changes nothing by itself.${left}`,
+      ...unheard,
+      "End it: muster cluster release",
+    ].join(" "),
+  ];
+}
+
+function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
+  const { answeredBy, health } = cluster;
+  const { groupsOnline } = cluster;
+  const up = nodes.filter(({ state }) => state === "Up" || state === "Paused");
+  const counts = `${up.length} of ${cluster.nodes} nodes up, ${groupsOnline} of ${cluster.groups} roles online`;
+  const parts = [
+    ...holdLines(cluster.hold),
+    answeredBy.phase === "active"
+      ? `Cluster ${cluster.name} ${LEVEL_WORDS[health.level]}: ${counts}.`
+      : `Cluster ${cluster.name} is not well: ${answeredBy.node} is in no active view.`,
+    tableOfStates(
+      ["NODE", "STATE", "ROLES"],
+      nodes.map((node) => [node.name, stateWord(node), list(node.groups), whyOfNode(node)]),
+    ),
+  ];
+  if (groups.length > 0)
+    parts.push(
+      tableOfStates(
+        ["ROLE", "STATE", "OWNER", "FOR"],
+        groups.map((group) => [
+          group.name,
+          stateWord(group),
+          whereIs(group),
+          duration(group.reason.forMs),
+          group.state === "Online" && group.reason.rule === "online" && group.reason.command === null
+            ? ""
+            : group.reason.text,
+        ]),
+      ),
+    );
+  const outdated = nodes.flatMap(outdatedLines);
+  if (outdated.length > 0) parts.push(["Updated, but not restarted:", ...outdated].join("\n"));
+  return [...parts, ...healthParts(health)].join("\n\n");
+}
+
+/** @param rows with one more cell: why, for the rows where that says something */
+function tableOfStates(heading: readonly string[], rows: readonly (readonly string[])[]): string {
+  return table(rows.some((row) => row[heading.length] !== "") ? [...heading, "WHY"] : heading, rows);
+}
+
+/** Only where something is to be explained: that a node is up needs no reason. */
+function whyOfNode({ state, reason, says, stopping }: AskedNode): string {
+  if (says !== null) return `${reason.text} It says: ${says}`;
+  const isThere = (state === "Up" && !stopping) || state === "Paused";
+  return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
+}
+
+function healthParts({ broken, risks, maintenance = [], accepted, level }: HealthView): string[] {
+  const all = "muster status --json";
+  return [
+    ...healthPart(
+      "Not well:",
+      broken.map(({ text, command }) => [text, nextHelp(command)]),
+      all,
+    ),
+    ...healthPart(
+      "At risk:",
+      risks.map(({ text, command, accept }) => [text, [...nextHelp(command), `Accept it: ${accept}`]]),
+      all,
+    ),
+    ...healthPart(
+      "In maintenance:",
+      maintenance.map(({ text, command }) => [text, nextHelp(command)]),
+      all,
+    ),
+    ...(accepted === 0 ? [] : [`Accepted risks, not shown: ${accepted}`]),
+    ...(level === "checking" ? ["What the loss of a node would do is still being checked."] : []),
+  ];
+}
