@@ -67,9 +67,10 @@ for (const entries of ENTRIES) {
     outbase: ".",
     chunkNames: "src/parts/[hash]",
     splitting: true,
-    // Every process keeps its source text in memory. Names stay, and lines are short, for those who read a stack trace.
-    minifyWhitespace: true,
-    minifySyntax: true,
+    // Every process keeps its source text and its names in memory. The maps are read only with --enable-source-maps.
+    minify: true,
+    sourcemap: "linked",
+    sourcesContent: false,
     lineLimit: 200,
     format: "esm",
     // Packages of the older kind call it.

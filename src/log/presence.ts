@@ -1,6 +1,6 @@
 import type { Member } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
-import { isViewQuorum } from "../quorum/weights.ts";
+import { isViewQuorum, newestOfQuorum } from "../quorum/weights.ts";
 import { noteToldByTick } from "./direct.ts";
 import { fetchesWhatItLacks, postponeProposal, startForming } from "./proposing.ts";
 import { finishReads } from "./reads.ts";
@@ -164,17 +164,17 @@ export function onTick(state: LogState, from: Member, message: Extract<LogMessag
 function gatherEvidence(state: LogState, view: View): void {
   const weights = state.entries.weightsInForce(state.committed);
   const self = state.options.self.node;
-  const numbers = [...new Set([view.tickNumber, ...view.echoed.values()])].sort((a, b) => b - a);
-  for (const number of numbers) {
-    if (number <= view.evidence) break;
-    const voters = view.voters.filter((voter) => voter.node === self || (view.echoed.get(voter.node) ?? 0) >= number);
-    if (!isViewQuorum(weights, voters, view.voters, view.install.claim)) continue;
-    view.evidence = number;
-    const armedAtMs = view.armedAtMs.get(number);
-    if (armedAtMs !== undefined) state.effects.push({ kind: "permit", untilMs: armedAtMs + timesOf(state).permitMs });
-    finishReads(state, view);
-    break;
-  }
+  const number = newestOfQuorum(
+    view.voters,
+    ({ node }) => (node === self ? view.tickNumber : (view.echoed.get(node) ?? 0)),
+    (voters) => isViewQuorum(weights, voters, view.voters, view.install.claim),
+    view.evidence,
+  );
+  if (number === view.evidence) return;
+  view.evidence = number;
+  const armedAtMs = view.armedAtMs.get(number);
+  if (armedAtMs !== undefined) state.effects.push({ kind: "permit", untilMs: armedAtMs + timesOf(state).permitMs });
+  finishReads(state, view);
 }
 
 // ---- linearizable reads (rule 11) ------------------------------------------

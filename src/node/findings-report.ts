@@ -77,6 +77,7 @@ export class FindingsReport {
     const { self, state, say } = this.#options;
     const findings = [...this.#sightings.values()].flatMap(({ told }) => told ?? []);
     const shown = state().tables.findings.get(String(self.node))?.findings ?? [];
+    if (findings.length + shown.length === 0) return;
     const key = (all: readonly NodeFinding[]): string =>
       JSON.stringify(all.map(({ code, text, command }) => [code, text, command]));
     if (key(findings) !== key(shown)) say({ kind: "findings", from: self, findings });

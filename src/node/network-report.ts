@@ -79,14 +79,20 @@ export class NetworkReport {
   /** When the next lost carrier is no flap any more; infinite = never. */
   get dueAtMs(): number {
     const { reader, flapMs } = this.#options;
+    if (!this.#hasLostCarrier) return Number.POSITIVE_INFINITY;
     const flapping = [...(reader.withoutCarrier?.() ?? [])].filter(([name]) => this.#carriers.get(name) !== true);
     return Math.min(...flapping.map(([, sinceMs]) => sinceMs + flapMs()));
+  }
+
+  get #hasLostCarrier(): boolean {
+    return (this.#options.reader.withoutCarrier?.().size ?? 0) > 0;
   }
 
   /** @returns whether there is news of an interface of this node */
   #followCarriers(nowMs: number): boolean {
     const { reader, flapMs } = this.#options;
     const before = this.#carriers;
+    if (before.size === 0 && !this.#hasLostCarrier) return false;
     const lost = [...(reader.withoutCarrier?.() ?? [])];
     const now = new Map(lost.map(([name, sinceMs]) => [name, nowMs >= sinceMs + flapMs()]));
     this.#carriers = now;

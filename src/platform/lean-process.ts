@@ -14,6 +14,9 @@ const MEASURED = [
   "--bytecode-old-time=30",
   "--flush-baseline-code",
   "--gc-memory-reducer-start-delay-ms=45000",
+  // Places in the source are worked out when a stack trace needs them, and half-empty pages are joined.
+  "--enable-lazy-source-positions",
+  "--compact-on-every-full-gc",
   // The last of three compilers: without it a node takes 6 MB less, and large decisions a fifth longer.
   "--no-opt",
 ];

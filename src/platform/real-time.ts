@@ -13,6 +13,7 @@ export interface RealTimeOutcome {
   readonly problems: readonly string[];
 }
 
+const SCHED_FIFO = 1;
 const SCHED_RR = 2;
 /** Programs that the service starts do not inherit it. */
 const SCHED_RESET_ON_FORK = 0x40000000;
@@ -38,6 +39,15 @@ export function becomeRealTime(priority: number): RealTimeOutcome {
     problems.push(`real-time priority is not available: ${error instanceof Error ? error.message : String(error)}`);
   }
   return { priority: isScheduled ? priority : null, problems };
+}
+
+let policyOf: ((processId: number) => number) | undefined;
+
+/** Whether the process runs with real-time priority; null = it is gone. */
+export function isRealTime(processId: number): boolean | null {
+  policyOf ??= koffi.load("libc.so.6").func("int sched_getscheduler(int process)");
+  const policy = policyOf(processId);
+  return policy < 0 ? null : [SCHED_FIFO, SCHED_RR].includes(policy & ~SCHED_RESET_ON_FORK);
 }
 
 /** Ends the whole process from any thread, at once: `process.exit` of a worker ends the worker alone. */

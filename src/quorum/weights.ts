@@ -63,6 +63,28 @@ export function isViewQuorum(
   );
 }
 
+/**
+ * The highest number above `known` that a quorum has reached; `known` if there is none.
+ *
+ * @param isEnough true of some voters, it is true of more of them
+ */
+export function newestOfQuorum<One extends Voter>(
+  voters: readonly One[],
+  numberOf: (voter: One) => number,
+  isEnough: (reached: readonly One[]) => boolean,
+  known: number,
+): number {
+  let newest = known;
+  let tooHigh = Number.POSITIVE_INFINITY;
+  for (const voter of voters) {
+    const number = numberOf(voter);
+    if (number <= newest || number >= tooHigh) continue;
+    if (isEnough(voters.filter((other) => numberOf(other) >= number))) newest = number;
+    else tooHigh = number;
+  }
+  return newest;
+}
+
 export function sameVoter(a: Voter, b: Voter): boolean {
   return a.node === b.node && a.store === b.store;
 }

@@ -14,6 +14,12 @@ export class EngineLinks {
   readonly #states: () => readonly LinkState[];
   /** Since when every member is reached without the links that are to go; null = it is not. */
   #reachedSinceMs: number | null = null;
+  /** Asked for with every datagram: kept with what it follows from. */
+  #ways: {
+    readonly nodes: readonly KnownMember[];
+    readonly states: readonly LinkState[];
+    readonly byNode: ReadonlyMap<NodeId, readonly string[]>;
+  } | null = null;
 
   constructor(self: NodeId, nodes: () => readonly KnownMember[], states: () => readonly LinkState[]) {
     this.#self = self;
@@ -36,10 +42,15 @@ export class EngineLinks {
 
   /** Those first that corosync has a link to. */
   addressesOf(id: NodeId): readonly string[] {
-    const node = this.#nodes().find((one) => one.id === id);
-    if (node === undefined) return [];
+    const [nodes, states] = [this.#nodes(), this.#states()];
+    if (this.#ways?.nodes !== nodes || this.#ways.states !== states)
+      this.#ways = { nodes, states, byNode: new Map(nodes.map((node) => [node.id, this.#waysTo(node)])) };
+    return this.#ways.byNode.get(id) ?? [];
+  }
+
+  #waysTo(node: KnownMember): readonly string[] {
     if (node.addresses.length === 1) return node.addresses;
-    const isConnected = node.addresses.map((_, place) => this.#isConnected(id, [linksOf(node)[place]!]));
+    const isConnected = node.addresses.map((_, place) => this.#isConnected(node.id, [linksOf(node)[place]!]));
     return [
       ...node.addresses.filter((_, place) => isConnected[place]),
       ...node.addresses.filter((_, place) => !isConnected[place]),

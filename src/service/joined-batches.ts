@@ -102,11 +102,11 @@ export class JoinedBatches {
       const outcome = await this.#send({ verb: "database.batch", operations }, timeoutMs);
       for (const { resolve } of writers) resolve(outcome);
     } catch (error) {
-      const isOfOne = writers.length > 1 && REFUSALS.includes(MusterError.from(error).code);
-      for (const writer of writers) {
-        if (isOfOne) void this.#commit([writer], timeoutMs);
-        else writer.reject(error);
-      }
+      if (writers.length > 1 && REFUSALS.includes(MusterError.from(error).code)) {
+        // In halves, until the batch at fault is alone: one by one, they could fill the queue of commands.
+        const half = writers.length >> 1;
+        for (const some of [writers.slice(0, half), writers.slice(half)]) void this.#commit(some, timeoutMs);
+      } else for (const { reject } of writers) reject(error);
     } finally {
       this.#underWay--;
       const waiting = this.#waiting?.writers.length ?? 0;

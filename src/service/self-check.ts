@@ -68,6 +68,7 @@ function refusedNodes(state: ClusterState, engines: Checked["engines"]): string 
 
 /** A role that needs a type would fail where it is missing. */
 function typeFindings({ self, state }: Checked, { types, problems }: NodeTypes): NodeFinding[] {
+  if (state.tables.resourceTypes.size === 0 && problems.length === 0) return [];
   const own = new Set(
     describeResourceTypes(state)
       // An agent is no module, and says itself when it is not installed.

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, test } from "node:test";
 import type { TestContext } from "node:test";
+import { ClusterClient } from "../../src/client/cluster-client.ts";
 import { MusterError } from "../../src/model/errors.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
 import type { QuorumExplanation } from "../../src/model/explanations.ts";
@@ -82,25 +83,27 @@ test("kill -9 of the whole cluster in a stream of updates: every acknowledged on
       assert.deepEqual(keys[2], keys[0]);
     }
     let over = false;
-    const writers = Array.from({ length: 6 }, async (_, writer) => {
+    const writers = Array.from({ length: 18 }, async (_, writer) => {
       const node = launcher.nodeNames[writer % 3]!;
+      // These have no key in common, so that their batches are joined.
+      const kept = writer < 6 ? null : new ClusterClient(launcher.client(node).endpoint).writer();
       for (let number = 1; !over; number++) {
         const key = `round ${round}/writer ${writer}/${number % 5}`;
         const value = `${number}`;
         try {
-          await put(launcher, node, [set(key, value), set("round", String(round))]);
+          await (kept?.write([set(key, value)]) ?? put(launcher, node, [set(key, value), set("round", String(round))]));
         } catch {
           // Not acknowledged: it may be there or not, so nothing is known of the key any more.
           acknowledged.delete(key);
           return;
         }
         acknowledged.set(key, value);
-        acknowledged.set("round", String(round));
+        if (kept === null) acknowledged.set("round", String(round));
         total++;
       }
     });
     const before = total;
-    await until("updates are acknowledged", () => total > before + 60);
+    await until("updates are acknowledged", () => total > before + 200 && acknowledged.get("round") === String(round));
     await launcher.killEverything();
     over = true;
     await Promise.all(writers);

@@ -1,13 +1,14 @@
-import { createCipheriv, createDecipheriv, createSecretKey, hkdfSync, randomBytes } from "node:crypto";
-import type { KeyObject } from "node:crypto";
+import { hkdfSync, randomBytes } from "node:crypto";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import { hasAt, readNumber, writeNumber } from "../../platform/wire.ts";
+import { AesGcm, KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "./aes-gcm.ts";
 
 /** How datagrams are encrypted and made authentic, and how a recorded one that is sent again is detected. */
 
 interface Sender {
   readonly incarnation: number;
   readonly salt: Buffer;
-  readonly key: KeyObject;
+  readonly key: AesGcm;
   /**
    * The newest number read of each remainder by {@link WINDOW}: an equal or a lower one was read before, or is very
    * late.
@@ -17,10 +18,6 @@ interface Sender {
 
 /** So many may overtake one. */
 const WINDOW = 256;
-const CIPHER = "aes-256-gcm";
-const KEY_BYTES = 32;
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
 const SALT_BYTES = 16;
 const NUMBER_BYTES = 8;
 const INCARNATION_AT = 2;
@@ -55,9 +52,7 @@ export class DatagramCipher {
   seal(payload: Uint8Array): Buffer {
     const header = this.#header;
     writeNumber(header, NUMBER_AT, ++this.#number);
-    const cipher = createCipheriv(CIPHER, this.#own.key, nonceOf(header));
-    cipher.setAAD(header);
-    return Buffer.concat([header, cipher.update(payload), cipher.final(), cipher.getAuthTag()]);
+    return this.#own.key.seal(nonceOf(header), header, payload);
   }
 
   /** Whose it says it is; `open` proves it. */
@@ -70,56 +65,31 @@ export class DatagramCipher {
 
   /** @returns null for what this member did not encrypt, and for what was read before */
   open(from: Member, message: Buffer): Buffer | null {
-    const salt = message.subarray(SALT_AT, NUMBER_AT);
     const known = this.#senders.get(from.node);
-    const isKnown = known !== undefined && known.incarnation === from.incarnation && known.salt.equals(salt);
-    const sender = isKnown ? known : this.#sender(from, Buffer.from(salt));
+    const isKnown =
+      known !== undefined && known.incarnation === from.incarnation && hasAt(message, SALT_AT, known.salt);
+    const sender = isKnown ? known : this.#sender(from, Buffer.from(message.subarray(SALT_AT, NUMBER_AT)));
     const number = readNumber(message, NUMBER_AT);
     const place = number % WINDOW;
-    if (number <= sender.read[place]!) return null;
-    try {
-      const decipher = createDecipheriv(CIPHER, sender.key, nonceOf(message));
-      decipher.setAAD(message.subarray(0, HEADER_BYTES));
-      decipher.setAuthTag(message.subarray(-TAG_BYTES));
-      const payload = decipher.update(message.subarray(HEADER_BYTES, -TAG_BYTES));
-      // It checks the tag, and has no more bytes in this mode.
-      decipher.final();
-      // Not before it has proved to be the sender's.
-      this.#senders.set(from.node, sender);
-      sender.read[place] = number;
-      return payload;
-    } catch {
-      return null;
-    }
+    const payload = number > sender.read[place]! ? sender.key.open(nonceOf(message), HEADER_BYTES, message) : null;
+    if (!isKnown) (payload === null ? sender : known)?.key.close();
+    if (payload === null) return null;
+    // Not before it has proved to be the sender's.
+    this.#senders.set(from.node, sender);
+    sender.read[place] = number;
+    return payload;
   }
 
-  #sender(member: Member, salt: Buffer): Sender {
-    return { incarnation: member.incarnation, salt, key: this.#keyOf(member, salt), read: new Float64Array(WINDOW) };
+  /** Forgets all keys. */
+  close(): void {
+    for (const { key } of [this.#own, ...this.#senders.values()]) key.close();
   }
 
-  #keyOf({ node, incarnation }: Member, salt: Buffer): KeyObject {
-    return createSecretKey(
-      Buffer.from(
-        hkdfSync(
-          "sha256",
-          this.#clusterKey,
-          salt,
-          `muster datagram ${this.#clusterId} ${node} ${incarnation}`,
-          KEY_BYTES,
-        ),
-      ),
-    );
+  #sender({ node, incarnation }: Member, salt: Buffer): Sender {
+    const purpose = `muster datagram ${this.#clusterId} ${node} ${incarnation}`;
+    const key = new AesGcm(Buffer.from(hkdfSync("sha256", this.#clusterKey, salt, purpose, KEY_BYTES)));
+    return { incarnation, salt, key, read: new Float64Array(WINDOW) };
   }
-}
-
-/** In eight bytes; ours stay below 2^53. */
-function writeNumber(bytes: Buffer, at: number, number: number): void {
-  bytes.writeUInt32BE(Math.floor(number / 2 ** 32), at);
-  bytes.writeUInt32BE(number % 2 ** 32, at + 4);
-}
-
-function readNumber(bytes: Buffer, at: number): number {
-  return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 }
 
 /** A cipher copies it when it is made. */
@@ -127,6 +97,6 @@ const nonce = Buffer.alloc(NONCE_BYTES);
 
 /** The number of the message: each key is one life's, which counts. */
 function nonceOf(header: Buffer): Buffer {
-  header.copy(nonce, NONCE_BYTES - NUMBER_BYTES, NUMBER_AT, HEADER_BYTES);
+  for (let back = 1; back <= NUMBER_BYTES; back++) nonce[NONCE_BYTES - back] = header[HEADER_BYTES - back]!;
   return nonce;
 }

@@ -69,7 +69,7 @@ export class Datagrams {
    * @param awaitedBy see `Engine.datagram`
    */
   send(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void {
-    if (payload.length > DATAGRAM_BYTES_MAX) return;
+    if (payload.length > DATAGRAM_BYTES_MAX || this.#sockets.size === 0) return;
     // Encrypted once, and not at all if nobody gets it.
     let message: Buffer | undefined;
     const sendWhere = (isAwaited: boolean): void => {
@@ -82,10 +82,11 @@ export class Datagrams {
   }
 
   /** What the machine refuses to send one way goes the next; what gets lost on its way is lost. */
-  #sendTo([address, ...others]: readonly string[], message: Buffer): void {
+  #sendTo(addresses: readonly string[], message: Buffer): void {
+    const address = addresses[0];
     if (address === undefined) return;
     this.#sockets.get(familyOf(address))?.send(message, this.#options.port, address, (error) => {
-      if (error !== null) this.#sendTo(others, message);
+      if (error !== null) this.#sendTo(addresses.slice(1), message);
     });
   }
 
@@ -93,6 +94,7 @@ export class Datagrams {
     for (const socket of this.#sockets.values()) socket.close();
     this.#sockets.clear();
     this.#members = [];
+    this.#cipher.close();
   }
 
   #receive(message: Buffer): void {

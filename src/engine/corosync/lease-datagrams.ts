@@ -34,7 +34,7 @@ const MEMBERS_MAX = 16;
 export class LeaseDatagrams {
   readonly #self: Member;
   readonly #datagrams: Datagrams;
-  #addresses: ReadonlyMap<NodeId, readonly string[]>;
+  #turns = new Map<NodeId, ReturnType<typeof turnsOf>>();
   #others: readonly Member[] = [];
   readonly #heardAtMs = new Map<NodeId, number>();
   #turn = 0;
@@ -42,14 +42,14 @@ export class LeaseDatagrams {
   constructor(options: LeaseDatagramOptions, onMessage: (bytes: Uint8Array) => void) {
     const { clusterId, self, key, port, addresses } = options;
     this.#self = self;
-    this.#addresses = new Map(addresses);
+    this.reach(addresses);
     this.#datagrams = new Datagrams({
       // Another name makes other keys: what was sent here opens nothing there.
       clusterId: `lease ${clusterId}`,
       self,
       key: Buffer.from(key),
       port,
-      addressesOf: (node) => this.#inTurn(this.#addresses.get(node) ?? []),
+      addressesOf: (node) => this.#inTurn(node),
       onDatagram: (from, payload) => {
         this.#heardAtMs.set(from.node, monotonicMs());
         onMessage(payload);
@@ -67,7 +67,7 @@ export class LeaseDatagrams {
   }
 
   reach(addresses: NodeAddresses): void {
-    this.#addresses = new Map(addresses);
+    this.#turns = new Map(addresses.map(([node, all]) => [node, turnsOf(all)]));
   }
 
   /** @returns false when it may not arrive everywhere, and the group is to carry it as well */
@@ -83,10 +83,17 @@ export class LeaseDatagrams {
     this.#datagrams.close();
   }
 
-  /** The first link has its turn a quarter as often as each other one: it carries the engine's datagrams. */
-  #inTurn(addresses: readonly string[]): readonly string[] {
-    const others = addresses.slice(1);
-    const turns = [...others, ...others, ...others, ...addresses];
-    return turns.length === 0 ? [] : [turns[this.#turn % turns.length]!, ...addresses];
+  #inTurn(node: NodeId): readonly string[] {
+    const turns = this.#turns.get(node) ?? [];
+    return turns[this.#turn % turns.length] ?? [];
   }
+}
+
+/**
+ * The ways to a node for each turn, the one to try first in front. The first link has its turn a quarter as often as
+ * each other one: it carries the engine's datagrams.
+ */
+function turnsOf(addresses: readonly string[]): readonly (readonly string[])[] {
+  const others = addresses.slice(1);
+  return [...others, ...others, ...others, ...addresses].map((first) => [first, ...addresses]);
 }

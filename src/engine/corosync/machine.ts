@@ -19,10 +19,6 @@ const LEFTOVER_AGE_MS = 5_000;
 /** Sockets that every client of corosync needs; libqb pads names with zeros, which the kernel shows as `@`. */
 const READY = ["cpg", "cmap", "cfg"].map((name) => new RegExp(`@${name}@*$`, "m"));
 const LISTENING = "00010000";
-/** The field "policy" of /proc/PID/stat, counted from the one behind the name. */
-const POLICY_AFTER_NAME = 38;
-const SCHED_FIFO = "1";
-const SCHED_RR = "2";
 
 /** Whether a corosync of this network namespace takes connections. */
 export function isListening(): boolean {
@@ -58,17 +54,6 @@ export function isCorosync(pid: number): boolean {
     return status.slice(status.indexOf("(") + 1, nameEnd) === "corosync" && status[nameEnd + 2] !== "Z";
   } catch {
     return false; // it is gone
-  }
-}
-
-/** Whether the process runs with real-time priority; null = it is gone. */
-export function isRealTime(pid: number): boolean | null {
-  try {
-    const status = readFileSync(`/proc/${pid}/stat`, "latin1");
-    const policy = status.slice(status.lastIndexOf(")") + 2).split(" ")[POLICY_AFTER_NAME];
-    return policy === SCHED_FIFO || policy === SCHED_RR;
-  } catch {
-    return null;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import { isViewQuorum } from "../../quorum/weights.ts";
+import { isViewQuorum, newestOfQuorum } from "../../quorum/weights.ts";
 import type { LeaseMember, LeaseTerms } from "./steps.ts";
 
 /** quorum(D): the definition that acknowledgement and activation use too. */
@@ -9,20 +9,16 @@ export function isEvidence(terms: LeaseTerms, echoing: readonly LeaseMember[]): 
 
 /**
  * The newest tick for which there is evidence; 0 = none. `echoed` is what each peer was heard to
- * echo under these very terms, `vouched` what this node vouches for by the same rule.
+ * echo under these very terms, `vouched` what this node vouches for by the same rule. Ticks up to `known` are not
+ * looked at: it is the answer if there is no newer one.
  */
 export function newestEvidence(
   terms: LeaseTerms,
   self: NodeId,
   vouched: number,
   echoed: ReadonlyMap<NodeId, number>,
+  known = 0,
 ): number {
-  const candidates = [...new Set([vouched, ...echoed.values()])].sort((a, b) => b - a);
-  for (const number of candidates) {
-    const echoing = terms.members.filter(
-      (member) => (member.node === self ? vouched : (echoed.get(member.node) ?? 0)) >= number,
-    );
-    if (isEvidence(terms, echoing)) return number;
-  }
-  return 0;
+  const echoOf = ({ node }: LeaseMember): number => (node === self ? vouched : (echoed.get(node) ?? 0));
+  return newestOfQuorum(terms.members, echoOf, (echoing) => isEvidence(terms, echoing), known);
 }

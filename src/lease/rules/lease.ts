@@ -245,7 +245,7 @@ export class LeaseWorker {
   *#confirm(): LeaseProgram {
     const terms = this.#terms;
     if (terms === null || this.#number < this.#firstOfTerms) return;
-    const number = newestEvidence(terms, this.#self.node, this.#vouched, this.#echoedByPeer);
+    const number = newestEvidence(terms, this.#self.node, this.#vouched, this.#echoedByPeer, this.#evidenced);
     if (number <= this.#evidenced || number < this.#firstOfTerms) return;
     this.#evidenced = number;
     this.#pace.evidenced(

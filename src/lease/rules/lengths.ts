@@ -3,8 +3,7 @@ import type { WeightsInForce } from "../../model/votes.ts";
 import { forToken } from "./parameters.ts";
 import type { LeaseParameters } from "./parameters.ts";
 
-/** Two tokens at most are in force at a time. */
-const KNOWN_MAX = 4;
+type Use = "acting" | "sending" | "waiting";
 
 /**
  * The lengths that the weights in force bring, because the token is part of them (docs/safety.md, "The token changes").
@@ -13,7 +12,8 @@ const KNOWN_MAX = 4;
 export class LeaseLengths {
   /** For weights that carry no token. */
   readonly #profile: LeaseParameters;
-  readonly #known = new Map<number, LeaseParameters>();
+  /** Asked for several times at every tick, and the weights seldom change. */
+  #last: (Record<Use, LeaseParameters> & { readonly weights: WeightsInForce }) | null = null;
 
   constructor(profile: LeaseParameters) {
     this.#profile = profile;
@@ -21,17 +21,17 @@ export class LeaseLengths {
 
   /** L, and how long a permit lasts: what a node may do for itself. */
   acting(weights: WeightsInForce): LeaseParameters {
-    return this.#of(actingTokenMs(weights, this.#profile.tokenMs));
+    return this.#under(weights).acting;
   }
 
   /** P: as often as somebody may still expect it who acts by the former token. */
   sending(weights: WeightsInForce): LeaseParameters {
-    return this.#of(sendingTokenMs(weights, this.#profile.tokenMs));
+    return this.#under(weights).sending;
   }
 
   /** H, and the silence after which a member is missed. */
   waiting(weights: WeightsInForce): LeaseParameters {
-    return this.#of(waitingTokenMs(weights, this.#profile.tokenMs));
+    return this.#under(weights).waiting;
   }
 
   /** All of them as they are now, for people. */
@@ -47,14 +47,20 @@ export class LeaseLengths {
     };
   }
 
-  #of(tokenMs: number): LeaseParameters {
-    if (tokenMs === this.#profile.tokenMs) return this.#profile;
-    const known = this.#known.get(tokenMs);
-    if (known !== undefined) return known;
-    // Asked for at every tick; there are two tokens about at most.
-    if (this.#known.size >= KNOWN_MAX) this.#known.clear();
-    const made = forToken(this.#profile, tokenMs);
-    this.#known.set(tokenMs, made);
-    return made;
+  #under(weights: WeightsInForce): Readonly<Record<Use, LeaseParameters>> {
+    const last = this.#last;
+    if (last?.weights.length === weights.length && weights.every((one, at) => one === last.weights[at])) return last;
+    const profile = this.#profile;
+    const by = (tokenOf: typeof actingTokenMs): LeaseParameters => {
+      const tokenMs = tokenOf(weights, profile.tokenMs);
+      return tokenMs === profile.tokenMs ? profile : forToken(profile, tokenMs);
+    };
+    this.#last = {
+      weights: [...weights],
+      acting: by(actingTokenMs),
+      sending: by(sendingTokenMs),
+      waiting: by(waitingTokenMs),
+    };
+    return this.#last;
   }
 }

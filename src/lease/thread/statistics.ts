@@ -32,6 +32,7 @@ export class LeaseStatistics {
   repairs = 0;
   readonly #slots = new Map<number, { readonly armedAtMs: number; readonly leaseMs: number }>();
   readonly #marginsMs: number[] = [];
+  #renewals = 0;
   #confirmed: { readonly armedAtMs: number; readonly leaseMs: number } | null = null;
 
   slotArmed(slot: number, leaseMs: number, nowMs: number): void {
@@ -47,8 +48,7 @@ export class LeaseStatistics {
     if (before === null) return null;
     const leftMs = before.armedAtMs + before.leaseMs - nowMs;
     if (leftMs <= 0) this.reopened += 1;
-    this.#marginsMs.push(leftMs);
-    if (this.#marginsMs.length > RENEWALS_KEPT) this.#marginsMs.shift();
+    this.#marginsMs[this.#renewals++ % RENEWALS_KEPT] = leftMs;
     return { atMs: nowMs, leftMs, leaseMs: before.leaseMs };
   }
 

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { hasAt, readNumber, writeNumber } from "../../platform/wire.ts";
 import type { LeaseTick } from "../rules/steps.ts";
 
 /**
@@ -9,7 +10,8 @@ import type { LeaseTick } from "../rules/steps.ts";
  */
 const MARK = 0x4d4c5431;
 const CLUSTER_BYTES = 8;
-const COUNT_AT = 4 + CLUSTER_BYTES + 1 + 4 * 8;
+const NODE_AT = 4 + CLUSTER_BYTES;
+const COUNT_AT = NODE_AT + 1 + 4 * 8;
 const HEADER_BYTES = COUNT_AT + 1;
 const ECHO_BYTES = 1 + 8;
 export const TICK_BYTES_MAX = HEADER_BYTES + NODES_MAX * ECHO_BYTES;
@@ -29,40 +31,39 @@ export class TickCodec {
 
   encode(tick: LeaseTick): Buffer {
     const { from, epoch, weights, number, heard } = tick;
-    const bytes = Buffer.alloc(HEADER_BYTES + heard.length * ECHO_BYTES);
-    let at = bytes.writeUInt32BE(MARK, 0);
-    at += this.#cluster.copy(bytes, at);
-    at = bytes.writeUInt8(from.node, at);
-    for (const value of [from.incarnation, epoch, weights, number]) at = bytes.writeBigUInt64BE(BigInt(value), at);
+    const bytes = Buffer.allocUnsafe(HEADER_BYTES + heard.length * ECHO_BYTES);
+    bytes.set(this.#cluster, bytes.writeUInt32BE(MARK, 0));
+    let at = bytes.writeUInt8(from.node, NODE_AT);
+    for (const value of [from.incarnation, epoch, weights, number]) at = writeNumber(bytes, at, value);
     at = bytes.writeUInt8(heard.length, at);
     for (const [node, newest] of heard) {
       at = bytes.writeUInt8(node, at);
-      at = bytes.writeBigUInt64BE(BigInt(newest), at);
+      at = writeNumber(bytes, at, newest);
     }
     return bytes;
   }
 
   decode(data: Uint8Array): DecodedTick {
-    const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-    if (
-      bytes.length < HEADER_BYTES ||
-      bytes.readUInt32BE(0) !== MARK ||
-      !bytes.subarray(4, 4 + CLUSTER_BYTES).equals(this.#cluster)
-    )
+    const bytes = Buffer.isBuffer(data) ? data : Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+    if (bytes.length < HEADER_BYTES || bytes.readUInt32BE(0) !== MARK || !hasAt(bytes, 4, this.#cluster))
       return { kind: "foreign" };
     const count = bytes.readUInt8(COUNT_AT);
     if (count > NODES_MAX || bytes.length !== HEADER_BYTES + count * ECHO_BYTES) return { kind: "malformed" };
-    const node = bytes.readUInt8(4 + CLUSTER_BYTES);
-    const fields = [0, 1, 2, 3].map((position) => Number(bytes.readBigUInt64BE(4 + CLUSTER_BYTES + 1 + 8 * position)));
-    const [incarnation = -1, epoch = -1, weights = -1, number = -1] = fields;
-    const heard: (readonly [NodeId, number])[] = [];
-    for (let position = 0; position < count; position++) {
-      const at = HEADER_BYTES + position * ECHO_BYTES;
-      heard.push([bytes.readUInt8(at), Number(bytes.readBigUInt64BE(at + 1))]);
-    }
-    const nodesOk = isNode(node) && heard.every(([of], position) => isNode(of) && of > (heard[position - 1]?.[0] ?? 0));
-    if (!nodesOk || ![...fields, ...heard.map(([, newest]) => newest)].every(Number.isSafeInteger))
+    const node = bytes.readUInt8(NODE_AT);
+    const incarnation = readNumber(bytes, NODE_AT + 1);
+    const epoch = readNumber(bytes, NODE_AT + 9);
+    const weights = readNumber(bytes, NODE_AT + 17);
+    const number = readNumber(bytes, NODE_AT + 25);
+    if (!isNode(node) || Math.max(incarnation, epoch, weights, number) > Number.MAX_SAFE_INTEGER)
       return { kind: "malformed" };
+    const heard: (readonly [NodeId, number])[] = [];
+    for (let at = HEADER_BYTES, before = 0; at < bytes.length; at += ECHO_BYTES) {
+      const of = bytes.readUInt8(at);
+      const newest = readNumber(bytes, at + 1);
+      if (!isNode(of) || of <= before || newest > Number.MAX_SAFE_INTEGER) return { kind: "malformed" };
+      heard.push([of, newest]);
+      before = of;
+    }
     return { kind: "tick", tick: { from: { node, incarnation }, epoch, weights, number, heard } };
   }
 }

@@ -85,8 +85,13 @@ class LeaseThread {
     const { beatMs } = this.#worker;
     if (beatMs === this.#beatMs || this.#isClosing) return;
     this.#beatMs = beatMs;
+    this.#beginBeats();
+  }
+
+  /** Not `refresh`: Node would still wake up at the former time. */
+  #beginBeats(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = setInterval(() => this.#guarded(() => this.#run(this.#worker.timer())), beatMs);
+    this.#timer = setInterval(() => this.#guarded(() => this.#run(this.#worker.timer())), this.#beatMs);
   }
 
   #lastPermit(): Permit {
@@ -200,7 +205,7 @@ class LeaseThread {
         this.#cells.store(step.cell, step.node, step.value);
         return 0;
       case "arm":
-        this.#timer?.refresh();
+        if (this.#timer !== null) this.#beginBeats();
         this.#statistics.slotArmed(step.slot, step.timeoutMs, monotonicMs());
         // A tick whose slot could not be armed may gather evidence: it then points at nothing.
         this.#withGate(() => this.#gate.arm(step.slot, step.timeoutMs));

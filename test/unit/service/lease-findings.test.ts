@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { isRealTime } from "../../../src/engine/corosync/machine.ts";
 import { LateRenewals } from "../../../src/lease/rules/late-renewals.ts";
+import { isRealTime } from "../../../src/platform/real-time.ts";
 import { leaseFindings } from "../../../src/service/lease-findings.ts";
 
 /** What a node says of its lease, word by word: it is read in `muster status`. */
