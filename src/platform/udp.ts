@@ -10,10 +10,11 @@ export function familyOf(address: string): Family {
 }
 
 /** A socket for one family that sends to addresses, never to names: Node would look up each of them each time. */
-export function udpSocket(family: Family): Socket {
+export function udpSocket(family: Family, { reuseAddr = false } = {}): Socket {
   const number = family === "IPv4" ? 4 : 6;
   return createSocket({
     type: `udp${number}`,
+    reuseAddr,
     ipv6Only: number === 6,
     lookup: (address, _options, done) => done(null, address, number),
   });

@@ -27,6 +27,8 @@ const DECIDE = -150;
 const FIRST = -300;
 /** Where the source of ARP and neighbour messages is final. */
 const LAST = 0;
+/** A packet of a connection that is open here. */
+const OPEN = "tcp flags & (syn | ack | rst | fin) != syn ct state established";
 
 /** Chains and what must outlast a change, by `family name` and `family kind name`. */
 export interface Ruleset {
@@ -117,12 +119,7 @@ export function rulesetOf(
   chains.set("inet pass", ["accept"]);
   chains.set("inet echo", [fallback]);
   chains.set("inet virtual", virtualLines(plan));
-  chains.set("inet prerouting", [
-    ...(decides ? [] : [`iifname "${delivery.adapter}" accept`]),
-    "iif lo accept",
-    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert } accept",
-    ...familiesOf(plan).map(({ header, addresses }) => `${header} daddr { ${addresses.join(", ")} } goto virtual`),
-  ]);
+  chains.set("inet prerouting", preroutingLines(plan, delivery, decides));
   chains.set("inet output", outputLines(plan, delivery));
   chains.set("arp output", arpLines(plan, delivery));
   const coldFallback =
@@ -162,18 +159,32 @@ function keptTarget(number: number, { action }: FilterRule): string {
   return action.kind === "share" && action.extendedAffinityMs > 0 ? `stay_${number}` : "pass";
 }
 
+/** Whether no rule has anything to say about connections that are open. */
+function areAllKept(plan: FilterPlan): boolean {
+  return plan.isMember && plan.rules.every((rule) => keptTarget(0, rule) === "pass");
+}
+
+function preroutingLines(plan: FilterPlan, { adapter }: Delivery, decides: boolean): readonly string[] {
+  return [
+    ...(decides ? [] : [`iifname "${adapter}" accept`]),
+    // Most packets end here. Those for other addresses would pass in any case.
+    ...(areAllKept(plan) ? [`${OPEN} accept`] : []),
+    "iif lo accept",
+    "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert } accept",
+    ...familiesOf(plan).map(({ header, addresses }) => `${header} daddr { ${addresses.join(", ")} } goto virtual`),
+  ];
+}
+
 function virtualLines(plan: FilterPlan): readonly string[] {
   if (!plan.isMember) return ["counter drop"];
-  const areAllKept = plan.rules.every((rule) => keptTarget(0, rule) === "pass");
   return [
-    // Most packets end here.
-    `tcp flags & (syn | ack | rst | fin) != syn ct state established ${areAllKept ? "accept" : "goto kept"}`,
+    ...(areAllKept(plan) ? [] : [`${OPEN} goto kept`]),
     // What routers and clients say of open connections.
     "ct state related accept",
+    "tcp flags & (syn | ack | rst | fin) == syn goto lease",
     plan.filtersIcmp ? "icmp type echo-request goto echo" : "meta l4proto icmp accept",
     plan.filtersIcmp ? "icmpv6 type echo-request goto echo" : "meta l4proto ipv6-icmp accept",
     ...(plan.filtersIcmp ? ["meta l4proto { icmp, ipv6-icmp } accept"] : []),
-    "tcp flags & (syn | ack | rst | fin) == syn goto lease",
     "meta l4proto tcp counter drop",
     "goto lease",
   ];

@@ -36,18 +36,26 @@ export function trackedConnections(virtualAddresses: readonly string[]): Tracked
 
 const ADDRESSES = String.raw`src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+)`;
 /** Connections of TCP in the kernel's table: the state, the client's side, and from where answers come. */
-const TRACKED = new RegExp(
-  String.raw`^ipv[46]\s+\d+\s+tcp\s+\d+\s+\d+\s+(\S+)\s+${ADDRESSES} (?:[a-z-]+=\d+ )*src=(\S+) `,
-  "gm",
-);
+const tracked = (leftOut: readonly string[]): RegExp =>
+  new RegExp(
+    String.raw`^ipv[46]\s+\d+\s+tcp\s+\d+\s+\d+\s+(?!(?:${leftOut.join("|")}) )(\S+)\s+` +
+      String.raw`${ADDRESSES} (?:[a-z-]+=\d+ )*src=(\S+) `,
+    "gm",
+  );
 
 /**
  * The kernel's text: pure. A connection counts when its server has answered. Between the two directions may stand zones
  * and counters.
+ *
+ * @param leftOut states that are of no interest: on a busy host, nearly all lines are of connections that have ended
  */
-export function parseTracked(text: string, virtualAddresses: readonly string[]): TrackedConnection[] {
+export function parseTracked(
+  text: string,
+  virtualAddresses: readonly string[],
+  leftOut: readonly string[] = [],
+): TrackedConnection[] {
   const virtual = new Set(virtualAddresses);
-  return [...text.matchAll(TRACKED)].flatMap(
+  return [...text.matchAll(tracked(leftOut))].flatMap(
     ([, state = "", client = "", to = "", clientPort, serverPort, from = ""]) => {
       const server = normalized(to);
       if (!virtual.has(server)) return [];

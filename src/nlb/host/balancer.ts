@@ -1,4 +1,4 @@
-import { createHmac } from "node:crypto";
+import { createHmac, createSecretKey } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MusterError } from "../../model/errors.ts";
 import { Nftables } from "../../network/nftables.ts";
@@ -69,7 +69,8 @@ export class Balancer {
     this.#filter = filter;
     this.#tell = tell;
     this.#nowMs = nowMs;
-    this.#authenticate = (bytes) => createHmac("sha256", options.key).update(bytes).digest();
+    const key = createSecretKey(options.key);
+    this.#authenticate = (bytes) => createHmac("sha256", key).update(bytes).digest();
     const { cluster, host, incarnation, persisted } = options;
     this.#state = createState(
       cluster,

@@ -4,7 +4,7 @@ import { readKernelTable } from "../../platform/kernel-file.ts";
 import type { ClusterParameters } from "../core/parameters.ts";
 import { virtualAddresses } from "../core/parameters.ts";
 import { parseTracked, TRACKING_TABLE } from "../filter/xdp-connections.ts";
-import { countByRule, forwarded, keyOf, parseSockets } from "./connections.ts";
+import { countByRule, ENDED, forwarded, keyOf, parseSockets } from "./connections.ts";
 import type { OpenConnection } from "./connections.ts";
 import { CountingPace, PAUSE_MIN_MS } from "./counting-pace.ts";
 import type { CountingSituation } from "./counting-pace.ts";
@@ -106,7 +106,7 @@ export class ConnectionCounter {
 
   async #look(): Promise<OpenConnection[]> {
     const virtual = virtualAddresses(this.#cluster());
-    let found = forwarded(parseTracked(await this.#tracked(), virtual));
+    let found = forwarded(parseTracked(await this.#tracked(), virtual, ENDED));
     for (const path of SOCKET_TABLES) found = found.concat(parseSockets(await readKernelTable(path), virtual));
     return found;
   }

@@ -9,7 +9,7 @@ import type { TrackedConnection } from "../filter/xdp-connections.ts";
 /** Sockets that wait for no more data do not count. */
 const OVER = { listen: "0A", timeWait: "06", close: "07" } as const;
 /** Of a tracked connection of which both sides have said that they end. */
-const ENDED: ReadonlySet<string> = new Set(["LAST_ACK", "TIME_WAIT", "CLOSE"]);
+export const ENDED: readonly string[] = ["LAST_ACK", "TIME_WAIT", "CLOSE"];
 /** What no rule covers. */
 export const DEFAULT_RULE_KEY = "default";
 
@@ -29,28 +29,25 @@ export interface OpenConnection {
  */
 export function parseSockets(text: string, virtual: readonly string[]): OpenConnection[] {
   const byHex = new Map(virtual.flatMap((address) => hexOf(address).map((hex) => [hex, address] as const)));
+  // Left out by the pattern, because a busy host has tens of thousands of them.
+  const over = Object.values(OVER).join("|");
   const pattern = new RegExp(
-    `^ *\\d+: (${[...byHex.keys()].join("|")}):([0-9A-F]{4}) ([0-9A-F]+):([0-9A-F]{4}) ([0-9A-F]{2}) `,
+    `^ *\\d+: (${[...byHex.keys()].join("|")}):([0-9A-F]{4}) ([0-9A-F]+):([0-9A-F]{4}) (?!${over})`,
     "gm",
   );
-  return [...text.matchAll(pattern)].flatMap(([, address = "", port = "", client = "", clientPort = "", state]) => {
-    if (state === OVER.listen || state === OVER.timeWait || state === OVER.close) return [];
-    return [
-      {
-        client: addressOf(client),
-        clientPort: Number.parseInt(clientPort, 16),
-        address: byHex.get(address)!,
-        port: Number.parseInt(port, 16),
-        forwardedTo: null,
-      },
-    ];
-  });
+  return [...text.matchAll(pattern)].map(([, address = "", port = "", client = "", clientPort = ""]) => ({
+    client: addressOf(client),
+    clientPort: Number.parseInt(clientPort, 16),
+    address: byHex.get(address)!,
+    port: Number.parseInt(port, 16),
+    forwardedTo: null,
+  }));
 }
 
 /** Those that this host passes on have no socket here. */
 export function forwarded(tracked: readonly TrackedConnection[]): OpenConnection[] {
   return tracked
-    .filter(({ server, answersFrom, state }) => answersFrom !== server && !ENDED.has(state))
+    .filter(({ server, answersFrom, state }) => answersFrom !== server && !ENDED.includes(state))
     .map(({ client, clientPort, server, serverPort, answersFrom }) => ({
       client,
       clientPort,

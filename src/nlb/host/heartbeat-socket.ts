@@ -1,5 +1,5 @@
-import { createSocket } from "node:dgram";
 import type { RemoteInfo, Socket } from "node:dgram";
+import { familyOf, udpSocket } from "../../platform/udp.ts";
 
 /** Heartbeats stay on the wire of their cluster. */
 const HOPS = 1;
@@ -92,7 +92,7 @@ export class HeartbeatSocket {
     const place = this.#place;
     if (place === null) return this.#setOpen(false);
     const isSix = place.address.includes(":");
-    const socket = createSocket({ type: isSix ? "udp6" : "udp4", reuseAddr: true });
+    const socket = udpSocket(familyOf(place.address), { reuseAddr: true });
     this.#socket = socket;
     socket.on("error", (error) => this.#failed(socket, error));
     socket.on("message", (bytes: Buffer, from: RemoteInfo) => this.#onMessage(bytes, from.address.split("%")[0]!));
