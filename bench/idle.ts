@@ -82,7 +82,7 @@ async function measure(labs: ReadonlyMap<string, Lab>): Promise<void> {
 function nameOf(line: string): string | null {
   if (line === "" || line.includes(SERVER)) return null;
   const [program = "", ...words] = line.split(" ");
-  const script = words.find((word) => /\.c?[jt]s$/.test(word));
+  const script = words.find((word) => /\.m?[jt]s$/.test(word));
   return (script ?? program).replace(/^.*\//, "");
 }
 

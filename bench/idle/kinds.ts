@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { buildSync } from "esbuild";
 import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
 import { COROSYNC_ENVIRONMENT } from "../../src/engine/corosync/daemon.ts";
 import type { Lab } from "../../src/lab/lab.ts";
@@ -19,6 +20,7 @@ import { ADDRESS, PORT, SERVER } from "../failover/role.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
 import { until } from "../support/wait.ts";
+import type { BarePlan } from "./programs/bare-node.ts";
 
 /** What is compared when nothing happens: each on three hosts with two links, as installed. */
 export interface IdleKind {
@@ -34,11 +36,6 @@ const TOOL_LIMIT_MS = 10_000;
 const KEY_BYTES = 256;
 const TOKEN_MS = PROFILES.standard;
 
-const BARE_NODE = [
-  process.execPath,
-  ...LEAN_NODE_OPTIONS,
-  fileURLToPath(new URL("./programs/bare-node.cjs", import.meta.url)),
-];
 const PROGRAM = [process.execPath, SERVER, String(PORT)];
 const DETACHED = { detached: true, stdio: "ignore" } as const;
 
@@ -62,7 +59,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
   },
   {
     name: "bare node",
-    setup: "corosync, and the processes and threads of a node with nothing in them but its encrypted ticks",
+    setup: "corosync, and the processes and threads of a node with their calls of the kernel, but no decisions",
     start: startBareNodes,
   },
   { name: EMBEDDED, setup: "one node of `muster try` with its role", hosts: 1, start: startEmbedded },
@@ -70,7 +67,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
     name: "bare embedded",
     setup: "its two processes and the thread of its database, empty",
     hosts: 1,
-    start: async (lab) => lab.hosts[0]!.spawn([...BARE_NODE, "embedded"], DETACHED).unref(),
+    start: async (lab) => lab.hosts[0]!.spawn([...bareNode(), "embedded"], DETACHED).unref(),
   },
   {
     name: "pacemaker",
@@ -102,14 +99,36 @@ export function musterKind(build: Build): IdleKind {
   };
 }
 
+/** Compiles it, as Muster is compiled. @returns the words that run it */
+function bareNode(): readonly string[] {
+  const outdir = join(THIS_BUILD.root, "node_modules", ".cache", "bare-node");
+  buildSync({
+    entryPoints: [fileURLToPath(new URL("./programs/bare-node.ts", import.meta.url))],
+    outdir,
+    outExtension: { ".js": ".mjs" },
+    bundle: true,
+    splitting: true,
+    minify: true,
+    format: "esm",
+    platform: "node",
+    external: ["koffi"],
+  });
+  return [process.execPath, ...LEAN_NODE_OPTIONS, join(outdir, "bare-node.mjs")];
+}
+
 async function startBareNodes(lab: Lab): Promise<void> {
   await startCorosync(lab);
   const lease = leaseParameters({ tokenMs: TOKEN_MS });
   const logMs = tokenTimes(new LeaseLengths(lease), []).tickMs;
   const leaseMs = 2 * new TickPace().beatMs(lease.tickMs);
-  for (const host of lab.hosts) {
-    const peers = lab.hosts.filter((other) => other !== host).map(({ addresses }) => addresses[0]!.ipv4);
-    host.spawn([...BARE_NODE, JSON.stringify({ peers, logMs, leaseMs })], DETACHED).unref();
+  const nodes = lab.hosts.map(({ addresses }, place) => ({
+    node: place + 1,
+    addresses: addresses.map(({ ipv4 }) => ipv4),
+  }));
+  const words = bareNode();
+  for (const [place, host] of lab.hosts.entries()) {
+    const plan: BarePlan = { peers: nodes.toSpliced(place, 1), logMs, leaseMs };
+    host.spawn([...words, JSON.stringify(plan)], DETACHED).unref();
   }
 }
 

@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { PATIENCE_MS } from "../../support/patience.ts";
@@ -11,7 +11,7 @@ export const CANNOT =
     ? false
     : "needs root, iproute2 and network namespaces";
 
-/** Generous: two noisy cores, and other tests beside this one. */
+const SOCKET_TABLE_SIZE = "/proc/sys/net/ipv4/tcp_ehash_entries";
 
 let counter = 0;
 
@@ -95,8 +95,15 @@ export class Lab {
     run(["ip", "netns", "add", bridge]);
     run(["ip", "-n", bridge, "link", "add", "br0", "type", "bridge", "mcast_snooping", "0"]);
     run(["ip", "-n", bridge, "link", "set", "br0", "up"]);
+    // Each machine has a table of TCP sockets to itself, as large as that of this one (from Linux 6.1 on). With a shared
+    // table, a host that lists its connections also walks through those of all clients and servers.
+    const inSwitch = ["nsenter", `--net=/run/netns/${bridge}`];
+    if (existsSync(SOCKET_TABLE_SIZE)) {
+      const size = Math.abs(Number(readFileSync(SOCKET_TABLE_SIZE, "latin1")));
+      run([...inSwitch, "sysctl", "-qw", `net.ipv4.tcp_child_ehash_entries=${size}`]);
+    }
     for (const [position, { namespace, address, address6, hardwareAddress }] of this.machines.entries()) {
-      run(["ip", "netns", "add", namespace]);
+      run([...inSwitch, "ip", "netns", "add", namespace]);
       run(["ip", "-n", namespace, "link", "set", "lo", "up"]);
       run([
         "ip",
