@@ -87,6 +87,8 @@ await build({
   entryPoints: [`src/${QUICK}.ts`],
   outfile: `dist/src/${QUICK}.cjs`,
   format: "cjs",
+  // bin/status.cjs runs it as a script, which cannot import.
+  supported: { "dynamic-import": false },
   minify: true,
   define: { "import.meta.url": "moduleUrl" },
   banner: { js: `const moduleUrl = require("node:url").pathToFileURL(__filename).href;` },
