@@ -2,6 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";
 import { Chore } from "../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
+import { COMPILE_AHEAD_OPTIONS } from "../platform/compile-ahead.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { closeJournal, openJournal } from "./call-journal.ts";
@@ -308,7 +309,9 @@ export class MonitorProcess {
 
 function launch(options: MonitorOptions, journal: number | null, diesWithParent: boolean): ChildProcess {
   const preloads = process.execArgv.filter((one, at, all) => one.startsWith("--import") || all[at - 1] === "--import");
-  const handedOn = [...LEAN_NODE_OPTIONS, ...preloads];
+  // Other monitors are started when they are needed, and then their start is what clients wait for.
+  const ahead = options.isCommon && options.isGated ? COMPILE_AHEAD_OPTIONS : [];
+  const handedOn = [...LEAN_NODE_OPTIONS, ...ahead, ...preloads];
   return fork(programPath("monitor"), [JSON.stringify(options)], {
     execPath: diesWithParent ? "setpriv" : process.execPath,
     // Its own session: what a terminal sends to the service's group does not reach it.

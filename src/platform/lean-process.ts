@@ -1,5 +1,5 @@
 /** V8's own options come and go, and Node refuses to start with one that it does not know. */
-const IS_MEASURED = process.versions.node.startsWith("24.");
+export const IS_MEASURED = process.versions.node.startsWith("24.");
 
 const MEASURED = [
   // Heaps stay small, but the young generation may grow under load, so that it is collected less often.
