@@ -49,6 +49,7 @@ export class Stage {
     const dispatcher = cluster.lab.machine(DISPATCHER).address;
     const peers = [
       ["floor", `${FLOOR.address}:${WEB_PORT}`],
+      ["tracking floor", `${FLOOR.address}:${WEB_PORT}`],
       ["haproxy", `${dispatcher}:${HAPROXY_PORT}`],
       ...(existsSync(STREAM_MODULE) ? [["nginx", `${dispatcher}:${NGINX_PORT}`] as const] : []),
     ] as const;
@@ -137,7 +138,22 @@ export class Stage {
 
   #turn(name: Contender, address: string, kind: Kind, seconds: number): Outcome {
     const turn = (): Outcome => this.#wrk(address, kind, seconds);
+    if (name === "tracking floor") return this.#onFloor(() => this.#tracking(turn));
     return name === "floor" ? this.#onFloor(turn) : turn();
+  }
+
+  /** A host that does not know its open connections breaks them whenever its share changes. */
+  #tracking(turn: () => Outcome): Outcome {
+    const onServers = (text: string): void => SERVERS.forEach((number) => this.#cluster.lab.on(number, ["nft", text]));
+    onServers(
+      "add table inet floor; add chain inet floor in { type filter hook prerouting priority 0; }; " +
+        "add rule inet floor in ct state established accept",
+    );
+    try {
+      return turn();
+    } finally {
+      onServers("delete table inet floor");
+    }
   }
 
   #nginx(number: number, server: string, first = ""): void {

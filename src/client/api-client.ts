@@ -3,6 +3,7 @@ import type { EventSourceMessage } from "eventsource-parser";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
+import { LINES_TYPE } from "../model/lines.ts";
 import type { Exchange } from "./database-writer.ts";
 import { callSocket } from "./socket-call.ts";
 
@@ -130,7 +131,7 @@ export class ApiClient {
   protected async exchange(path: string, options: RequestOptions): Promise<Exchange> {
     const late = new AbortController();
     const limit = setTimeout(() => late.abort(), options.timeoutMs ?? TIMEOUT_DEFAULT_MS);
-    const headers = { "content-type": "application/x-ndjson" };
+    const headers = { "content-type": LINES_TYPE };
     let request!: ClientRequest;
     try {
       const response = await this.#open("POST", path, options, late.signal, headers, (open) => (request = open));

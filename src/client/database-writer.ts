@@ -3,6 +3,7 @@ import { MusterError } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { Done } from "../model/explanations.ts";
 import type { DatabaseOperation } from "../model/inputs.ts";
+import { LINE_LENGTH_MAX, lineTooLong } from "../model/lines.ts";
 
 /** A request whose body is still being written, and its answer. */
 export interface Exchange {
@@ -31,6 +32,7 @@ export class DatabaseWriter {
   readonly #waiting: Waiting[] = [];
   #request: ClientRequest | null = null;
   #renewAtMs = 0;
+  #sentAtMs = 0;
 
   /** Use `ClusterClient.writer`. @param limitMs longest wait for an answer */
   constructor(open: () => Promise<Exchange>, limitMs: number) {
@@ -48,7 +50,10 @@ export class DatabaseWriter {
     return new Promise((resolve, reject) => {
       if (this.#waiting.length >= WAITING_MAX)
         throw new MusterError("MUSTER_BUSY", { what: "The queue of this writer", limit: WAITING_MAX });
-      if (this.#waiting.push({ line: `${JSON.stringify({ operations })}\n`, resolve, reject }) === 1) this.#sendNext();
+      const line = JSON.stringify({ operations });
+      // The node would end the connection while the line is still being sent, and its reason could be lost.
+      if (line.length > LINE_LENGTH_MAX) throw lineTooLong();
+      if (this.#waiting.push({ line, resolve, reject }) === 1) this.#sendNext();
     });
   }
 
@@ -58,7 +63,8 @@ export class DatabaseWriter {
     if (next === undefined) return void this.#request?.socket?.unref();
     if (this.#request !== null && performance.now() < this.#renewAtMs) {
       this.#request.socket?.ref();
-      return void this.#request.write(next.line);
+      this.#sentAtMs = performance.now();
+      return void this.#request.write(`${next.line}\n`);
     }
     this.#request?.destroy();
     this.#request = null;
@@ -82,7 +88,9 @@ export class DatabaseWriter {
       request.destroy();
       if (this.#request !== request) return;
       this.#request = null;
-      this.#fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs: this.#limitMs }));
+      const timeoutMs = Math.round(performance.now() - this.#sentAtMs);
+      const next = "The connection has ended. Read the keys before you repeat the batch.";
+      this.#fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs, next }));
     };
     response.on("close", lose).socket.setTimeout(this.#limitMs, lose);
     this.#sendNext();

@@ -35,7 +35,7 @@ export type ApiServer = FastifyInstance<
   TypeBoxTypeProvider
 >;
 
-export const BODY_BYTES_MAX = 64 * 1024;
+const BODY_BYTES_MAX = 64 * 1024;
 
 /** What a caller shows to be known. */
 export interface Shown {

@@ -1,9 +1,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MusterError } from "../model/errors.ts";
+import { LINE_LENGTH_MAX, LINES_TYPE, lineTooLong } from "../model/lines.ts";
 import { isAllowedNow } from "./event-stream.ts";
-import { BODY_BYTES_MAX, toMusterError } from "./http-server.ts";
-
-export const LINES_TYPE = "application/x-ndjson";
+import { toMusterError } from "./http-server.ts";
 
 /**
  * One request that carries many: each line of its body is answered by a line of JSON, one after the other. An error is
@@ -19,16 +18,16 @@ export function exchangeLines(
   let isBusy = false;
   const refuse = (error: MusterError): void => void response.end(errorLine(error), () => request.destroy());
   const send = (line: string): void => {
-    if (response.write(line)) next();
-    else response.once("drain", next);
+    // A line may be answered at once. Thousands in one turn of the loop would make the others take this node for lost.
+    if (response.write(line)) setImmediate(next);
+    else response.once("drain", () => setImmediate(next));
   };
   const next = (): void => {
     isBusy = true;
     if (response.destroyed) return;
     unread = unread.trimStart();
     const end = unread.indexOf("\n");
-    if ((end < 0 ? unread.length : end) > BODY_BYTES_MAX)
-      return refuse(new MusterError("MUSTER_LIMIT", { what: "A line", limit: `${BODY_BYTES_MAX} characters` }));
+    if ((end < 0 ? unread.length : end) > LINE_LENGTH_MAX) return refuse(lineTooLong());
     if (end < 0) {
       isBusy = false;
       return void (request.readableEnded ? response.end() : request.resume());

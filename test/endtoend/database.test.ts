@@ -229,6 +229,8 @@ async function showsWhatItKnows(connect: string): Promise<void> {
     assert.equal(answer.stderr.trim().split("\n").length, 1, answer.stderr);
     return answer.json<Value>();
   };
+  // Without options, it takes a way of its own.
+  assert.equal((await sandbox.muster(["status"], { environment: { MUSTER_CONNECT: connect } })).exitCode, 4);
   const nodes = await ask<NodeView[]>("node", "list");
   assert.deepEqual(
     nodes.map(({ state, known }) => [state, known?.by, known?.lastState]),

@@ -2,10 +2,11 @@ import * as Type from "typebox";
 import { failures } from "../../http/answers.ts";
 import { toMusterError } from "../../http/http-server.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { exchangeLines, LINES_TYPE } from "../../http/line-exchange.ts";
+import { exchangeLines } from "../../http/line-exchange.ts";
 import { checkPart } from "../../http/validation.ts";
 import { invalid } from "../../model/errors.ts";
 import type { DatabaseOperation } from "../../model/inputs.ts";
+import { LINES_TYPE } from "../../model/lines.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { writeDownBatches } from "../callers.ts";
 import { ChangeQuerySchema } from "../schemas/common.ts";
@@ -17,6 +18,9 @@ const BATCH_SCHEMA = { $ref: "DatabaseBatch#" };
 export async function batchRoutes(server: ApiServer, facade: ServiceFacade): Promise<void> {
   server.removeAllContentTypeParsers();
   server.addContentTypeParser(LINES_TYPE, (_request, _body, done) => done(null));
+  server.addContentTypeParser("*", (_request, _body, done) =>
+    done(invalid("content-type", `${LINES_TYPE} is required`)),
+  );
   server.post(
     "/database/batches",
     {

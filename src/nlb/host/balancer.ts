@@ -121,8 +121,8 @@ export class Balancer {
       await adapter.close();
       throw error;
     }
-    balancer.#useSocket();
     balancer.#input({ kind: "begin" });
+    balancer.#useSocket();
     tell({ kind: "ready", snapshot: balancer.snapshot() });
     return balancer;
   }

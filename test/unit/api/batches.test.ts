@@ -29,7 +29,11 @@ async function serve(context: TestContext) {
     const { token } = await client.send<{ token: string }>("POST", `/v1/users/${access}/token`, { body: {} });
     return new ClusterClient({ url, token });
   };
-  return { facade, server, seen, url, client, userWith, value: () => databaseValue(facade.state(), "a")?.value };
+  const post = async (body: string, type = "application/x-ndjson"): Promise<string> => {
+    const headers = { authorization: "Bearer t", "content-type": type };
+    return (await fetch(`${url}/v1/database/batches`, { method: "POST", headers, body })).text();
+  };
+  return { facade, server, seen, post, client, userWith, value: () => databaseValue(facade.state(), "a")?.value };
 }
 
 test("a writer keeps its order and its connection, also after a condition that fails", async (context) => {
@@ -55,7 +59,7 @@ test("a writer begins a new request before the node would end the old one", asyn
 });
 
 test("each line has its answer, and a wrong one names its field and changes nothing", async (context) => {
-  const { url, value } = await serve(context);
+  const { post, value } = await serve(context);
   const good = Array.from({ length: 3_000 }, (_, at) => JSON.stringify({ operations: set(at) }));
   const wrong = [
     "nonsense",
@@ -63,12 +67,7 @@ test("each line has its answer, and a wrong one names its field and changes noth
     '{"operations":[{"operation":"delete"}]}',
     JSON.stringify({ verb: "x", operations: set(0) }),
   ];
-  const answer = await fetch(`${url}/v1/database/batches`, {
-    method: "POST",
-    headers: { authorization: "Bearer t", "content-type": "application/x-ndjson" },
-    body: [...good, ...wrong].join("\r\n"),
-  });
-  const lines = (await answer.text())
+  const lines = (await post([...good, ...wrong].join("\r\n")))
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line));
@@ -82,9 +81,26 @@ test("each line has its answer, and a wrong one names its field and changes noth
 test("a batch that is too long is refused, and the writer goes on", async (context) => {
   const { client, value } = await serve(context);
   const writer = client.writer();
-  await assert.rejects(writer.write(Array.from({ length: 1_100 }, () => set(1)).flat()), { code: "MUSTER_LIMIT" });
+  await assert.rejects(writer.write(Array.from({ length: 50_000 }, () => set(1)).flat()), { code: "MUSTER_LIMIT" });
   await writer.write(set(2));
   assert.equal(value(), 2);
+});
+
+test("a line without an end, and a body of another type, are refused with what is wanted", async (context) => {
+  const { post } = await serve(context);
+  assert.match(await post("x".repeat(66_000)), /MUSTER_LIMIT/);
+  assert.match(await post("{}", "application/json"), /application\/x-ndjson is required/);
+});
+
+test("lines that are refused at once do not hold the node's loop", async (context) => {
+  const { facade, post } = await serve(context);
+  let [inTurn, most] = [0, 0];
+  context.mock.method(facade.history.events.repeated, "add", () => {
+    most = Math.max(most, ++inTurn);
+    setImmediate(() => (inTurn = 0));
+  });
+  await post("x\n".repeat(50));
+  assert.equal(most, 1);
 });
 
 test("a dry run changes nothing, and is not written down", async (context) => {

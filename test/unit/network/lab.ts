@@ -95,7 +95,7 @@ export class Lab {
     run(["ip", "netns", "add", bridge]);
     run(["ip", "-n", bridge, "link", "add", "br0", "type", "bridge", "mcast_snooping", "0"]);
     run(["ip", "-n", bridge, "link", "set", "br0", "up"]);
-    // Each machine has a table of TCP sockets to itself, as large as that of this one (from Linux 6.1 on). With a shared
+    // Each machine has a table of TCP sockets to itself, as large as that of this one (since Linux 6.1). With a shared
     // table, a host that lists its connections also walks through those of all clients and servers.
     const inSwitch = ["nsenter", `--net=/run/netns/${bridge}`];
     if (existsSync(SOCKET_TABLE_SIZE)) {

@@ -6,12 +6,14 @@ const PROGRAM = `
   const { compileAhead } = await import("${new URL("../../../src/platform/compile-ahead.ts", import.meta.url)}");
   const load = (name) => import(\`data:text/javascript,export default function \${name}() {}\`);
   await compileAhead(() => load("loadedAhead"), []);
-  for (const name of ["loadedAhead", "loadedLater"]) (await load(name)).default();`;
+  // Bit 18 of V8's status of a function: it has no code yet.
+  for (const name of ["loadedAhead", "loadedLater"])
+    if (%GetOptimizationStatus((await load(name)).default) & (1 << 18)) console.log(name);`;
 
-/** The functions that V8 compiles when they are called. */
+/** The functions that V8 would compile when they are called. */
 function compiledLate(...options: string[]): string[] {
-  const words = [...options, "--trace-lazy", "--input-type=module", "--eval", PROGRAM];
-  return [...new Set(execFileSync(process.execPath, words, { encoding: "utf8" }).match(/loaded(Ahead|Later)/g))];
+  const words = [...options, "--allow-natives-syntax", "--input-type=module", "--eval", PROGRAM];
+  return execFileSync(process.execPath, words, { encoding: "utf8" }).trim().split("\n");
 }
 
 test("only what is loaded ahead is compiled ahead, and only in a process that keeps it", () => {
