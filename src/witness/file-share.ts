@@ -20,7 +20,8 @@ export function fileShareStore(share: string, directory: string): RecordStore {
     async create(name, content) {
       // The share itself must be there: a directory made where nothing is mounted would be another witness on each
       // node.
-      await readdir(share);
+      if ((await readdir(share).catch(ifMissing(null))) === null)
+        throw new Error(`there is no directory ${share}. Mount the share there on every node`);
       await mkdir(place, { recursive: true, mode: 0o700 });
       const temporary = join(place, `writing-${randomUUID()}`);
       await writeDurably(temporary, content, "wx");

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
-import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
+import type { QuorumView } from "../../../src/model/views.ts";
+import { PATIENCE_MS } from "../../support/patience.ts";
 import * as faults from "./faults.ts";
 import type { Fault, Scene } from "./scene.ts";
 
@@ -23,7 +25,7 @@ export interface Moment {
   readonly restMs?: number;
 }
 
-const DIST = fileURLToPath(new URL("../../../dist/src/parts/", import.meta.url));
+const VERSION_FILE = fileURLToPath(new URL("../../../src/model/version.ts", import.meta.url));
 const CLOCK_AHEAD = fileURLToPath(new URL("./programs/clock-ahead.mjs", import.meta.url));
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
 
@@ -61,18 +63,17 @@ const clockAhead = restarted(async (scene, name) => {
   return async () => undefined;
 });
 
-/** One file of the installed program is another one, on this host alone. */
+/** The node runs the sources, with one other file on this host alone: a build has no names to find the version by. */
 const otherVersion = restarted(async (scene, name) => {
-  const own = `PROTOCOL_VERSION=${PROTOCOL_VERSION}`;
-  const file = globSync(`${DIST}*.js`).find((path) => readFileSync(path, "utf8").includes(own));
-  assert.ok(file !== undefined, "the installed program has its version in one file");
-  const other = join(scene.shared, "other-version.js");
-  writeFileSync(other, readFileSync(file, "utf8").replace(own, `PROTOCOL_VERSION=${PROTOCOL_VERSION + 1}`));
+  const [own, source] = [`PROTOCOL_VERSION = ${PROTOCOL_VERSION};`, readFileSync(VERSION_FILE, "utf8")];
+  assert.ok(source.includes(own), `${VERSION_FILE} has the version`);
+  const other = join(scene.shared, "other-version.ts");
+  writeFileSync(other, source.replace(own, `PROTOCOL_VERSION = ${PROTOCOL_VERSION + 1};`));
   const host = scene.lab.host(name);
-  assert.equal((await host.run(["mount", "--bind", other, file])).code, 0);
+  assert.equal((await host.run(["mount", "--bind", other, VERSION_FILE])).code, 0);
   // It waits for the others, and does not run within the time of the command.
-  await scene.cluster.try(name, "node", "start");
-  return async () => void (await host.run(["umount", file]));
+  await host.run(["env", "MUSTER_BUILT=", process.execPath, MUSTER, "node", "start"], { timeoutMs: PATIENCE_MS });
+  return async () => void (await host.run(["umount", VERSION_FILE]));
 });
 
 const evicted: Fault = async (scene, name) => {
@@ -104,6 +105,11 @@ const witnessGone: Fault = async (scene) => {
   const share = join(scene.shared, "witness");
   mkdirSync(share);
   await scene.cluster.muster("n1", "witness", "set", "fileShare", `SharePath=${share}`);
+  // The command does not wait for its first record.
+  await scene.cluster.until("the witness has its vote", async () => {
+    const { witness } = await scene.cluster.api("n1").get<QuorumView>("/v1/quorum");
+    return witness?.state === "Online";
+  });
   rmSync(share, { recursive: true });
   return async () => void (await scene.cluster.muster("n1", "witness", "remove"));
 };

@@ -137,7 +137,8 @@ for (const [kind, storeOf] of Object.entries(kinds)) {
 
 test("file share: a share that is not there answers with a reason; a torn record is not built upon", async () => {
   const gone = createRecordWitness(fileShareStore(join(base, "nowhere"), "w"));
-  assert.equal((await initialise(gone)).kind, "unknown");
+  const reason = `there is no directory ${join(base, "nowhere")}. Mount the share there on every node`;
+  assert.deepEqual(await initialise(gone), { kind: "unknown", reason });
   const torn = createRecordWitness(fileShareStore(base, "torn"));
   await initialise(torn);
   writeFileSync(join(base, "torn", nameOf(1)), '{"position":1,');
