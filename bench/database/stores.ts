@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
+import { LEAN_NODE_OPTIONS } from "../../src/platform/lean-process.ts";
 import { apiOf, formCluster, socketOf, viewOf } from "../failover/muster.ts";
 import type { Build } from "../support/builds.ts";
 import { succeed } from "../support/run.ts";
@@ -23,7 +24,7 @@ const LIMIT_MS = 90_000;
 const TOOL_LIMIT_MS = 15_000;
 const CLIENT_PORT = 2_379;
 const PEER_PORT = 2_380;
-const BARE = fileURLToPath(new URL("./programs/bare.mjs", import.meta.url));
+const BARE = fileURLToPath(new URL("./programs/bare.ts", import.meta.url));
 
 export const musterStore = (build: Build, kind: Exclude<Speech, "etcd">): Store => ({
   name: kind === "writer" ? build.name : `${build.name} by requests`,
@@ -45,20 +46,23 @@ export const musterStore = (build: Build, kind: Exclude<Speech, "etcd">): Store 
   },
 });
 
-export const BARE_STORE: Store = {
-  name: "bare node",
-  setup: "no store, but a limit: three processes of Node that only take updates over HTTP, pass them on and sync them",
+/** Limits: see programs/bare.ts. */
+export const bareStore = (kind: "node" | "design"): Store => ({
+  name: `bare ${kind}`,
+  setup:
+    "no store, but a limit: three processes of Node that only take updates from writers, pass them on and sync them" +
+    (kind === "design" ? ", with Muster's encryption and its database thread" : ""),
   async start({ hosts }) {
     const [first, ...others] = hosts;
     const where = join(first!.stateDirectory, "bare.sock");
     for (const host of hosts) {
       const words = host === first ? [where, ...others.map(addressOf)] : [];
-      const child = host.spawn([process.execPath, BARE, "/var/lib/muster/bare", ...words]);
+      const child = host.spawn([process.execPath, ...LEAN_NODE_OPTIONS, BARE, kind, "/var/lib/muster/bare", ...words]);
       await once(child.stdout!, "data", { signal: AbortSignal.timeout(TOOL_LIMIT_MS) });
     }
-    return { host: first!, kind: "requests", where };
+    return { host: first!, kind: "writer", where };
   },
-};
+});
 
 export const ETCD_STORE: Store = {
   name: "etcd",

@@ -50,6 +50,7 @@ export function report(
       results.starts.length === 0 ? [] : [["start", ...spreadCells(results.starts)]],
     ),
     "\n",
+    `${beyondTable(results, kinds, faults)}\n`,
     costTable(
       "Memory of a node, MB (10^6 bytes; PSS as on a machine of its own; all that runs for the cluster, corosync " +
         "included, without the role's program)",
@@ -91,6 +92,16 @@ function ratiosOf(results: Results, kinds: readonly ContenderKind[], faults: rea
       }),
     ),
   );
+}
+
+function beyondTable(results: Results, kinds: readonly ContenderKind[], faults: readonly FaultName[]): string {
+  const rows = faults.flatMap((fault) =>
+    kinds.flatMap(({ name }) => {
+      const all = results.beyondStart(name, fault);
+      return all.length === 0 ? [] : [[`${name}, ${fault}`, ...spreadCells(all)]];
+    }),
+  );
+  return table("Without an answer for longer than the program's own start, ms", ["", ...SPREAD_HEADING], rows);
 }
 
 function stepsTable(results: Results, kinds: readonly ContenderKind[], faults: readonly FaultName[]): string {

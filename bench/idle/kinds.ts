@@ -1,22 +1,15 @@
-import { randomBytes } from "node:crypto";
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { buildSync } from "esbuild";
-import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
-import { COROSYNC_ENVIRONMENT } from "../../src/engine/corosync/daemon.ts";
 import type { Lab } from "../../src/lab/lab.ts";
 import { LeaseLengths } from "../../src/lease/rules/lengths.ts";
 import { TickPace } from "../../src/lease/rules/pace.ts";
 import { leaseParameters } from "../../src/lease/rules/parameters.ts";
 import { PROFILES } from "../../src/model/heartbeat.ts";
-import { LEAN_NODE_OPTIONS } from "../../src/platform/lean-process.ts";
 import { tokenTimes } from "../../src/service/token-times.ts";
 import { ETCD_STORE } from "../database/stores.ts";
 import { Keepalived } from "../failover/keepalived.ts";
 import { formCluster, muster } from "../failover/muster.ts";
 import { Pacemaker } from "../failover/pacemaker.ts";
 import { ADDRESS, PORT, SERVER } from "../failover/role.ts";
+import { bareProgram, startCorosync } from "../support/bare.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
 import { until } from "../support/wait.ts";
@@ -32,10 +25,9 @@ export interface IdleKind {
 }
 
 const LIMIT_MS = 60_000;
-const TOOL_LIMIT_MS = 10_000;
-const KEY_BYTES = 256;
 const TOKEN_MS = PROFILES.standard;
 
+const BARE_NODE = new URL("./programs/bare-node.ts", import.meta.url);
 const PROGRAM = [process.execPath, SERVER, String(PORT)];
 const DETACHED = { detached: true, stdio: "ignore" } as const;
 
@@ -46,7 +38,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
   {
     name: COROSYNC_ALONE,
     setup: "corosync with the configuration that Muster writes for the profile standard, and no clients",
-    start: startCorosync,
+    start: (lab) => startCorosync(lab, TOKEN_MS),
   },
   musterKind(THIS_BUILD),
   {
@@ -67,7 +59,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
     name: "bare embedded",
     setup: "its two processes and the thread of its database, empty",
     hosts: 1,
-    start: async (lab) => lab.hosts[0]!.spawn([...bareNode(), "embedded"], DETACHED).unref(),
+    start: async (lab) => lab.hosts[0]!.spawn([...bareProgram(BARE_NODE), "embedded"], DETACHED).unref(),
   },
   {
     name: "pacemaker",
@@ -99,25 +91,8 @@ export function musterKind(build: Build): IdleKind {
   };
 }
 
-/** Compiles it, as Muster is compiled. @returns the words that run it */
-function bareNode(): readonly string[] {
-  const outdir = join(THIS_BUILD.root, "node_modules", ".cache", "bare-node");
-  buildSync({
-    entryPoints: [fileURLToPath(new URL("./programs/bare-node.ts", import.meta.url))],
-    outdir,
-    outExtension: { ".js": ".mjs" },
-    bundle: true,
-    splitting: true,
-    minify: true,
-    format: "esm",
-    platform: "node",
-    external: ["koffi"],
-  });
-  return [process.execPath, ...LEAN_NODE_OPTIONS, join(outdir, "bare-node.mjs")];
-}
-
 async function startBareNodes(lab: Lab): Promise<void> {
-  await startCorosync(lab);
+  await startCorosync(lab, TOKEN_MS);
   const lease = leaseParameters({ tokenMs: TOKEN_MS });
   const logMs = tokenTimes(new LeaseLengths(lease), []).tickMs;
   const leaseMs = 2 * new TickPace().beatMs(lease.tickMs);
@@ -125,7 +100,7 @@ async function startBareNodes(lab: Lab): Promise<void> {
     node: place + 1,
     addresses: addresses.map(({ ipv4 }) => ipv4),
   }));
-  const words = bareNode();
+  const words = bareProgram(BARE_NODE);
   for (const [place, host] of lab.hosts.entries()) {
     const plan: BarePlan = { peers: nodes.toSpliced(place, 1), logMs, leaseMs };
     host.spawn([...words, JSON.stringify(plan)], DETACHED).unref();
@@ -136,38 +111,4 @@ async function startEmbedded(lab: Lab): Promise<void> {
   const host = lab.hosts[0]!;
   host.spawn([...commandOf(THIS_BUILD), "try", "--nodes", "1", "--", ...PROGRAM], DETACHED).unref();
   await until("the role runs", LIMIT_MS, async () => host.processId(/^\S+ \S+server\.mjs/) !== null, 200);
-}
-
-async function startCorosync(lab: Lab): Promise<void> {
-  const key = randomBytes(KEY_BYTES);
-  const text = corosyncConfiguration({
-    clusterName: "bench",
-    clusterId: "bench",
-    nodes: lab.hosts.map(({ name, addresses }, place) => ({
-      id: place + 1,
-      name,
-      addresses: addresses.map(({ ipv4 }) => ipv4),
-    })),
-    tokenMs: TOKEN_MS,
-    keyFile: "/etc/corosync/authkey",
-    stateDirectory: "/var/lib/corosync",
-    logFile: "/var/log/corosync/corosync.log",
-  });
-  for (const host of lab.hosts) {
-    const directory = join(`/proc/${host.initProcessId}/root/etc/corosync`);
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, "corosync.conf"), text);
-    writeFileSync(join(directory, "authkey"), key, { mode: 0o400 });
-    host.spawn(["corosync", "-f"], { ...DETACHED, environment: COROSYNC_ENVIRONMENT }).unref();
-  }
-  for (const host of lab.hosts)
-    await until(
-      `all nodes are members on ${host.name}`,
-      LIMIT_MS,
-      async () => {
-        const { stdout } = await host.run(["corosync-cmapctl", "runtime.members"], { timeoutMs: TOOL_LIMIT_MS });
-        return stdout.match(/\.status .*= joined/g)?.length === lab.hosts.length;
-      },
-      200,
-    );
 }
