@@ -44,7 +44,6 @@ koffi.struct("cpg_model", {
   ring: "void *",
   flags: "uint32_t",
 });
-koffi.struct("io_vector", { base: "const void *", bytes: "size_t" });
 
 const { memcpy } = bind("libc.so.6", {
   memcpy: "void *memcpy(_Out_ uint8_t *target, const void *source, size_t bytes)",

@@ -38,6 +38,8 @@ const NAMES: Readonly<Record<number, string>> = {
   100: "SECURITY",
 };
 
+koffi.struct("io_vector", { base: "const void *", bytes: "size_t" });
+
 /** A call of corosync's libraries did not do what it was to do. */
 export class CorosyncCallError extends Error {
   override readonly name = "CorosyncCallError";
