@@ -3,7 +3,7 @@ import { fork } from "node:child_process";
 import { Chore } from "../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { COMPILE_AHEAD_OPTIONS } from "../platform/compile-ahead.ts";
-import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
+import { MONITOR_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { closeJournal, openJournal } from "./call-journal.ts";
 import type { LastCalls } from "./call-journal.ts";
@@ -311,7 +311,7 @@ function launch(options: MonitorOptions, journal: number | null, diesWithParent:
   const preloads = process.execArgv.filter((one, at, all) => one.startsWith("--import") || all[at - 1] === "--import");
   // Other monitors are started when they are needed, and then their start is what clients wait for.
   const ahead = options.isCommon && options.isGated ? COMPILE_AHEAD_OPTIONS : [];
-  const handedOn = [...LEAN_NODE_OPTIONS, ...ahead, ...preloads];
+  const handedOn = [...MONITOR_NODE_OPTIONS, ...ahead, ...preloads];
   return fork(programPath("monitor"), [JSON.stringify(options)], {
     execPath: diesWithParent ? "setpriv" : process.execPath,
     // Its own session: what a terminal sends to the service's group does not reach it.

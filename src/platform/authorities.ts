@@ -4,6 +4,7 @@ let known: string[] | null = null;
 
 /** Whom this machine trusts, beside whom Node does: a server of one's own may have an authority of one's own. */
 export function authorities(): string[] {
-  known ??= [...new Set([...getCACertificates("default"), ...getCACertificates("system")])];
+  // Not "default": a service is started without Node's own (lean-process.ts).
+  known ??= [...new Set((["bundled", "extra", "system"] as const).flatMap((kind) => getCACertificates(kind)))];
   return known;
 }

@@ -19,13 +19,23 @@ const MEASURED = [
   "--compact-on-every-full-gc",
   // The last of three compilers: without it a node takes 6 MB less, and large decisions a fifth longer.
   "--no-opt",
+  // Nor the first, and the second makes no copies of what is called: 4 MB less, for about a tenth more time.
+  "--no-sparkplug",
+  "--no-maglev-inlining",
 ];
 
-/** How Node is started for a process of Muster that stays. docs/benchmarks.md has what these save. */
-export const LEAN_NODE_OPTIONS: readonly string[] = [
+/** How Node is started for a monitor, which runs the code of users. docs/benchmarks.md has what these save. */
+export const MONITOR_NODE_OPTIONS: readonly string[] = [
   "--disable-warning=ExperimentalWarning",
   "--v8-pool-size=1",
   ...(IS_MEASURED ? MEASURED : ["--optimize-for-size"]),
+];
+
+/** The same for a service. */
+export const LEAN_NODE_OPTIONS: readonly string[] = [
+  ...MONITOR_NODE_OPTIONS,
+  // Otherwise Node reads all its root certificates at the start: 2 MB. A service names whom it trusts (authorities.ts).
+  "--use-openssl-ca",
 ];
 
 /**
