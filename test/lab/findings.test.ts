@@ -18,8 +18,10 @@ describe("what a node finds wrong with itself", () => {
     await Scene.with({ hosts: 3 }, async (scene) => {
       const { cluster, lab } = scene;
       const names = lab.hosts.map(({ name }) => name);
+      let last = "";
       const all = async (pattern: RegExp | null, ...levels: readonly HealthLevel[]): Promise<boolean> => {
         const seen = await Promise.all(names.map((name) => cluster.view(name)));
+        last = JSON.stringify(seen.map((view) => view?.health ?? "no answer"));
         return seen.every((view) => {
           const texts = (view?.health.broken ?? []).map(({ text }) => text).join("\n");
           return (
@@ -28,15 +30,17 @@ describe("what a node finds wrong with itself", () => {
           );
         });
       };
-      await cluster.until("nothing is broken", () => all(null, "well", "atRisk"));
+      const until = (what: string, holds: () => Promise<boolean>): Promise<void> =>
+        cluster.until(what, holds, () => last);
+      await until("nothing is broken", () => all(null, "well", "atRisk"));
 
       await context.test("a firewall without the port for datagrams", async () => {
         const mend = await datagramsBlocked(scene, "n3");
-        await cluster.until("all know it", () => all(/do not reach n3[^\n]*3344/, "broken"));
+        await until("all know it", () => all(/do not reach n3[^\n]*3344/, "broken"));
         const events = await cluster.api("n1").get<ClusterEvent[]>("/v1/events?level=warning");
         assert.ok(events.some(({ code, node }) => code === EventCatalogue.NodeProblem.code && node === "n3"));
         await mend?.();
-        await cluster.until("it is over", () => all(null, "well", "atRisk"));
+        await until("it is over", () => all(null, "well", "atRisk"));
       });
 
       await context.test("real-time priority that the system refuses", async () => {
@@ -46,18 +50,18 @@ describe("what a node finds wrong with itself", () => {
           await cluster.untilUp("n1", names.length);
         };
         await start("setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice");
-        await cluster.until("all know it", () => all(/refused real-time priority to corosync and its lease/, "broken"));
+        await until("all know it", () => all(/refused real-time priority to corosync and its lease/, "broken"));
         assert.match(await cluster.muster("n1", "node", "show", "n3"), /add the capability SYS_NICE/);
         await start();
-        await cluster.until("it is over", () => all(null, "well", "atRisk"));
+        await until("it is over", () => all(null, "well", "atRisk"));
       });
 
       await context.test("a witness on a directory that each node has for itself", async () => {
         for (const name of names) await lab.host(name).run(["mkdir", "-p", "/var/lib/witness"]);
         await cluster.muster("n1", "witness", "set", "fileShare", "SharePath=/var/lib/witness");
-        await cluster.until("all know it", () => all(/does not see what other nodes wrote to the witness/, "broken"));
+        await until("all know it", () => all(/does not see what other nodes wrote to the witness/, "broken"));
         await cluster.muster("n1", "witness", "remove");
-        await cluster.until("it is over", () => all(null, "well", "atRisk"));
+        await until("it is over", () => all(null, "well", "atRisk"));
       });
     });
   });
