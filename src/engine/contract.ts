@@ -1,4 +1,4 @@
-import type { Member, NodeId } from "../model/identifiers.ts";
+import type { Member, Recipients } from "../model/identifiers.ts";
 
 /**
  * Who is here, and messages between them (docs/architecture.md, docs/safety.md, "The log" "Engine contract").
@@ -20,11 +20,8 @@ export interface Engine {
   /**
    * To all members, self included, past the order of the group: for small messages that may be lost, doubled and
    * overtaken. Absent: this engine has no such way. Too much at once, or more than {@link DATAGRAM_BYTES_MAX}, is lost.
-   *
-   * @param awaitedBy for a message that contains all earlier ones of its kind: the nodes that wait for it. The others
-   *   may get it some milliseconds later, or a newer one in its place
    */
-  datagram?(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void;
+  datagram?(payload: Uint8Array, to?: Recipients): void;
   /**
    * Bulk transfer over a connection of its own, so that ticks are never starved.
    *

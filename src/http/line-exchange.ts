@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MusterError } from "../model/errors.ts";
-import { LINE_LENGTH_MAX, LINES_TYPE, lineTooLong } from "../model/lines.ts";
+import { LINE_LENGTH_MAX, LINES_TYPE, lineTooLong, writeLine } from "../model/lines.ts";
 import { isAllowedNow } from "./event-stream.ts";
 import { toMusterError } from "./http-server.ts";
 
@@ -16,11 +16,13 @@ export function exchangeLines(
 ): void {
   let unread = "";
   let isBusy = false;
-  const refuse = (error: MusterError): void => void response.end(errorLine(error), () => request.destroy());
+  const refuse = (error: MusterError): void => void response.end(`${errorLine(error)}\n`, () => request.destroy());
   const send = (line: string): void => {
+    const full = writeLine(response, line);
+    if (full !== null) full.once("drain", () => setImmediate(next));
     // A line may be answered at once. Thousands in one turn of the loop would make the others take this node for lost.
-    if (response.write(line)) setImmediate(next);
-    else response.once("drain", () => setImmediate(next));
+    else if (unread !== "" || request.readableEnded) setImmediate(next);
+    else isBusy = false;
   };
   const next = (): void => {
     isBusy = true;
@@ -36,7 +38,7 @@ export function exchangeLines(
     const line = unread.slice(0, end);
     unread = unread.slice(end + 1);
     answer(line).then(
-      (value) => send(`${JSON.stringify(value)}\n`),
+      (value) => send(JSON.stringify(value)),
       (error: unknown) => send(errorLine(error)),
     );
   };
@@ -51,5 +53,5 @@ export function exchangeLines(
 }
 
 function errorLine(error: unknown): string {
-  return `${JSON.stringify({ error: toMusterError(error).toBody() })}\n`;
+  return JSON.stringify({ error: toMusterError(error).toBody() });
 }

@@ -2,6 +2,7 @@ import type { Member, NodeId } from "../model/identifiers.ts";
 import { isGathering } from "./gathering.ts";
 import type { Direct, LogState, View } from "./state.ts";
 import { send, sendDirectly } from "./state.ts";
+import { countRound, createThrift, owe, quickFor, takeTurnToTell } from "./thrift.ts";
 import type { LogEntry, LogMessage } from "./types.ts";
 import { ENTRIES_BYTES_MAX, ENTRIES_PER_MESSAGE_MAX } from "./types.ts";
 
@@ -55,6 +56,7 @@ export function createDirect(): Direct {
     unanswered: new Map(),
     multicastUntilMs: Number.NEGATIVE_INFINITY,
     backOffMs: BACK_OFF_MIN_MS,
+    thrift: createThrift(),
   };
 }
 
@@ -65,8 +67,10 @@ export function flush(state: LogState): void {
   const { direct } = view;
   const entries = view.outbox.splice(0);
   const newest = entries.findLast(({ sequence }) => sequence !== null);
-  if (newest !== undefined)
+  if (newest !== undefined) {
+    countRound(state, view);
     view.round = { index: newest.index, atMs: state.clock.nowMs, entries: entries.length, expected: 0 };
+  }
   const bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
   const isTooMuch =
     direct.unconfirmed.length + entries.length > UNCONFIRMED_MAX ||
@@ -74,12 +78,36 @@ export function flush(state: LogState): void {
   // A member is far behind: to continue like this would send everything twice.
   if (isTooMuch && direct.unconfirmed.length > 0) fallBack(state, view);
   if (!isTooMuch && mayGoDirectly(state, view, entries)) {
-    for (const message of messagesOf(view, entries)) sendDirectly(state, message);
+    sendRound(state, view, entries);
     for (const entry of entries) direct.unconfirmed.push({ entry, bytes: sizeOf(entry), sentAtMs: state.clock.nowMs });
     direct.unconfirmedBytes += bytes;
   } else {
     multicast(state, view, entries);
   }
+}
+
+function sendRound(state: LogState, view: View, entries: readonly LogEntry[]): void {
+  const quick = quickFor(view, entries);
+  const isTelling = takeTurnToTell(state, view);
+  if (isTelling || view.direct.thrift.owed?.sentTo !== quick) sendOwed(state);
+  for (const message of messagesOf(view, entries, isTelling))
+    sendDirectly(state, message, quick === null ? {} : { only: quick });
+  if (quick !== null) owe(state, view, entries);
+}
+
+/**
+ * The members that were spared the last rounds get them now.
+ *
+ * @param from only if they begin at this index
+ */
+export function sendOwed(state: LogState, from?: number): void {
+  const { view } = state;
+  if (view === null || view.direct.thrift.owed === null) return;
+  const { sentTo, entries } = view.direct.thrift.owed;
+  if (from !== undefined && from !== entries[0]!.index) return;
+  view.direct.thrift.owed = null;
+  const only = view.install.members.map(({ node }) => node).filter((node) => !sentTo.includes(node));
+  for (const message of messagesOf(view, entries, true)) sendDirectly(state, message, { only });
 }
 
 /**
@@ -153,6 +181,7 @@ function multicast(state: LogState, view: View, entries: readonly LogEntry[]): v
   const { direct } = view;
   const all = [...direct.unconfirmed.splice(0).map(({ entry }) => entry), ...entries];
   direct.unconfirmedBytes = 0;
+  direct.thrift.owed = null;
   for (const message of messagesOf(view, all)) send(state, message);
   direct.multicastIndex = all.at(-1)!.index;
   direct.multicastAtMs = state.clock.nowMs;
@@ -186,13 +215,15 @@ function mayGoDirectly(state: LogState, view: View, entries: readonly LogEntry[]
   return install.members.every((member) => view.acknowledged.has(member.node));
 }
 
-function messagesOf(view: View, entries: readonly LogEntry[]): LogMessage[] {
+/** @param isTelling they say what is committed, too */
+function messagesOf(view: View, entries: readonly LogEntry[], isTelling = false): LogMessage[] {
+  const told = isTelling ? { committed: view.committedIndex } : {};
   let hash = view.newestHash;
   const messages: LogMessage[] = [];
   let batch: LogEntry[] = [];
   let bytes = 0;
   const close = (): void => {
-    if (batch.length > 0) messages.push({ kind: "entries", epoch: view.epoch, entries: batch, hash });
+    if (batch.length > 0) messages.push({ kind: "entries", epoch: view.epoch, entries: batch, hash, ...told });
     hash = null;
     batch = [];
     bytes = 0;

@@ -3,7 +3,7 @@ import { sameMember } from "../model/identifiers.ts";
 import type { Weights } from "../model/votes.ts";
 import { sendActiveIfAccepted, tryActivate } from "./activation.ts";
 import { onClaimed } from "./claiming.ts";
-import { flush } from "./direct.ts";
+import { flush, sendOwed } from "./direct.ts";
 import {
   formationTick,
   onFetchFailed,
@@ -180,6 +180,8 @@ function handle(state: LogState, input: LogInput): void {
     case "gathered":
       onGathered(state, input.index);
       return flush(state);
+    case "owed":
+      return sendOwed(state, input.index);
     case "flush":
       return flush(state);
   }
@@ -222,6 +224,8 @@ function onMessage(state: LogState, from: Member, message: LogMessage): void {
     case "tick":
       return onTick(state, from, message, "group");
     case "read":
+      // Who asks may be one of those who get entries late.
+      sendOwed(state);
       return onRead(state, from, message);
     case "readAt":
       return onReadAt(state, message);
@@ -246,7 +250,7 @@ function onDirectTick(state: LogState, view: View, from: Member, tick: Extract<L
 function takeEntries(state: LogState, view: View, message: Extract<LogMessage, { kind: "entries" }>, way: Way): void {
   receive(state, view, message.entries, way);
   if (state.view !== view) return;
-  advanceCommit(state, view);
+  advanceCommit(state, view, message.committed);
   drain(state, view);
   if (state.view === view) onOrdererHash(state, view, message.hash);
 }

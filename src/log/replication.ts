@@ -7,7 +7,8 @@ import { expectWriters } from "./gathering.ts";
 import { takeInOthers, startForming } from "./proposing.ts";
 import { finishReads, askAgain } from "./reads.ts";
 import type { LogState, View, Way } from "./state.ts";
-import { clusterNowMs, isOrderer, persist, send } from "./state.ts";
+import { clusterNowMs, isOrderer, persist, send, sendDirectly } from "./state.ts";
+import { noteQuorum } from "./thrift.ts";
 import { settledWeights } from "./times.ts";
 import type { EntryBody, LogEntry, LogMessage, Origin } from "./types.ts";
 import { PENDING_ENTRIES_MAX } from "./types.ts";
@@ -165,8 +166,7 @@ function* withThoseAhead(view: View, entries: readonly LogEntry[]): Generator<Lo
 export function sendAcknowledge(state: LogState, view: View, index: number, entries: readonly LogEntry[] = []): void {
   view.durableIndex = Math.max(view.durableIndex, index);
   const message = { kind: "acknowledge", epoch: view.epoch, index } as const;
-  if (view.answers === "direct")
-    state.effects.push({ kind: "sendDirectly", message, awaitedBy: waiting(view, entries) });
+  if (view.answers === "direct") sendDirectly(state, message, { awaitedBy: waiting(view, entries) });
   else send(state, message);
 }
 
@@ -201,10 +201,15 @@ export function noteAcknowledged(state: LogState, view: View, node: NodeId, inde
   flush(state);
 }
 
-/** Rule 9: committed is what a quorum has on its disks. All members see the acknowledgements, so each can tell. */
-export function advanceCommit(state: LogState, view: View): void {
+/**
+ * Rule 9: committed is what a quorum has on its disks. All members see the acknowledgements, so each can tell.
+ *
+ * @param told by the orderer, which has seen them first
+ */
+export function advanceCommit(state: LogState, view: View, told = -1): void {
   const weights = state.entries.weightsInForce(state.committed);
   const before = view.committedIndex;
+  view.committedIndex = Math.max(before, Math.min(told, view.appended));
   for (const acknowledged of view.acknowledged.values()) {
     // What lies beyond the entries that are here may hold new weights, which would count as well.
     const index = Math.min(acknowledged, view.appended);
@@ -214,7 +219,9 @@ export function advanceCommit(state: LogState, view: View): void {
   }
   if (view.committedIndex === before) return;
   drain(state, view);
-  if (before < view.round.index && view.round.index <= view.committedIndex) expectWriters(state, view);
+  if (view.round.index <= before || view.round.index > view.committedIndex) return;
+  noteQuorum(view);
+  expectWriters(state, view);
 }
 
 /** Gives the core what it may see: entries in index order, durable ones only when committed. */

@@ -1,4 +1,4 @@
-import type { Member, NodeId } from "../model/identifiers.ts";
+import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
 import type { Hold, Voter } from "../model/votes.ts";
 import { EntryStore } from "./entries.ts";
@@ -249,8 +249,8 @@ export function send(state: LogState, message: LogMessage): void {
 }
 
 /** Past the group: it may be lost, doubled and overtaken. */
-export function sendDirectly(state: LogState, message: LogMessage): void {
-  state.effects.push({ kind: "sendDirectly", message });
+export function sendDirectly(state: LogState, message: LogMessage, to: Recipients = {}): void {
+  state.effects.push({ kind: "sendDirectly", message, to });
 }
 
 /** Asks for a durable write; `proceed` runs, in order, once it is on the disk. */
@@ -372,6 +372,19 @@ export interface Direct {
   /** Until then the group carries everything: datagrams did not arrive. */
   multicastUntilMs: number;
   backOffMs: number;
+  readonly thrift: Thrift;
+}
+
+/** The orderer's own: who gets a stream of entries at once. */
+export interface Thrift {
+  /** That have followed each other closely. */
+  rounds: number;
+  /** The members of the last quorum, and the orderer. The same array for as long as they are the same. */
+  quick: readonly NodeId[];
+  /** What the other members have not been sent yet. */
+  owed: { readonly sentTo: readonly NodeId[]; readonly entries: LogEntry[] } | null;
+  /** When entries last said what is committed. */
+  toldAtMs: number;
 }
 
 interface Sent {

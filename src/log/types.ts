@@ -1,4 +1,4 @@
-import type { Member, NodeId } from "../model/identifiers.ts";
+import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import type { Hold, Voter, Weights, WeightsInForce, WitnessVote } from "../model/votes.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome } from "../quorum/witness.ts";
@@ -100,6 +100,8 @@ export type LogMessage =
       readonly epoch: number;
       readonly entries: readonly LogEntry[];
       readonly hash: { readonly index: number; readonly value: string } | null;
+      /** Index up to which the orderer knows that a quorum has acknowledged. */
+      readonly committed?: number;
     }
   | { readonly kind: "acknowledge"; readonly epoch: number; readonly index: number }
   /** `lowest` is the lowest number still waiting at the origin: what is above it and not next has a hole before it. */
@@ -193,6 +195,7 @@ export type LogInput =
   | { readonly kind: "datagram"; readonly from: Member; readonly message: LogMessage }
   | { readonly kind: "tick" }
   | { readonly kind: "gathered"; readonly index: number }
+  | { readonly kind: "owed"; readonly index: number }
   | { readonly kind: "persisted"; readonly ticket: number }
   /** A request of this node's own service. Durable ones are numbered 1, 2, 3… and sent again until seen in an entry. */
   | { readonly kind: "request"; readonly durable: boolean; readonly number: number; readonly payload: string }
@@ -253,11 +256,8 @@ export interface Lineage {
 
 export type LogEffect =
   | { readonly kind: "send"; readonly message: LogMessage }
-  /**
-   * To all members, this one included, past the group's order; only where {@link LogOptions.direct} says that there is
-   * such a way.
-   */
-  | { readonly kind: "sendDirectly"; readonly message: LogMessage; readonly awaitedBy?: readonly NodeId[] }
+  /** Past the group's order, also to this member; only where {@link LogOptions.direct} says that there is a way. */
+  | { readonly kind: "sendDirectly"; readonly message: LogMessage; readonly to: Recipients }
   /** For what cannot wait for a tick: the log is to get this input after a time. */
   | { readonly kind: "remind"; readonly afterMs: number; readonly input: LogInput }
   /** Answer with `persisted` once it is on the disk. */

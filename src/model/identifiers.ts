@@ -7,6 +7,17 @@ export interface Member {
   readonly incarnation: number;
 }
 
+/** Who gets a datagram. With neither field, all members get it at once. */
+export interface Recipients {
+  /** No other member gets it. */
+  readonly only?: readonly NodeId[];
+  /**
+   * For a message that contains all earlier ones of its kind: the nodes that wait for it. Of a stream of them, the
+   * others may get only the first and the last.
+   */
+  readonly awaitedBy?: readonly NodeId[];
+}
+
 /** Groups and resources are named by a short id that never changes, and by a unique name that may. */
 export type GroupId = string;
 export type ResourceId = string;

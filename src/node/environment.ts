@@ -4,7 +4,7 @@ import type { Clock, LeaveCause, LogEntry, LogStatus } from "../log/types.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { NodeFinding } from "../model/findings.ts";
-import type { Member, NodeId } from "../model/identifiers.ts";
+import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import type { InventoryItem, Stamp } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { Hold, Weights, WitnessVote } from "../model/votes.ts";
@@ -28,7 +28,7 @@ export interface ReplicaEnvironment<Result> {
   after(delayMs: number, action: () => void): void;
   multicast(payload: Uint8Array): void;
   /** Past the group's order ({@link Engine.datagram}); absent where the engine has no such way. */
-  datagram?(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void;
+  datagram?(payload: Uint8Array, to?: Recipients): void;
   /** `done` gets the reply, or null when there is none. */
   fetch(from: Member, request: Uint8Array, done: (reply: Uint8Array | null) => void): void;
   write(write: DurableWrite, done: (error: Error | null) => void): void;

@@ -213,10 +213,10 @@ export class Replica<Result> {
     }
   }
 
-  #sendDirectly({ message, awaitedBy }: Extract<LogEffect, { kind: "sendDirectly" }>): void {
+  #sendDirectly({ message, to }: Extract<LogEffect, { kind: "sendDirectly" }>): void {
     const payload = encodeMessage(message);
     this.#ownDatagrams.set(payload, message);
-    this.#environment.datagram?.(payload, awaitedBy);
+    this.#environment.datagram?.(payload, to);
   }
 
   /** What came with an INSTALL was told with it. */

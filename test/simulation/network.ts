@@ -117,8 +117,9 @@ export class SimulatedNetwork {
   }
 
   /** In no order, with some twice and some long after; no membership holds them up. */
-  datagram(from: Member, payload: Uint8Array): void {
+  datagram(from: Member, payload: Uint8Array, only?: readonly number[]): void {
     for (const { station } of this.#attached.values()) {
+      if (only?.includes(station.member.node) === false) continue;
       const self = sameMember(station.member, from);
       for (let copy = 0; copy === 0 || this.#random.chance(0.02); copy++) {
         if (!self && this.#random.chance(this.datagramLoss)) continue;

@@ -92,6 +92,10 @@ function disturb(world: World, faultsMs: number, hooks: RunHooks): void {
     },
   );
   again(
+    () => world.random.integer(1, 6_000),
+    () => writeInLoop(world, world.random.integer(10, BURST_MAX)),
+  );
+  again(
     () => world.random.integer(1, 40),
     () => deliverLate(world),
   );
@@ -116,6 +120,17 @@ function updateSomewhere(world: World): void {
       process.update(() => {
         if (world.random.chance(0.2)) world.scheduler.after(0, () => readSomewhere(world));
       }),
+    );
+}
+
+/** One update after the other, at the node that orders most often. It ends with the first that is not answered. */
+function writeInLoop(world: World, count: number): void {
+  const slot = world.slots.find(({ process }) => process !== null);
+  if (slot === undefined || count === 0) return;
+  const { process, member, backlog } = slot;
+  if (backlog === null && process!.requestsWaiting < REQUESTS_WAITING_MAX)
+    world.run(slot, member!, () =>
+      process!.update(() => world.scheduler.after(0, () => writeInLoop(world, count - 1))),
     );
 }
 

@@ -246,7 +246,10 @@ export class World {
       clock: () => this.clockOf(slot),
       after: (delayMs, action) => this.scheduler.after(delayMs, () => this.run(slot, member, action)),
       multicast: (payload) => act(() => this.network.multicast(member, payload)),
-      datagram: (payload) => act(() => this.network.datagram(member, payload)),
+      datagram: (payload, { only } = {}) => {
+        if (only !== undefined) this.coverage.count("entries to a part of the members");
+        act(() => this.network.datagram(member, payload, only));
+      },
       fetch: (from, request, done) =>
         act(() => this.network.fetch(member, from, request, (reply) => this.run(slot, member, () => done(reply)))),
       claim: (witness, request, done) =>

@@ -1,5 +1,5 @@
 import type { Socket } from "node:dgram";
-import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
 import { FAMILIES, familyOf, udpSocket } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { DATAGRAM_BYTES_MAX } from "../contract.ts";
@@ -26,8 +26,8 @@ interface Surroundings {
 
 /** A burst of entries is to find room while the loop is busy. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
-/** Between two messages to members that do not wait for them: each costs as much as several updates. */
-const UNAWAITED_MS = 10;
+/** Members that do not wait for a message get it when none has followed for so long: each costs a wake-up there. */
+const UNAWAITED_MS = 20;
 
 /** Small messages from each member to each other, past corosync: no token is waited for, and nothing is promised. */
 export class Datagrams {
@@ -63,18 +63,18 @@ export class Datagrams {
     this.#members = members;
   }
 
-  /**
-   * To all other members; one that is too long is lost, like any other.
-   *
-   * @param awaitedBy see `Engine.datagram`
-   */
-  send(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void {
+  /** To the other members; one that is too long is lost, like any other. */
+  send(payload: Uint8Array, { only, awaitedBy }: Recipients = {}): void {
     if (payload.length > DATAGRAM_BYTES_MAX || this.#sockets.size === 0) return;
     // Encrypted once, and not at all if nobody gets it.
     let message: Buffer | undefined;
     const sendWhere = (isAwaited: boolean): void => {
       for (const { node } of this.#members)
-        if (node !== this.#options.self.node && (awaitedBy?.includes(node) ?? true) === isAwaited)
+        if (
+          node !== this.#options.self.node &&
+          only?.includes(node) !== false &&
+          (awaitedBy?.includes(node) ?? true) === isAwaited
+        )
           this.#sendTo(this.#options.addressesOf(node), (message ??= this.#cipher.seal(payload)));
     };
     sendWhere(true);

@@ -1,5 +1,5 @@
 import { MusterError, invalid } from "../../model/errors.ts";
-import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { Engine, EngineListener } from "../contract.ts";
 import { MESSAGE_BYTES_MAX } from "../contract.ts";
@@ -129,7 +129,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
             onDatagram: (from, payload) => this.#isOver || this.#listener?.onDatagram?.(from, payload),
             onNotice: (text) => this.#notice(text),
           });
-    if (this.#datagrams !== null) this.datagram = (payload, awaitedBy) => this.#sendDatagram(payload, awaitedBy);
+    if (this.#datagrams !== null) this.datagram = (payload, to = {}) => this.#sendDatagram(payload, to);
   }
 
   /**
@@ -161,13 +161,14 @@ class CorosyncGroupEngine implements CorosyncEngine {
     else this.#thread?.multicast(payload);
   }
 
-  #sendDatagram(payload: Uint8Array, awaitedBy?: readonly NodeId[]): void {
+  #sendDatagram(payload: Uint8Array, to: Recipients): void {
     if (!this.#isMember || this.#isOver) return;
     // To this process as well, but never inside of what it is doing now.
-    process.nextTick(() => {
-      if (this.#isMember && !this.#isOver) this.#listener?.onDatagram?.(this.self, payload);
-    });
-    if (!this.#isAlone) this.#datagrams?.send(payload, awaitedBy);
+    if (to.only?.includes(this.self.node) !== false)
+      queueMicrotask(() => {
+        if (this.#isMember && !this.#isOver) this.#listener?.onDatagram?.(this.self, payload);
+      });
+    if (!this.#isAlone) this.#datagrams?.send(payload, to);
   }
 
   listenOn(addresses: readonly string[]): void {

@@ -1,11 +1,11 @@
 /**
  * Runs actions of which each makes those before it needless: after a quiet time at once, and otherwise only the newest,
- * when the pause is over.
+ * when no other has come for a pause.
  */
 export class Paced {
   readonly #pauseMs: number;
   #waiting: (() => void) | null = null;
-  #isPausing = false;
+  #timer: NodeJS.Timeout | null = null;
 
   constructor(pauseMs: number) {
     this.#pauseMs = pauseMs;
@@ -13,16 +13,17 @@ export class Paced {
 
   /** Takes the place of the one that waits. */
   give(action: () => void): void {
+    if (this.#timer === null) {
+      this.#timer = setTimeout(() => this.#endPause(), this.#pauseMs).unref();
+      return action();
+    }
     this.#waiting = action;
-    if (!this.#isPausing) this.#run();
+    this.#timer.refresh();
   }
 
-  #run(): void {
+  #endPause(): void {
     const action = this.#waiting;
-    this.#waiting = null;
-    this.#isPausing = action !== null;
-    if (action === null) return;
-    setTimeout(() => this.#run(), this.#pauseMs).unref();
-    action();
+    this.#waiting = this.#timer = null;
+    action?.();
   }
 }

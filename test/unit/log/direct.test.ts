@@ -275,7 +275,9 @@ describe("past the group's order", () => {
     for (; number <= 300; number++) {
       request(number);
       cluster.settle();
+      for (const input of cluster.at(1).reminders.splice(0)) cluster.at(1).step(input);
     }
+    cluster.settle();
     cluster.passesDatagrams = false;
     request(number++);
     cluster.pass(300);

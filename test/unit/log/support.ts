@@ -51,6 +51,8 @@ export class LogNode {
   datagrams: LogMessage[] = [];
   /** Who waits for the last of those. */
   awaitedBy: readonly number[] | undefined;
+  /** Those that are not for everybody. */
+  readonly onlyTo = new WeakMap<LogMessage, readonly number[]>();
   /** What it wants to be given after a time. */
   readonly reminders: LogInput[] = [];
   /** Of its state, after every entry. */
@@ -106,7 +108,8 @@ export class LogNode {
       if (effect.kind === "send") this.sent.push(effect.message);
       if (effect.kind === "sendDirectly") {
         this.datagrams.push(effect.message);
-        this.awaitedBy = effect.awaitedBy;
+        this.awaitedBy = effect.to.awaitedBy;
+        if (effect.to.only !== undefined) this.onlyTo.set(effect.message, effect.to.only);
       }
       if (effect.kind === "remind") this.reminders.push(effect.input);
       if (effect.kind === "persist") this.waiting.push(effect);
@@ -223,7 +226,8 @@ export class LogCluster {
         node.datagrams.splice(0).map((message) => ({ from: node.self, message })),
       );
       for (const { from, message } of datagrams) {
-        for (const node of this.nodes)
+        const only = this.at(from.node).onlyTo.get(message);
+        for (const node of only?.map((id) => this.at(id)) ?? this.nodes)
           if (
             node.self.node === from.node ||
             (this.passesDatagrams && !this.losesDatagram(from.node, node.self.node, message))

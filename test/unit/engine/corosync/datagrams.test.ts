@@ -130,17 +130,18 @@ describe("datagrams on the wire", () => {
     assert.deepEqual(received, ["1: true"]);
   });
 
-  test("who waits gets each message at once; the others get the first, and after a pause the newest", ({ mock }) => {
+  test("who waits gets each message at once; the others get the first, and in a pause the newest", ({ mock }) => {
     mock.timers.enable({ apis: ["setTimeout"] });
     const one = new DatagramCipher("c", ONE, KEY);
     let sent = "";
     mock.method(Socket.prototype, "send", (message: Buffer) => void (sent += String(one.open(TWO, message))));
-    for (const text of "abc") two.send(Buffer.from(text), [TWO.node]);
+    for (const text of "abc") two.send(Buffer.from(text), { awaitedBy: [TWO.node] });
     assert.equal(sent, "a");
     mock.timers.tick(100);
     assert.equal(sent, "ac");
-    for (const text of "de") two.send(Buffer.from(text), [ONE.node]);
+    for (const text of "de") two.send(Buffer.from(text), { awaitedBy: [ONE.node] });
     two.send(Buffer.from("f"));
+    two.send(Buffer.from("g"), { only: [TWO.node] });
     assert.equal(sent, "acdef");
   });
 
