@@ -5,6 +5,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Balanced } from "../test/nlb/support/balanced.ts";
+import { whenInterrupted } from "../test/support/interrupted.ts";
 import { ENGINES } from "./nlb-figures.ts";
 import type { Contender, Engine, Kind, Turn } from "./nlb-figures.ts";
 import { compileBpf } from "./support/bpf.ts";
@@ -40,6 +41,7 @@ export class Stage {
   readonly #services: readonly number[];
   readonly #children: ChildProcess[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), "muster-nlb-bench-"));
+  readonly #forget = whenInterrupted(() => this.close());
   #engine: Engine = "nftables";
 
   /** @param withPeers false = only the hosts and one server are measured */
@@ -259,6 +261,7 @@ export class Stage {
   }
 
   async close(): Promise<void> {
+    this.#forget();
     await Promise.all(
       this.#children.map((child) =>
         child.exitCode !== null || child.signalCode !== null

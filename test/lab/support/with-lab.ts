@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { Lab } from "../../../src/lab/lab.ts";
 import type { LabHost, LabOptions } from "../../../src/lab/lab.ts";
 import { commandLine, processState } from "../../../src/lab/processes.ts";
+import { whenInterrupted } from "../../support/interrupted.ts";
 
 export interface WithLabOptions extends Omit<LabOptions, "name"> {
   /**
@@ -17,7 +18,6 @@ export interface WithLabOptions extends Omit<LabOptions, "name"> {
 const LOG_LINES = 30;
 const NAME_PREFIX = "test-";
 
-const open = new Set<Lab>();
 let made = 0;
 
 /**
@@ -26,10 +26,9 @@ let made = 0;
  */
 export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) => Promise<Value>): Promise<Value> {
   await removeOrphans();
-  takeDownWhenInterrupted();
   const { logs = [], logLines = LOG_LINES, logsTo, ...labOptions } = options;
   const lab = await Lab.up({ ...labOptions, name: uniqueLabName() });
-  open.add(lab);
+  const forget = whenInterrupted(() => lab.down());
   try {
     return await body(lab);
   } catch (error) {
@@ -38,7 +37,7 @@ export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) =
     throw error;
   } finally {
     await lab.down();
-    open.delete(lab);
+    forget();
   }
 }
 
@@ -53,20 +52,6 @@ async function removeOrphans(): Promise<void> {
   for (const lab of await Lab.list()) {
     const owner = new RegExp(`^${NAME_PREFIX}(\\d+)-`).exec(lab.name)?.[1];
     if (owner !== undefined && processState(Number(owner)) === null) await lab.down();
-  }
-}
-
-let watching = false;
-
-/** The test runner ends a file that takes too long with SIGTERM. */
-function takeDownWhenInterrupted(): void {
-  if (watching) return;
-  watching = true;
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    process.once(
-      signal,
-      () => void Promise.allSettled([...open].map((lab) => lab.down())).then(() => process.kill(process.pid, signal)),
-    );
   }
 }
 

@@ -8,6 +8,7 @@ import { ApiClient } from "../../../src/client/api-client.ts";
 import type { NlbStatus } from "../../../src/nlb/host/facade.ts";
 import { hostPaths } from "../../../src/nlb/host/files.ts";
 import type { BalancerSnapshot } from "../../../src/nlb/host/messages.ts";
+import { whenInterrupted } from "../../support/interrupted.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 import { Lab, run, until } from "../../unit/network/lab.ts";
 import type { Remote } from "../../unit/network/lab.ts";
@@ -51,6 +52,7 @@ export class Balanced {
   readonly servers: Remote[] = [];
   readonly client: Remote;
   readonly #directory = mkdtempSync(join(tmpdir(), "muster-nlb-test-"));
+  readonly #forget = whenInterrupted(() => this.close());
   readonly #clientNumber: number;
   readonly #patienceMs: number;
   readonly #command: readonly string[];
@@ -323,6 +325,7 @@ export class Balanced {
   }
 
   async close(): Promise<void> {
+    this.#forget();
     for (let number = 1; number < this.#clientNumber; number++) this.signal(number, "SIGKILL");
     await this.lab.close();
     // Files that processes were still writing.

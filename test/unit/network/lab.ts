@@ -3,6 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { whenInterrupted } from "../../support/interrupted.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
 /** Namespaces need root; without it these tests say that they did not run. */
@@ -45,11 +46,13 @@ export async function until<T>(
   }
 }
 
-/** Namespaces of tests that were killed, which nobody else would ever remove: their names say whose they are. */
-function removeOrphans(): void {
+/** Removes namespaces of tests, with all that runs in them. Their names say which process they belong to. */
+function removeOf(isOver: (owner: number) => boolean): void {
   for (const [namespace, owner] of run(["ip", "netns", "list"]).matchAll(/^mt(\d+)x\w+/gm)) {
-    if (existsSync(`/proc/${owner}`)) continue;
+    if (!isOver(Number(owner))) continue;
     // Another test may be doing the same.
+    const processes = run(["ip", "netns", "pids", namespace], () => true).match(/^\d+$/gm);
+    if (processes !== null) run(["sh", "-c", `kill -KILL ${processes.join(" ")}`], () => true);
     run(["ip", "netns", "del", namespace], () => true);
   }
 }
@@ -72,7 +75,11 @@ export class Lab {
   readonly #behind: string[] = [];
 
   constructor(machines: number) {
-    if (counter === 1) removeOrphans();
+    if (counter === 1) {
+      // Nobody else would ever remove those of a test that was killed.
+      removeOf((owner) => !existsSync(`/proc/${owner}`));
+      whenInterrupted(() => removeOf((owner) => owner === process.pid));
+    }
     this.machines = Array.from({ length: machines }, (_, position) => {
       const number = position + 1;
       return {
