@@ -39,14 +39,10 @@ export class Asker {
     createInterface({ input: this.#process.stdout! }).on("line", (line) => {
       // Killed in the middle of a line.
       if (!line.endsWith("]")) return;
-      const [begunMs, receivedMs, node, processId] = JSON.parse(line) as [
-        number,
-        number | null,
-        string | null,
-        number | null,
-      ];
-      if (receivedMs !== null && node !== null && processId !== null)
-        this.#replies.push({ begunMs, receivedMs, node, processId });
+      const [begunMs, receivedMs, answer] = JSON.parse(line) as [number, number | null, string | null];
+      const [node = "", processId, startMs] = answer?.split(" ") ?? [];
+      if (receivedMs !== null && startMs !== undefined)
+        this.#replies.push({ begunMs, receivedMs, node, processId: Number(processId), startMs: Number(startMs) });
     });
   }
 

@@ -20,6 +20,8 @@ export type OwnFault = Exclude<FaultName, HostFault>;
 
 /** One way of keeping the role available, on three hosts of a lab. */
 export interface Contender {
+  /** The program runs on all hosts all the time. */
+  readonly isStartedAhead?: true;
   /** Makes the cluster and starts the role. @throws Error */
   start(): Promise<void>;
   /** True when all nodes take part and the role runs. */

@@ -20,6 +20,7 @@ export interface KeepalivedOptions {
 }
 
 export class Keepalived implements Contender {
+  readonly isStartedAhead = true;
   readonly #lab: Lab;
   readonly #options: KeepalivedOptions;
   readonly #priorities = new Map<string, number>();

@@ -5,6 +5,8 @@ export interface Reply {
   readonly receivedMs: number;
   readonly node: string;
   readonly processId: number;
+  /** How long that process took until it listened. */
+  readonly startMs: number;
 }
 
 /**

@@ -45,7 +45,7 @@ export function report(
     ...faults.map((fault) => `${faultTable(results, kinds, fault)}\n`),
     ...faults.map((fault) => waiterTable(results, kinds, fault)),
     table(
-      "The program's own start, ms: from its begin until it answers, in a host of the lab, during the same run",
+      "The program's own start, ms: from its begin until it listens, by its own clock",
       ["", ...SPREAD_HEADING],
       results.starts.length === 0 ? [] : [["start", ...spreadCells(results.starts)]],
     ),

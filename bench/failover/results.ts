@@ -18,7 +18,7 @@ export class Results {
 
   trial(contender: string, fault: FaultName, result: TrialResult): void {
     push(this.#trials, key(contender, fault), result);
-    this.starts.push(result.startMs);
+    if (result.startMs > 0) this.starts.push(result.startMs);
   }
 
   cost(contender: string, memory: readonly number[], idle: readonly number[]): void {
@@ -34,7 +34,7 @@ export class Results {
     return this.#trials.get(key(contender, fault)) ?? [];
   }
 
-  /** Each without the start of the program that was measured just before. */
+  /** Each without the start of the program in that very outage. */
   beyondStart(contender: string, fault: FaultName): readonly number[] {
     return this.of(contender, fault).map(({ outageMs, startMs }) => outageMs - startMs);
   }

@@ -12,5 +12,5 @@ const SCRIPT = `exec 3<>/dev/tcp/${ADDRESS}/${PORT} || exit 1; printf 'GET / HTT
 export async function serves(host: LabHost): Promise<boolean> {
   if (!host.isOn) return false;
   const { stdout } = await host.run(["timeout", "1", "bash", "-c", SCRIPT], { timeoutMs: LIMIT_MS });
-  return new RegExp(`^${host.name} \\d+$`, "m").test(stdout);
+  return new RegExp(`^${host.name} \\d+ \\d+$`, "m").test(stdout);
 }

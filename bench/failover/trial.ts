@@ -1,12 +1,10 @@
 import type { Lab } from "../../src/lab/lab.ts";
 import { nowMs } from "../../test/lab/support/clock.ts";
-import { succeed } from "../support/run.ts";
 import { pause, until } from "../support/wait.ts";
 import type { Asker } from "./asker.ts";
 import { inject } from "./contender.ts";
 import type { Contender, FaultName } from "./contender.ts";
 import { outageMs } from "./outage.ts";
-import { START_TIME, START_TIME_PORT } from "./role.ts";
 import { serves } from "./serves.ts";
 import { Waiter } from "./waiter.ts";
 
@@ -20,7 +18,7 @@ export interface TrialResult {
   readonly freedMs?: number | null;
   /** The lengths of the steps of the outage; null = not known. */
   readonly stepsMs: readonly number[] | null;
-  /** The program's own start, shortly before the fault. */
+  /** The own start of the program that answered afterwards; 0 = none was started in the outage. */
   readonly startMs: number;
 }
 
@@ -35,19 +33,12 @@ const SETTLE_MS_MAX = 3_500;
 /** Where the node that has the connection says nothing more. */
 const SILENT: readonly FaultName[] = ["node killed", "link cut"];
 const LOOK_MS = 200;
-const START_LIMIT_MS = 30_000;
-/** For the processes that measured the start to be gone. */
-const AFTER_START_MS = 200;
 
 /** One fault from a whole cluster to what the client sees of it. @throws Error when the role is not served again */
 export async function trial(lab: Lab, contender: Contender, asker: Asker, fault: FaultName): Promise<TrialResult> {
   await until("the cluster is whole", WHOLE_LIMIT_MS, () => contender.isWhole(), LOOK_MS);
   const waiter = SILENT.includes(fault) ? await Waiter.begin(lab) : null;
   await pause(SETTLE_MS_MIN + Math.random() * (SETTLE_MS_MAX - SETTLE_MS_MIN));
-  const startMs = Number(
-    await succeed(lab.hosts[0]!, [process.execPath, START_TIME, String(START_TIME_PORT)], START_LIMIT_MS),
-  );
-  await pause(AFTER_START_MS);
   asker.forget();
   const before = await asker.current();
   const target = lab.hosts.map(({ name }) => name).find((name) => name !== before.node)!;
@@ -67,6 +58,7 @@ export async function trial(lab: Lab, contender: Contender, asker: Asker, fault:
   const outage = outageMs(asker.replies, fromMs, nowMs());
   const untilMs = (after?.receivedMs ?? 0) + Date.now() - nowMs();
   const steps = after === null ? null : await contender.steps?.(after.node, { fromMs: untilMs - outage, untilMs });
+  const startMs = after === null || contender.isStartedAhead === true ? 0 : after.startMs;
   const served = { outageMs: outage, holders, hasMoved: after !== null, stepsMs: steps ?? null, startMs };
   const endedMs = (await waiter?.end()) ?? null;
   const result = waiter === null ? served : { ...served, freedMs: endedMs === null ? null : endedMs - fromMs };

@@ -2,10 +2,10 @@ import { connect } from "node:net";
 
 /**
  * The client: a request every few milliseconds, each on a connection of its own, and on stdout what became of it:
- * [begun, received, node, process], times in milliseconds of CLOCK_MONOTONIC, null = never.
+ * [begun, received, answer], times in milliseconds of CLOCK_MONOTONIC, null = never.
  * ADDRESS PORT EVERY_MS LIMIT_MS
  */
-type Line = readonly [begunMs: number, receivedMs: number | null, node: string | null, processId: number | null];
+type Line = readonly [begunMs: number, receivedMs: number | null, answer: string | null];
 
 const [address = "", port = "", everyMs = "", limitMs = ""] = process.argv.slice(2);
 const WRITE_EVERY_MS = 50;
@@ -26,8 +26,7 @@ function ask(): void {
     clearTimeout(timer);
     // No trace of it shall stay in the table of connections: there are a hundred a second.
     socket.resetAndDestroy();
-    const [node = null, processId = null] = reply?.split(" ") ?? [];
-    lines.push([begunMs, node === null ? null : nowMs(), node, processId === null ? null : Number(processId)]);
+    lines.push(reply === undefined ? [begunMs, null, null] : [begunMs, nowMs(), reply]);
   };
   const timer = setTimeout(() => end(undefined), Number(limitMs));
   socket.setEncoding("utf8");

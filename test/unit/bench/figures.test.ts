@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { outageMs } from "../../../bench/failover/outage.ts";
+import type { Reply } from "../../../bench/failover/outage.ts";
 import { stepsOf } from "../../../bench/failover/steps.ts";
 import { chosen } from "../../../bench/support/options.ts";
 import { quantile, spreadOf } from "../../../bench/support/statistics.ts";
@@ -8,14 +9,12 @@ import { goalLines, isMet } from "../../../bench/support/table.ts";
 
 /** What the benchmarks work out of what they measure. */
 
-const reply = (
-  receivedMs: number,
-  node = "n1",
-): { begunMs: number; receivedMs: number; node: string; processId: number } => ({
+const reply = (receivedMs: number, node = "n1"): Reply => ({
   begunMs: receivedMs - 1,
   receivedMs,
   node,
   processId: 1,
+  startMs: 0,
 });
 
 describe("outage", () => {
