@@ -147,7 +147,7 @@ function createView(
     heardAtMs: new Map(install.members.map((member) => [member.node, nowMs])),
     echoed: new Map(),
     evidence: 0,
-    ticking: createTicking(),
+    ticking: createTicking(install.members, state.options.self),
     nextIndex: 1,
     nextSequence: install.base.sequence + 1,
     weightsNumberedAt: -1,

@@ -341,6 +341,8 @@ export function assertRule(holds: boolean, rule: string): asserts holds {
 
 /** Which way ticks go. */
 export interface Ticking {
+  /** The members but this one. */
+  readonly others: readonly NodeId[];
   /** Of each member: the newest that came past the group. */
   readonly newest: Map<NodeId, number>;
   /** And when. */

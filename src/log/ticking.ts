@@ -1,4 +1,4 @@
-import { sameMember } from "../model/identifiers.ts";
+import type { Member } from "../model/identifiers.ts";
 import { MEMBERS_MAX } from "./direct.ts";
 import type { LogState, Ticking, View } from "./state.ts";
 import { includes, isOrderer, send, sendDirectly } from "./state.ts";
@@ -20,8 +20,9 @@ const TOLD_MS = 1_000;
 /** And now and then, should the ticks of that time have been lost. */
 const TOLD_AGAIN_MS = 10_000;
 
-export function createTicking(): Ticking {
+export function createTicking(members: readonly Member[], self: Member): Ticking {
   return {
+    others: members.map(({ node }) => node).filter((node) => node !== self.node),
     newest: new Map(),
     heardAtMs: new Map(),
     own: [0, 0],
@@ -44,7 +45,7 @@ export function spreadTick(
     ticking.isByGroup = needsGroup(state, view);
     ticking.own = [ticking.own[1], tick.number];
   }
-  if (isDirect) sendDirectly(state, tick);
+  if (isDirect) sendDirectly(state, tick, { only: ticking.others });
   if (isDirect && !ticking.isByGroup) return;
   ticking.groupAtMs = state.clock.nowMs;
   send(state, tick);
@@ -66,14 +67,11 @@ function mayGoDirectly(state: LogState, view: View): boolean {
 function needsGroup(state: LogState, view: View): boolean {
   const { ticking, direct } = view;
   const { nowMs } = state.clock;
-  const others = view.install.members.filter((member) => !sameMember(member, state.options.self));
+  const { others } = ticking;
   // The last one may still be on its way round; the one before it has come back, or this node is not heard.
-  if (others.some(({ node }) => (view.echoed.get(node) ?? 0) < ticking.own[0]))
-    ticking.groupUntilMs = nowMs + BY_GROUP_MS;
+  if (others.some((node) => (view.echoed.get(node) ?? 0) < ticking.own[0])) ticking.groupUntilMs = nowMs + BY_GROUP_MS;
   const quietMs = QUIET_TICKS * timesOf(state).tickMs;
-  const isQuiet = others.some(
-    ({ node }) => nowMs - (ticking.heardAtMs.get(node) ?? Number.NEGATIVE_INFINITY) > quietMs,
-  );
+  const isQuiet = others.some((node) => nowMs - (ticking.heardAtMs.get(node) ?? Number.NEGATIVE_INFINITY) > quietMs);
   if (isQuiet || nowMs < ticking.groupUntilMs) return true;
   return isOrderer(state) && (nowMs - direct.multicastAtMs < TOLD_MS || nowMs - ticking.groupAtMs >= TOLD_AGAIN_MS);
 }

@@ -247,7 +247,8 @@ export class World {
       after: (delayMs, action) => this.scheduler.after(delayMs, () => this.run(slot, member, action)),
       multicast: (payload) => act(() => this.network.multicast(member, payload)),
       datagram: (payload, { only } = {}) => {
-        if (only !== undefined) this.coverage.count("entries to a part of the members");
+        if (only !== undefined && Buffer.from(payload).includes(ENTRIES_MARK))
+          this.coverage.count("entries to a part of the members");
         act(() => this.network.datagram(member, payload, only));
       },
       fetch: (from, request, done) =>
