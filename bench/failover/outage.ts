@@ -5,7 +5,7 @@ export interface Reply {
   readonly receivedMs: number;
   readonly node: string;
   readonly processId: number;
-  /** How long that process took until it listened. */
+  /** How long the start of that process took; 0 in its first answers. */
   readonly startMs: number;
 }
 

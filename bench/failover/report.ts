@@ -45,7 +45,7 @@ export function report(
     ...faults.map((fault) => `${faultTable(results, kinds, fault)}\n`),
     ...faults.map((fault) => waiterTable(results, kinds, fault)),
     table(
-      "The program's own start, ms: from its begin until it listens, by its own clock",
+      "The program's own start, ms: from its fork until it listens, and its first answer",
       ["", ...SPREAD_HEADING],
       results.starts.length === 0 ? [] : [["start", ...spreadCells(results.starts)]],
     ),

@@ -58,7 +58,7 @@ export async function trial(lab: Lab, contender: Contender, asker: Asker, fault:
   const outage = outageMs(asker.replies, fromMs, nowMs());
   const untilMs = (after?.receivedMs ?? 0) + Date.now() - nowMs();
   const steps = after === null ? null : await contender.steps?.(after.node, { fromMs: untilMs - outage, untilMs });
-  const startMs = after === null || contender.isStartedAhead === true ? 0 : after.startMs;
+  const startMs = after === null || contender.isStartedAhead === true ? 0 : asker.replies.at(-1)!.startMs;
   const served = { outageMs: outage, holders, hasMoved: after !== null, stepsMs: steps ?? null, startMs };
   const endedMs = (await waiter?.end()) ?? null;
   const result = waiter === null ? served : { ...served, freedMs: endedMs === null ? null : endedMs - fromMs };
