@@ -26,7 +26,8 @@ import { pause } from "./support/wait.ts";
 const ROUNDS = 5;
 const HOSTS = 3;
 const WRITERS = [1, 64] as const;
-const WARM_UP_MS = 1_500;
+/** The first writer meets a new cluster, in which Node still compiles what an update needs. */
+const WARM_UP_MS = { 1: 8_000, 64: 1_500 } as const;
 const MEASURE_MS = 6_000;
 const RUN_LIMIT_MS = 60_000;
 const LOAD = fileURLToPath(new URL("./database/programs/load.mjs", import.meta.url));
@@ -90,7 +91,7 @@ async function visit(store: Store): Promise<void> {
       const { host, kind, where } = await store.start(lab);
       syncs.push(...syncTimes(lab));
       for (const writers of WRITERS) {
-        const one = await measure(lab, host, [kind, where, String(writers)]);
+        const one = await measure(lab, host, [kind, where, String(writers)], WARM_UP_MS[writers]);
         measured.set(key(store.name, writers), [...of(store.name, writers), one]);
         talk(
           `  ${writers} writer${writers === 1 ? "" : "s"}: ${figure(one.perSecond)} a second, p50 ` +
@@ -103,11 +104,11 @@ async function visit(store: Store): Promise<void> {
   }
 }
 
-async function measure(lab: Lab, leader: LabHost, words: readonly string[]): Promise<Measured> {
+async function measure(lab: Lab, leader: LabHost, words: readonly string[], warmUpMs: number): Promise<Measured> {
   const hosts = [leader, ...lab.hosts.filter(({ name }) => name !== leader.name)];
   const [text, activity] = await Promise.all([
-    succeed(leader, [process.execPath, LOAD, ...words, String(WARM_UP_MS), String(MEASURE_MS)], RUN_LIMIT_MS),
-    pause(WARM_UP_MS + MARGIN_MS).then(() =>
+    succeed(leader, [process.execPath, LOAD, ...words, String(warmUpMs), String(MEASURE_MS)], RUN_LIMIT_MS),
+    pause(warmUpMs + MARGIN_MS).then(() =>
       activityOf(hosts, (MEASURE_MS - 2 * MARGIN_MS) / 1_000, (line) => (line.includes(LOAD) ? "writers" : "member")),
     ),
   ]);
