@@ -61,7 +61,8 @@ function database(): void {
 }
 
 async function engine({ peers }: BarePlan): Promise<void> {
-  await connect();
+  const { CpgConnection } = await import("../../../src/engine/corosync/cpg.ts");
+  CpgConnection.connect({ onMessage() {}, onChange() {}, onRound() {}, onLost() {} });
   const { LinkReader } = await import("../../../src/engine/corosync/cmap.ts");
   const reader = new LinkReader();
   const names = peers.flatMap(({ node, addresses }) => addresses.map((_, link) => ({ node, link })));
@@ -69,7 +70,8 @@ async function engine({ peers }: BarePlan): Promise<void> {
 }
 
 async function lease({ peers, leaseMs }: BarePlan): Promise<void> {
-  await connect();
+  const { SmallGroup } = await import("../../../src/engine/corosync/small-group.ts");
+  if ((await SmallGroup.prepare()) === null) throw new Error("corosync takes no connection");
   const { KernelGate } = await import("../../../src/network/gate.ts");
   const { SLOTS } = await import("../../../src/network/lease-slots.ts");
   const { Nftables } = await import("../../../src/network/nftables.ts");
@@ -85,11 +87,6 @@ async function lease({ peers, leaseMs }: BarePlan): Promise<void> {
     gate.point(number % SLOTS);
     if (number % EVERY.permit === 0) parentPort!.postMessage(number);
   });
-}
-
-async function connect(): Promise<void> {
-  const { CpgConnection } = await import("../../../src/engine/corosync/cpg.ts");
-  if ((await CpgConnection.prepare()) === undefined) throw new Error("corosync takes no connection");
 }
 
 /** Nothing here is secret: only what encryption costs is of interest. @returns what sends a message to all */

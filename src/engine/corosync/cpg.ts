@@ -118,23 +118,10 @@ export class CpgConnection {
   #poll: ReturnType<typeof koffi.node.poll> | null = null;
   #isClosed = false;
 
-  /** The slow part of {@link connect}, in another thread. @returns undefined when it failed */
-  static async prepare(): Promise<Handle | undefined> {
+  /** @throws CorosyncCallError while there is no corosync, or it is not ready, or it refuses this user */
+  static connect(callbacks: CpgCallbacks): CpgConnection {
     const handle: Handle[] = [0n];
-    const result = await new Promise((resolve) =>
-      library.initialize.async(handle, MODEL_1, MODEL, null, (_error: unknown, code: unknown) => resolve(code)),
-    );
-    return result === Result.ok ? handle[0] : undefined;
-  }
-
-  /**
-   * @param prepared by {@link prepare}; it is used up
-   * @throws CorosyncCallError while there is no corosync, or it is not ready, or it refuses this user
-   */
-  static connect(callbacks: CpgCallbacks, prepared?: Handle): CpgConnection {
-    const handle: Handle[] = [prepared ?? 0n];
-    if (prepared === undefined)
-      check("cpg_model_initialize", library.initialize(handle, MODEL_1, MODEL, null) as number);
+    check("cpg_model_initialize", library.initialize(handle, MODEL_1, MODEL, null) as number);
     try {
       const descriptor = [-1];
       check("cpg_fd_get", library.descriptor(handle[0], descriptor) as number);
