@@ -6,6 +6,7 @@ import { createLocalServer, createPublicServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { MusterError } from "../model/errors.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
+import { collectWhenCalm } from "../platform/garbage.ts";
 import { LineWriter } from "../platform/line-writer.ts";
 import { peerUser } from "../platform/peer-user.ts";
 import { preferThisProcess } from "../platform/priority.ts";
@@ -51,6 +52,7 @@ export type NodeProcessMessage =
 export async function runNode(options: NodeProcessOptions): Promise<void> {
   preferThisProcess();
   returnFreeMemory();
+  collectWhenCalm();
   const node = new NodeProcess(options);
   try {
     await node.start();

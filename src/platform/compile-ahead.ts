@@ -26,4 +26,6 @@ export async function compileAhead(load: () => Promise<unknown>, apart: readonly
   } finally {
     setFlagsFromString("--lazy");
   }
+  // The first full collection is due by now, and would otherwise come with the first failover.
+  globalThis.gc?.();
 }

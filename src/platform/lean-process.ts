@@ -5,6 +5,9 @@ const MEASURED = [
   // Heaps stay small, but the young generation may grow under load, so that it is collected less often.
   "--memory-saver-mode",
   "--max-semi-space-size=8",
+  // Otherwise an idle heap is 2 MB from its next full collection, which a failover would set off (garbage.ts).
+  "--heap-growing-percent=60",
+  "--expose-gc",
   // A young generation of this size is not worth waking other threads for.
   "--no-parallel-scavenge",
   // With the snapshot, every thread keeps the compiled form of all modules of Node, used or not.

@@ -11,6 +11,7 @@ import { OwnedAddresses } from "../monitor/owned-addresses.ts";
 import { loadResourceTypes } from "../monitor/type-loader.ts";
 import type { LoadedTypes } from "../monitor/type-loader.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
+import { collectWhenCalm } from "../platform/garbage.ts";
 import { preferThisProcess } from "../platform/priority.ts";
 import { builtInTypes, endStaleAddresses, prepareAddresses } from "./index.ts";
 import { agentType } from "./ocf/index.ts";
@@ -21,6 +22,7 @@ import { agentType } from "./ocf/index.ts";
  */
 preferThisProcess();
 returnFreeMemory();
+collectWhenCalm();
 let ending = false;
 const options = readOptions();
 const guard = new Guard(options.token);
