@@ -21,7 +21,7 @@ export function exchangeLines(
     const full = writeLine(response, line);
     if (full !== null) full.once("drain", () => setImmediate(next));
     // A line may be answered at once. Thousands in one turn of the loop would make the others take this node for lost.
-    else if (unread !== "" || request.readableEnded) setImmediate(next);
+    else if (unread !== "" || request.isPaused() || request.readableEnded) setImmediate(next);
     else isBusy = false;
   };
   const next = (): void => {

@@ -18,7 +18,7 @@ export interface Request {
 const SIZE_AT = 8;
 /** In that of an answer. */
 export const RESULT_AT = 16;
-export const ANSWER_BYTES = 24;
+const ANSWER_BYTES = 24;
 const FOR_EVER = -1;
 /** corosync closes its queues in two degrees, and neither is to be ignored. */
 const FLOW_CONTROL_ALL = 2;

@@ -4,7 +4,7 @@ import { check, CorosyncCallError, guarded } from "./native.ts";
 
 /**
  * A closed process group for small messages, whose members nobody asks for. It takes 2.6 MB less than one of libcpg
- * (cpg.ts), and is connected sooner. The layout is that of ipc_cpg.h.
+ * (cpg.ts). The layout is that of ipc_cpg.h.
  */
 
 export interface SmallGroupListener {
