@@ -42,8 +42,8 @@ export class Replica<Result> {
   #copyRows: readonly Row[] = [];
   /** Run-time states that peers sent for the formation under way; the log chooses by position. */
   #fetchedStates: StateReply[] = [];
-  /** What this node sent comes back to it as well: it need not be read again. */
-  readonly #ownDatagrams = new WeakMap<Uint8Array, LogMessage>();
+  /** What this node sent last comes back to it as well: it need not be read again. */
+  #ownDatagram: { readonly payload: Uint8Array; readonly message: LogMessage } | null = null;
   readonly #commitNotes = new CommitNotes();
   #dueAsked: { readonly deadlineMs: number; readonly atMs: number } | null = null;
   #ended = false;
@@ -111,7 +111,8 @@ export class Replica<Result> {
 
   /** A message that came past the group's order. */
   onDatagram(from: Member, payload: Uint8Array): void {
-    this.#step({ kind: "datagram", from, message: this.#ownDatagrams.get(payload) ?? decodeMessage(payload) });
+    const own = this.#ownDatagram;
+    this.#step({ kind: "datagram", from, message: own?.payload === payload ? own.message : decodeMessage(payload) });
   }
 
   tick(): void {
@@ -215,7 +216,7 @@ export class Replica<Result> {
 
   #sendDirectly({ message, to }: Extract<LogEffect, { kind: "sendDirectly" }>): void {
     const payload = encodeMessage(message);
-    this.#ownDatagrams.set(payload, message);
+    this.#ownDatagram = { payload, message };
     this.#environment.datagram?.(payload, to);
   }
 

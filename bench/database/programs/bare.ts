@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
 import { AesGcm, KEY_BYTES, NONCE_BYTES } from "../../../src/engine/corosync/aes-gcm.ts";
-import { udpSocket } from "../../../src/platform/udp.ts";
+import { UdpPort } from "../../../src/platform/udp-port.ts";
 
 /**
  * The least that three processes of Node can do for an update: the first takes it from a writer and sends it to the
@@ -25,9 +25,10 @@ interface Parts {
 }
 
 const parts = kind === "design" ? await ofDesign() : ofNode();
-const socket = udpSocket("IPv4").bind(PORT, () => process.stdout.write("ready\n"));
+const port = new UdpPort("IPv4", PORT);
 if (socketPath === undefined) follow();
 else lead(socketPath);
+process.stdout.write("ready\n");
 
 function ofNode(): Parts {
   const file = openSync(path, constants.O_CREAT | constants.O_WRONLY | constants.O_DSYNC);
@@ -67,10 +68,10 @@ async function ofDesign(): Promise<Parts> {
 }
 
 function follow(): void {
-  socket.on("message", (sealed, { address }) => {
+  port.socket.on("message", (sealed, { address }) => {
     const message = parts.open(sealed);
     const { round } = JSON.parse(String(message)) as { readonly round: number };
-    parts.store(message, () => socket.send(parts.seal(Buffer.from(String(round))), PORT, address));
+    parts.store(message, () => port.send(parts.seal(Buffer.from(String(round))), address));
   });
 }
 
@@ -89,10 +90,10 @@ function lead(where: string): void {
     const number = ++round;
     const message = Buffer.from(JSON.stringify({ round, updates: sent.map(({ update }) => update) }));
     const sealed = parts.seal(message);
-    for (const address of others) socket.send(sealed, PORT, address);
+    for (const address of others) port.send(sealed, address);
     parts.store(message, () => stored(number));
   };
-  socket.on("message", (message) => stored(Number(parts.open(message))));
+  port.socket.on("message", (message) => stored(Number(parts.open(message))));
   // A writer has one short line under way.
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     response.flushHeaders();

@@ -92,13 +92,13 @@ async function lease({ peers, leaseMs }: BarePlan): Promise<void> {
 /** Nothing here is secret: only what encryption costs is of interest. @returns what sends a message to all */
 async function sender(addresses: readonly string[], port: number): Promise<() => void> {
   const { AesGcm, KEY_BYTES, NONCE_BYTES } = await import("../../../src/engine/corosync/aes-gcm.ts");
-  const { udpSocket } = await import("../../../src/platform/udp.ts");
+  const { UdpPort } = await import("../../../src/platform/udp-port.ts");
   const [key, nonce] = [new AesGcm(Buffer.alloc(KEY_BYTES)), Buffer.alloc(NONCE_BYTES)];
-  const socket = udpSocket("IPv4").on("message", (message) => key.open(nonce, nonce.length, message));
-  socket.bind(port);
+  const own = new UdpPort("IPv4", port);
+  own.socket.on("message", (message) => key.open(nonce, nonce.length, message));
   return () => {
     const message = key.seal(nonce, nonce, TICK);
-    for (const address of addresses) socket.send(message, port, address);
+    for (const address of addresses) own.send(message, address);
   };
 }
 

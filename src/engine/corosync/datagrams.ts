@@ -1,6 +1,6 @@
-import type { Socket } from "node:dgram";
 import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
-import { FAMILIES, familyOf, udpSocket } from "../../platform/udp.ts";
+import { UdpPort } from "../../platform/udp-port.ts";
+import { FAMILIES, familyOf } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { DATAGRAM_BYTES_MAX } from "../contract.ts";
 import { DatagramCipher } from "./datagram-cipher.ts";
@@ -34,7 +34,7 @@ export class Datagrams {
   readonly #options: DatagramOptions & Surroundings;
   readonly #cipher: DatagramCipher;
   readonly #unawaited = new Paced(UNAWAITED_MS);
-  readonly #sockets = new Map<Family, Socket>();
+  readonly #sockets = new Map<Family, UdpPort>();
   #members: readonly Member[] = [];
 
   constructor(options: DatagramOptions & Surroundings) {
@@ -44,18 +44,23 @@ export class Datagrams {
 
   /** Without its port this node sends and hears no datagrams; corosync carries everything then. */
   start(): void {
-    const { port, onNotice } = this.#options;
     for (const family of FAMILIES) {
-      const socket = udpSocket(family);
-      this.#sockets.set(family, socket);
-      socket.on("error", (error) => {
-        onNotice(`datagrams (${family}, port ${port}): ${error.message}`);
-        this.#sockets.delete(family);
-        socket.close();
-      });
-      socket.on("message", (message) => this.#receive(message));
-      socket.bind(port, () => socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES));
+      try {
+        const port = new UdpPort(family, this.#options.port);
+        this.#sockets.set(family, port);
+        port.socket.on("error", (error) => this.#giveUp(family, error));
+        port.socket.on("message", (message) => this.#receive(message));
+        port.socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES);
+      } catch (error) {
+        this.#giveUp(family, error as Error);
+      }
     }
+  }
+
+  #giveUp(family: Family, error: Error): void {
+    this.#options.onNotice(`datagrams (${family}, port ${this.#options.port}): ${error.message}`);
+    this.#sockets.get(family)?.close();
+    this.#sockets.delete(family);
   }
 
   /** Only those are sent to and listened to. */
@@ -85,9 +90,7 @@ export class Datagrams {
   #sendTo(addresses: readonly string[], message: Buffer): void {
     const address = addresses[0];
     if (address === undefined) return;
-    this.#sockets.get(familyOf(address))?.send(message, this.#options.port, address, (error) => {
-      if (error !== null) this.#sendTo(addresses.slice(1), message);
-    });
+    this.#sockets.get(familyOf(address))?.send(message, address, () => this.#sendTo(addresses.slice(1), message));
   }
 
   close(): void {

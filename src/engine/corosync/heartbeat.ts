@@ -1,10 +1,10 @@
 import type { KeyObject } from "node:crypto";
 import { createHash, createHmac, createSecretKey, timingSafeEqual } from "node:crypto";
-import type { Socket } from "node:dgram";
 import type { NodeId } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { Chore } from "../../platform/chores.ts";
-import { FAMILIES, familyOf, udpSocket } from "../../platform/udp.ts";
+import { UdpPort } from "../../platform/udp-port.ts";
+import { FAMILIES, familyOf } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { StandingAside, whoStandsAside } from "./connectivity.ts";
 import type { KnownVotes, Row } from "./connectivity.ts";
@@ -80,7 +80,7 @@ type Stranger = {
 
 /** Windows sends one a second (Windows: heartbeats). Four, so that a cut is seen before a node loses patience. */
 const PERIOD_MS = 250;
-/** Its sockets are bound by then; what the others answer is news for a node that was down. */
+/** What the others answer to the first one is news for a node that was down. */
 const FIRST_MS = 20;
 /** Messages grow with the number of nodes, and so does their number. */
 const PERIOD_OF_MANY_MS = 500;
@@ -111,7 +111,7 @@ export class Heartbeat {
   /** The newest address of each node: it may have got another one while this node was down. */
   readonly #heardFrom = new Map<NodeId, string>();
   readonly #addressAtMs = new Map<string, number>();
-  readonly #sockets = new Map<Family, Socket>();
+  readonly #sockets = new Map<Family, UdpPort>();
   readonly #retries = new Set<NodeJS.Timeout>();
   readonly #problems = new Map<string, string>();
   #looking: Chore | null = null;
@@ -134,23 +134,28 @@ export class Heartbeat {
   }
 
   #open(family: Family): void {
+    try {
+      const port = new UdpPort(family, this.#options.port);
+      this.#sockets.set(family, port);
+      port.socket.on("error", (error) => this.#openLater(family, error));
+      port.socket.on("message", (message, { address }) => this.#receive(message, address));
+    } catch (error) {
+      this.#openLater(family, error as Error);
+    }
+  }
+
+  #openLater(family: Family, { message }: Error): void {
     const { port, onNotice } = this.#options;
-    const socket = udpSocket(family);
-    socket.on("error", (error) => {
-      // Once: a machine without IPv6 stays one.
-      if (this.#problems.get(family) !== error.message)
-        onNotice(`heartbeats (${family}, port ${port}): ${error.message}`);
-      this.#problems.set(family, error.message);
-      this.#sockets.delete(family);
-      socket.close();
-      const retry = setTimeout(() => {
-        this.#retries.delete(retry);
-        this.#open(family);
-      }, OPEN_RETRY_MS);
-      this.#retries.add(retry);
-    });
-    socket.on("message", (message, { address }) => this.#receive(message, address));
-    socket.bind(port, () => this.#sockets.set(family, socket));
+    // Once: a machine without IPv6 stays one.
+    if (this.#problems.get(family) !== message) onNotice(`heartbeats (${family}, port ${port}): ${message}`);
+    this.#problems.set(family, message);
+    this.#sockets.get(family)?.close();
+    this.#sockets.delete(family);
+    const retry = setTimeout(() => {
+      this.#retries.delete(retry);
+      this.#open(family);
+    }, OPEN_RETRY_MS);
+    this.#retries.add(retry);
   }
 
   stop(): void {
@@ -222,7 +227,7 @@ export class Heartbeat {
 
   #send(message: Buffer, address: string): void {
     // What cannot be sent is not heard: that is all there is to it.
-    this.#sockets.get(familyOf(address))?.send(message, this.#options.port, address, () => undefined);
+    this.#sockets.get(familyOf(address))?.send(message, address);
   }
 
   #decide(nowMs: number): void {

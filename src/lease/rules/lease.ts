@@ -64,9 +64,17 @@ export class LeaseWorker {
     return watchdogSeconds(this.#lengths.acting(this.#terms?.weights ?? []));
   }
 
-  /** How long after the last tick, or after it was called last, {@link timer} is to be called. */
-  get beatMs(): number {
-    return this.#pace.beatMs(this.tickMs);
+  /**
+   * When {@link timer} is to be called next: a beat at which no tick can be due is left out. It holds until the next
+   * tick, or until the terms or the owned addresses change.
+   *
+   * @param lastMs when it was called last, or when the last tick was armed
+   */
+  nextBeatAtMs(lastMs: number, nowMs: number): number {
+    const { tickMs } = this;
+    const beatMs = this.#pace.beatMs(tickMs);
+    const atMs = lastMs + beatMs;
+    return this.#pace.isDue(Math.max(atMs, nowMs), tickMs) ? atMs : atMs + beatMs;
   }
 
   /** Nothing more will be done. */
@@ -98,15 +106,21 @@ export class LeaseWorker {
     return this.#isHeld ? this.#heldUntilMs : null;
   }
 
-  /** Every {@link beatMs}: when a tick is due, 1. arm, 2. then send TICK. */
+  /** At {@link nextBeatAtMs}: when a tick is due, 1. arm, 2. then send TICK. */
   *timer(): LeaseProgram {
     if (this.#ended) return;
     const nowMs = yield { do: "readClock" };
-    const aliveMs = yield { do: "load", cell: "mainAlive", node: OWN };
-    if (nowMs - aliveMs > this.#parameters.mainLoopLimitMs)
-      return yield* this.end("the main loop of the service has stopped responding");
+    if (!(yield* this.#goesOn(nowMs))) return;
     const terms = this.#terms;
     if (terms !== null && this.#pace.isDue(nowMs, this.tickMs)) yield* this.#round(terms);
+  }
+
+  /** Ends everything if the main loop stands still. */
+  *#goesOn(nowMs: number): LeaseProgram<boolean> {
+    const aliveMs = yield { do: "load", cell: "mainAlive", node: OWN };
+    if (nowMs - aliveMs <= this.#parameters.mainLoopLimitMs) return true;
+    yield* this.end("the main loop of the service has stopped responding");
+    return false;
   }
 
   *#round(terms: LeaseTerms): LeaseProgram {
@@ -148,12 +162,12 @@ export class LeaseWorker {
   *#reply(terms: LeaseTerms): LeaseProgram {
     const nowMs = yield { do: "readClock" };
     const answer = this.#pace.answer(nowMs, this.tickMs);
+    // Who always answers with a tick has no beat.
+    if (answer === "nothing" || !(yield* this.#goesOn(nowMs))) return;
     // A number from before these terms is nobody's evidence under them.
-    if (answer === "tick" || (answer === "echoes" && this.#number < this.#firstOfTerms)) yield* this.#round(terms);
-    else if (answer === "echoes") {
-      const heard = yield* this.#echoes(terms);
-      if (heard.length > 0) yield* this.#say(terms, heard);
-    }
+    if (answer === "tick" || this.#number < this.#firstOfTerms) return yield* this.#round(terms);
+    const heard = yield* this.#echoes(terms);
+    if (heard.length > 0) yield* this.#say(terms, heard);
   }
 
   /** From the main thread: ACTIVE was delivered, WEIGHTS was appended, or is known to be committed. */

@@ -36,9 +36,10 @@ export type LeaseProgram<Result = void> = Generator<LeaseStep, Result, number>;
  * Memory that the main thread and the worker share, sequentially consistent, each cell with one
  * writer. `lastEcho` (worker): when a new tick of that node was last echoed. `excludedAt`
  * (main): the newest epoch of which an INSTALL that leaves that node out was accepted. `terms`
- * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round.
+ * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round. `permit` (worker): the
+ * end of the newest permit.
  */
-export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive";
+export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive" | "permit";
 
 /** For cells of which there is one, not one for each node. */
 export const OWN = 0;

@@ -10,11 +10,13 @@ import type { AcceptedInstall, ActiveView } from "../rules/ledger.ts";
 import { LeaseLedger } from "../rules/ledger.ts";
 import { LeaseLengths } from "../rules/lengths.ts";
 import type { LeaseParameters } from "../rules/parameters.ts";
+import { OWN } from "../rules/steps.ts";
 import type { LeaseProgram, LeaseStep } from "../rules/steps.ts";
 import { SharedCells, makeCellMemory } from "./cells.ts";
 import type { ChannelDescription, NodeAddresses } from "./channel.ts";
 import { monotonicMs } from "./clock.ts";
 import type { FromWorker, ToWorker, WorkerOptions, WorkerStatus } from "./messages.ts";
+import { isPermitNews } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import type { WatchdogOrder } from "./watchdog.ts";
 import { stopWatchdog } from "./watchdog.ts";
@@ -94,6 +96,7 @@ export class LeaseHost {
   #watchdogOrder: WatchdogOrder = { device: null, isNeeded: false };
   #watchdog: WatchdogView | null = null;
   #isHeld = false;
+  #permitToldMs = 0;
 
   constructor(options: LeaseHostOptions) {
     this.#options = options;
@@ -162,9 +165,10 @@ export class LeaseHost {
 
   // ---- what the main thread tells ------------------------------------------
 
-  /** The loop came round. */
+  /** The loop came round. It may be told of a permit now. */
   alive(): void {
     this.#run(this.#ledger.alive());
+    this.#tellPermit(this.#cells.load("permit", OWN));
   }
 
   /** ACTIVE was delivered and lists this node: before anything of its epoch is acknowledged. */
@@ -334,7 +338,7 @@ export class LeaseHost {
         this.#answered(message);
         return;
       case "permit":
-        this.#options.onPermit(message.untilMs);
+        this.#tellPermit(message.untilMs);
         return;
       case "held":
         this.#isHeld = message.isHeld;
@@ -360,6 +364,12 @@ export class LeaseHost {
       case "notStarted":
         return;
     }
+  }
+
+  #tellPermit(untilMs: number): void {
+    if (this.#isOver || !isPermitNews(untilMs, this.#permitToldMs, monotonicMs())) return;
+    this.#permitToldMs = untilMs;
+    this.#options.onPermit(untilMs);
   }
 
   #answered({ order, error, status }: Extract<FromWorker, { type: "answer" }>): void {

@@ -7,6 +7,7 @@ import { becomeRealTime, exitProcess } from "../../platform/real-time.ts";
 import { isLate } from "../rules/late-renewals.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
 import { LeaseWorker } from "../rules/lease.ts";
+import { OWN } from "../rules/steps.ts";
 import type { LeaseProgram, LeaseStep } from "../rules/steps.ts";
 import { SharedCells } from "./cells.ts";
 import type { LeaseChannel } from "./channel.ts";
@@ -14,6 +15,7 @@ import { monotonicMs } from "./clock.ts";
 import { LEASE_EXIT_CODE } from "./exit-code.ts";
 import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 import { openChannel } from "./open-channel.ts";
+import { isPermitNews } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import { decodeRelease } from "./release.ts";
 import { LeaseStatistics } from "./statistics.ts";
@@ -28,9 +30,6 @@ import { WatchdogKeeper } from "./watchdog.ts";
 
 const STANDARD_ERROR = 2;
 
-/** A permit is told when it lasts longer than the one before by this share of what is left of it. */
-const PERMIT_STEP = 0.1;
-
 class LeaseThread {
   readonly #options: WorkerOptions;
   readonly #send: (message: FromWorker) => void;
@@ -42,10 +41,10 @@ class LeaseThread {
   readonly #watchdog: WatchdogKeeper;
   #channel: LeaseChannel | null = null;
   #timer: NodeJS.Timeout | null = null;
-  #beatMs = 0;
+  /** When the last beat was, or the last tick. */
+  #beatAtMs = 0;
   #terms: Extract<ToWorker, { type: "terms" }>["terms"] | null = null;
   #permitUntilMs = Number.NEGATIVE_INFINITY;
-  #permitToldMs = Number.NEGATIVE_INFINITY;
   /** An order of the main thread asked for the end: the process goes on. */
   #isClosing = false;
 
@@ -67,7 +66,7 @@ class LeaseThread {
     this.#channel = await openChannel(channel);
     await this.#channel.start((bytes) => this.#guarded(() => this.#onMessage(bytes)));
     if (this.#terms !== null) this.#channel.follow?.(this.#terms.members);
-    this.#followBeatMs();
+    this.#beginBeat();
     this.#send({ type: "ready", realTime });
   }
 
@@ -80,18 +79,25 @@ class LeaseThread {
     this.#run(this.#worker.begin());
   }
 
-  /** How often it is to be asked for a tick depends on the token, which is part of the terms, and on what is owned. */
-  #followBeatMs(): void {
-    const { beatMs } = this.#worker;
-    if (beatMs === this.#beatMs || this.#isClosing) return;
-    this.#beatMs = beatMs;
-    this.#beginBeats();
+  #beginBeat(): void {
+    this.#beatAtMs = monotonicMs();
+    this.#planBeat();
   }
 
-  /** Not `refresh`: Node would still wake up at the former time. */
-  #beginBeats(): void {
-    if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = setInterval(() => this.#guarded(() => this.#run(this.#worker.timer())), this.#beatMs);
+  /** Also when the terms or the owned addresses have changed: the next beat depends on them. */
+  #planBeat(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    const nowMs = monotonicMs();
+    this.#timer = setTimeout(
+      () =>
+        this.#guarded(() => {
+          const beatAtMs = this.#beatAtMs;
+          this.#run(this.#worker.timer());
+          // A tick has begun the next one itself.
+          if (this.#beatAtMs === beatAtMs) this.#beginBeat();
+        }),
+      Math.max(1, this.#worker.nextBeatAtMs(this.#beatAtMs, nowMs) - nowMs),
+    );
   }
 
   #lastPermit(): Permit {
@@ -109,13 +115,13 @@ class LeaseThread {
         this.#guarded(() => {
           this.#run(this.#worker.changeTerms(message.terms));
           // Before the channel is open it ticks for nobody.
-          if (this.#channel !== null) this.#followBeatMs();
+          if (this.#timer !== null) this.#planBeat();
         });
         return;
       case "own":
         this.#answering(message.order, () => {
           this.#run(this.#worker.changeOwned(message.addresses, message.order));
-          if (this.#channel !== null) this.#followBeatMs();
+          if (this.#timer !== null) this.#planBeat();
         });
         return;
       case "clustered":
@@ -154,7 +160,7 @@ class LeaseThread {
 
   /** Also before a thread ends that has failed: a channel of corosync must be closed in its own thread. */
   #release(): void {
-    if (this.#timer !== null) clearInterval(this.#timer);
+    if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     this.#channel?.close();
     this.#channel = null;
@@ -205,7 +211,7 @@ class LeaseThread {
         this.#cells.store(step.cell, step.node, step.value);
         return 0;
       case "arm":
-        if (this.#timer !== null) this.#beginBeats();
+        if (this.#timer !== null) this.#beginBeat();
         this.#statistics.slotArmed(step.slot, step.timeoutMs, monotonicMs());
         // A tick whose slot could not be armed may gather evidence: it then points at nothing.
         this.#withGate(() => this.#gate.arm(step.slot, step.timeoutMs));
@@ -245,15 +251,13 @@ class LeaseThread {
     if (renewal !== null && isLate(renewal) && this.#worker.heldUntilMs === null) this.#send({ type: "late", renewal });
   }
 
-  /**
-   * What lasts hardly longer than what was told is not worth waking two processes for: a permit may always be a little
-   * shorter.
-   */
+  /** The main thread finds it when its loop comes round. It is woken only if it may be waiting for one. */
   #permit(untilMs: number): void {
-    this.#permitUntilMs = Math.max(this.#permitUntilMs, untilMs);
-    if (untilMs - this.#permitToldMs < (untilMs - monotonicMs()) * PERMIT_STEP) return;
-    this.#permitToldMs = untilMs;
-    this.#send({ type: "permit", untilMs });
+    const beforeMs = this.#permitUntilMs;
+    if (untilMs <= beforeMs) return;
+    this.#permitUntilMs = untilMs;
+    this.#cells.store("permit", OWN, untilMs);
+    if (isPermitNews(untilMs, beforeMs, monotonicMs())) this.#send({ type: "permit", untilMs });
   }
 
   /**

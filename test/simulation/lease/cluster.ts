@@ -273,30 +273,26 @@ export class LeaseCluster {
     });
   }
 
-  /**
-   * The worker is asked for a tick every beat, which changes with the terms and with what is owned, and begins anew
-   * with each tick.
-   */
+  /** The worker says when its next beat is. That changes with the terms, with what is owned, and with each tick. */
   #ticking(machine: Machine, life: Life): { follow(): void; restart(): void } {
-    let { beatMs } = life.worker;
+    let lastMs = 0;
     let timer = 0;
-    const begin = (): void => {
+    const follow = (): void => {
       const own = ++timer;
-      this.scheduler.after(machine.clock.realMs(beatMs) + this.random.next(), () => {
+      const { nowMs } = machine.clock;
+      const waitMs = Math.max(1, life.worker.nextBeatAtMs(lastMs, nowMs) - nowMs);
+      this.scheduler.after(machine.clock.realMs(waitMs) + this.random.next(), () => {
         if (machine.life !== life || own !== timer) return;
-        begin();
+        restart();
         if (life.workerThread.idle) life.workerThread.run(life.worker.timer());
       });
     };
-    begin();
-    return {
-      follow: () => {
-        if (life.worker.beatMs === beatMs) return;
-        ({ beatMs } = life.worker);
-        begin();
-      },
-      restart: begin,
+    const restart = (): void => {
+      lastMs = machine.clock.nowMs;
+      follow();
     };
+    restart();
+    return { follow, restart };
   }
 
   #every(machine: Machine, life: Life, localMs: number, action: () => void): void {

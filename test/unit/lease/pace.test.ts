@@ -48,6 +48,30 @@ test("who owns nothing lets the others go first", () => {
   assert.equal(pace.beatMs(80), 90);
 });
 
+test("who owns nothing leaves out the beat between two ticks, until it has something to lose", () => {
+  const beatMs = new TickPace().beatMs(tickMs);
+  const calm = (): Bench => {
+    const bench = new Bench();
+    bench.under(terms());
+    for (let number = 1; number <= 8; number++) {
+      bench.round(2 * beatMs);
+      bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, number - 1]] })));
+    }
+    return bench;
+  };
+  const waitMs = ({ worker, nowMs }: Bench): number => worker.nextBeatAtMs(nowMs, nowMs) - nowMs;
+  assert.equal(waitMs(calm()), 2 * beatMs);
+  const owner = calm();
+  owner.run(owner.worker.changeOwned(["10.0.0.7"], 1));
+  assert.equal(waitMs(owner), tickMs);
+  const pressed = calm();
+  pressed.under(terms({ number: 2, epoch: 6 }));
+  assert.equal(waitMs(pressed), beatMs);
+  const unanswered = calm();
+  unanswered.round(2 * beatMs);
+  assert.equal(waitMs(unanswered), beatMs);
+});
+
 test("an answer is given at once, but not sooner than a P after the last message", () => {
   const pace = holder();
   assert.equal(pace.answer(tickMs / 2, tickMs), "nothing");

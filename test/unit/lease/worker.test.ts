@@ -297,6 +297,16 @@ test("a main loop that stands still for 3 s: the worker closes the gate and exit
   assert.equal(bench.isOpen, false, "for good");
 });
 
+test("a worker that only answers the ticks of others notices a main loop that stands still, too", () => {
+  const bench = new Bench();
+  bench.under(terms());
+  bench.round();
+  const sent = bench.sent.length;
+  bench.nowMs += 3_001;
+  bench.run(bench.worker.tick(tick(2, 1)));
+  assert.deepEqual([bench.worker.ended, bench.sent.length], [true, sent]);
+});
+
 test("process only: a permit counts from before the tick was armed, and the same evidence gives it", () => {
   const bench = new Bench();
   bench.under(terms());

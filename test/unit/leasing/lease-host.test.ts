@@ -88,8 +88,9 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.ok((await nodes[0]!.ask<number>("permit")) > 3_000);
 
     nodes[1]!.signal("SIGSTOP");
-    await sleep(1_500);
+    await sleep(2_500);
     assert.equal(await isOpen(1), true, "two of three are enough");
+    assert.ok((await nodes[0]!.ask<number>("permit")) > 3_000, "permits go on, although none wakes the main thread");
     const { figures, holder, terms } = await status(1);
     assert.deepEqual({ holder, epoch: terms?.epoch }, { holder: { node: 1, incarnation: 1 }, epoch: 5 });
     assert.ok(

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { createSocket, Socket } from "node:dgram";
+import { createSocket } from "node:dgram";
+import type { Socket } from "node:dgram";
 import { once } from "node:events";
 import { afterEach, beforeEach, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,6 +9,7 @@ import { DATAGRAM_BYTES_MAX } from "../../../../src/engine/contract.ts";
 import { DatagramCipher, SEAL_BYTES } from "../../../../src/engine/corosync/datagram-cipher.ts";
 import { Datagrams } from "../../../../src/engine/corosync/datagrams.ts";
 import type { Member } from "../../../../src/model/identifiers.ts";
+import { UdpPort } from "../../../../src/platform/udp-port.ts";
 import { PATIENCE_MS } from "../../../support/patience.ts";
 
 const LOOK_MS = 10;
@@ -134,7 +136,7 @@ describe("datagrams on the wire", () => {
     mock.timers.enable({ apis: ["setTimeout"] });
     const one = new DatagramCipher("c", ONE, KEY);
     let sent = "";
-    mock.method(Socket.prototype, "send", (message: Buffer) => void (sent += String(one.open(TWO, message))));
+    mock.method(UdpPort.prototype, "send", (message: Buffer) => void (sent += String(one.open(TWO, message))));
     for (const text of "abc") two.send(Buffer.from(text), { awaitedBy: [TWO.node] });
     assert.equal(sent, "a");
     mock.timers.tick(100);
