@@ -88,6 +88,11 @@ export class ReplicatedLog {
     return this.#state.entries.weightsInForce(this.#state.committed);
   }
 
+  /** Whether a "flush" may have something to send. */
+  get hasUnsent(): boolean {
+    return (this.#state.view?.outbox.length ?? 0) > 0;
+  }
+
   get requestsWaiting(): number {
     return this.#state.requests.size;
   }

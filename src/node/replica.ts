@@ -94,6 +94,11 @@ export class Replica<Result> {
     return this.#log.lineage;
   }
 
+  /** Whether {@link flush} may have something to send. */
+  get hasUnsent(): boolean {
+    return this.#log.hasUnsent;
+  }
+
   get requestsWaiting(): number {
     return this.#log.requestsWaiting;
   }

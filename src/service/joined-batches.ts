@@ -98,8 +98,7 @@ export class JoinedBatches {
   async #commit(writers: readonly Writer[], timeoutMs: number): Promise<void> {
     this.#underWay++;
     try {
-      const operations = writers.flatMap(({ batch }) => batch.operations);
-      const outcome = await this.#send({ verb: "database.batch", operations }, timeoutMs);
+      const outcome = await this.#send(joined(writers), timeoutMs);
       for (const { resolve } of writers) resolve(outcome);
     } catch (error) {
       if (writers.length > 1 && REFUSALS.includes(MusterError.from(error).code)) {
@@ -114,4 +113,9 @@ export class JoinedBatches {
       if (this.#mayGo(waiting)) this.#release();
     }
   }
+}
+
+function joined(writers: readonly Writer[]): Batch {
+  if (writers.length === 1) return writers[0]!.batch;
+  return { verb: "database.batch", operations: writers.flatMap(({ batch }) => batch.operations) };
 }

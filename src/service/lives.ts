@@ -1,6 +1,7 @@
 import type { LeaveCause } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs } from "../platform/clock.ts";
+import { soon } from "../platform/microtask.ts";
 import { startLife } from "./life.ts";
 import type { KeptRoles, Life, LifeListener, LifeOptions } from "./life.ts";
 import { Rejoin, RETRY_DELAY_MS } from "./rejoin.ts";
@@ -165,9 +166,9 @@ export class Lives {
 
   /** One flush for all messages that came together. */
   #flushSoon(life: Life): void {
-    if (this.#flushPlanned) return;
+    if (this.#flushPlanned || !life.node.replica.hasUnsent) return;
     this.#flushPlanned = true;
-    queueMicrotask(() => {
+    soon(() => {
       this.#flushPlanned = false;
       if (!life.over) life.node.flush();
     });

@@ -1,6 +1,7 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import { soon } from "../../platform/microtask.ts";
 import type { Engine, EngineListener } from "../contract.ts";
 import { MESSAGE_BYTES_MAX } from "../contract.ts";
 import type { LinkName, LinkState } from "./cmap.ts";
@@ -165,7 +166,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
     if (!this.#isMember || this.#isOver) return;
     // To this process as well, but never inside of what it is doing now.
     if (to.only?.includes(this.self.node) !== false)
-      queueMicrotask(() => {
+      soon(() => {
         if (this.#isMember && !this.#isOver) this.#listener?.onDatagram?.(this.self, payload);
       });
     if (!this.#isAlone) this.#datagrams?.send(payload, to);
