@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Writable } from "node:stream";
 import { MusterError } from "../model/errors.ts";
-import { LINE_LENGTH_MAX, LINES_TYPE, lineTooLong, writeLine } from "../model/lines.ts";
+import { chunkOf, LINE_LENGTH_MAX, LINES_TYPE, lineTooLong } from "../model/lines.ts";
 import { isAllowedNow } from "./event-stream.ts";
 import { toMusterError } from "./http-server.ts";
 
@@ -50,6 +51,13 @@ export function exchangeLines(
   response.writeHead(200, { "content-type": LINES_TYPE, "x-accel-buffering": "no" }).flushHeaders();
   request.setEncoding("utf8");
   request.on("data", read).on("end", () => read("\n"));
+}
+
+/** @returns what to wait for "drain" of; null = more may be written */
+function writeLine(response: ServerResponse, line: string): Writable | null {
+  const { socket, chunkedEncoding } = response;
+  if (socket === null || !chunkedEncoding) return response.write(`${line}\n`) ? null : response;
+  return socket.write(chunkOf(line)) ? null : socket;
 }
 
 function errorLine(error: unknown): string {

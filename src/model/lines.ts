@@ -10,27 +10,10 @@ export function lineTooLong(): MusterError {
   return new MusterError("MUSTER_LIMIT", { what: "A line of a request", limit: `${LINE_LENGTH_MAX} characters` });
 }
 
-/** A message of HTTP whose head has been sent. */
-interface Outgoing {
-  readonly chunkedEncoding: boolean;
-  readonly socket: Writable | null;
-}
-
-interface Writable {
-  write(text: string): boolean;
-}
-
 /**
- * Writes a line of a body, with its line feed. Node would make four writes of a chunk (RFC 9112, 7.1) and join them
- * again a tick later, which is a tenth of what an update costs.
- *
- * @returns what to wait for "drain" of; null = more may be written
+ * A line of a body, with its line feed, as a chunk (RFC 9112, 7.1) to be written to the socket. Node would make four
+ * writes of it and join them again a tick later, which is a tenth of what an update costs.
  */
-export function writeLine<Message extends Outgoing & Writable>(
-  message: Message,
-  line: string,
-): Message | NonNullable<Message["socket"]> | null {
-  const { socket, chunkedEncoding } = message;
-  if (socket === null || !chunkedEncoding) return message.write(`${line}\n`) ? null : message;
-  return socket.write(`${(Buffer.byteLength(line) + 1).toString(16)}\r\n${line}\n\r\n`) ? null : socket;
+export function chunkOf(line: string): string {
+  return `${(Buffer.byteLength(line) + 1).toString(16)}\r\n${line}\n\r\n`;
 }

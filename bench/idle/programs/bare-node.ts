@@ -13,8 +13,8 @@ export interface BarePlan {
 
 const PORT = { heartbeats: 3343, log: 3344, lease: 3345 } as const;
 const TICK = Buffer.alloc(100);
-/** In ticks of the log, and for the permit in those of the lease. */
-const EVERY = { heartbeats: 4, links: 8, permit: 3 } as const;
+/** In ticks of the log. */
+const EVERY = { heartbeats: 4, links: 8, permit: 2 } as const;
 
 const [, program = "", argument = ""] = process.argv;
 const part = (isMainThread ? argument : workerData) as string;
@@ -34,7 +34,7 @@ async function service(): Promise<void> {
   if (part === "embedded") return;
   const { peers, logMs } = planOf();
   const links = thread("engine").on("message", () => undefined);
-  thread("lease").on("message", (permit: number) => monitor.send(permit));
+  thread("lease");
   const { open, constants } = process.getBuiltinModule("node:fs/promises");
   const disk = await open("/var/lib/muster/disk", constants.O_CREAT | constants.O_WRONLY | constants.O_DSYNC);
   const tick = await sender(
@@ -47,6 +47,7 @@ async function service(): Promise<void> {
   );
   together(logMs, (number) => {
     tick();
+    if (number % EVERY.permit === 0) monitor.send(number);
     if (number % EVERY.links === 0) links.postMessage(number);
     if (number % EVERY.heartbeats !== 0) return;
     heartbeat();
@@ -85,7 +86,6 @@ async function lease({ peers, leaseMs }: BarePlan): Promise<void> {
     gate.arm(number % SLOTS, SLOTS * leaseMs);
     tick();
     gate.point(number % SLOTS);
-    if (number % EVERY.permit === 0) parentPort!.postMessage(number);
   });
 }
 
