@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { BUCKETS } from "../../src/nlb/core/filter-contract.ts";
 import { CANNOT, until } from "../unit/network/lab.ts";
 import { Balanced } from "./support/balanced.ts";
 import { FOUR, SIX, broken, byHost, sources } from "./support/traffic.ts";
@@ -66,6 +67,35 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
           `${outcomes.filter(({ connectMs }) => connectMs! > RETRY_MS - 200).length} had to ask twice`,
       );
     }
+  });
+
+  test("a host that stays busy stops tracking the buckets that it lost, except those of its downloads", async () => {
+    const droppedEarly = (): number => {
+      const rules = cluster.lab.on(1, ["nft", "list table netdev muster_nlb_eth0"]);
+      const parts = /jhash ip saddr .* seed \w+ (.*) counter/.exec(rules)?.[1] ?? "";
+      const ranges = [...parts.matchAll(/(\d+)(?:-(\d+))?/g)];
+      return ranges.reduce((sum, [, first, last = first]) => sum + Number(last) - Number(first) + 1, 0);
+    };
+    // Who asks for the status makes a host count.
+    const dropsMore = (buckets: number): Promise<unknown> =>
+      until(`more than ${buckets} buckets to be dropped early`, async () => {
+        await cluster.status(1);
+        return droppedEarly() > buckets ? true : null;
+      });
+    await dropsMore(BUCKETS / 2);
+    const before = droppedEarly();
+    const downloads = Array.from({ length: 24 }, () =>
+      cluster.client.ask<Outcome>("one", { ...PLACE, path: "/download/500", limitMs: 60_000 }),
+    );
+    let isBusy = true;
+    void Promise.race(downloads).then(() => (isBusy = false));
+    await sleep(300);
+    cluster.muster(1, "rule", "set", RULE, "--weight", "1");
+    await dropsMore(before);
+    assert.ok(isBusy, "not only when the downloads have ended");
+    assert.deepEqual(broken(await Promise.all(downloads)), []);
+    cluster.muster(1, "rule", "set", RULE, "--weight", "equal");
+    await cluster.settled();
   });
 
   test("drainstop: an open download comes to its end, nobody is turned away, and the host stops then", async () => {

@@ -154,6 +154,8 @@ export interface NlbState {
   readonly ruleStates: Map<string, RuleState>;
   readonly health: Map<string, { isHealthy: boolean; capacity: number }>;
   openConnections: Readonly<Record<string, number>> | null;
+  /** By rule key: the buckets with open connections in each of the last two counts. */
+  bucketsInUse: readonly Readonly<Record<string, readonly number[]>>[];
   /** Counts that came since parts were lost: the first may have been taken before. */
   countsSinceLoss: number;
 }
@@ -253,6 +255,7 @@ export function createState(
     ruleStates: new Map(),
     health: new Map(),
     openConnections: null,
+    bucketsInUse: [],
     countsSinceLoss: 0,
   };
 }

@@ -88,6 +88,7 @@ function receive(turn: Turn, input: Input): void {
       return noteHealth(turn, input.rule, input.isHealthy, input.capacity);
     case "connections":
       state.openConnections = input.open;
+      state.bucketsInUse = [...state.bucketsInUse.slice(-1), input.buckets ?? {}];
       state.countsSinceLoss += 1;
       return;
     case "link":

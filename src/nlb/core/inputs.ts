@@ -27,10 +27,17 @@ export type Input =
   | { readonly kind: "command"; readonly request: number; readonly command: Command }
   /** By rule key: what the probe and the metric say. */
   | { readonly kind: "health"; readonly rule: string; readonly isHealthy: boolean; readonly capacity: number }
-  /** Connections that are open here, by rule key, and of the default host as `default`. */
-  | { readonly kind: "connections"; readonly open: Readonly<Record<string, number>> }
+  | ({ readonly kind: "connections" } & ConnectionCount)
   /** The adapter has lost its link, or has it again. */
   | { readonly kind: "link"; readonly isUp: boolean };
+
+/** The connections that are open on a host. */
+export interface ConnectionCount {
+  /** How many, by rule key, and of the default host as `default`. */
+  readonly open: Readonly<Record<string, number>>;
+  /** In which buckets, by the key of each rule that has buckets. Absent = not known. */
+  readonly buckets?: Readonly<Record<string, readonly number[]>>;
+}
 
 /** `rule`: a rule's key; null = all rules. */
 export type Command =

@@ -131,15 +131,25 @@ export function forgetLost(state: NlbState): boolean {
   if (open === null || !knowsOpen(state) || isNothing(state.recentlyLost)) return false;
   // Counts are by the rules that are wanted: under other keys than what was lost in this map.
   if (configuration.digest !== state.wanted.digest) return false;
-  const kept = new Map(
-    [...state.recentlyLost].filter(([text]) => {
-      const position = configuration.ruleTexts.indexOf(text);
-      const key = text === DEFAULT_HOST_PART ? DEFAULT_HOST_PART : configuration.ruleKeys[position];
-      return key !== undefined && (open[key] ?? 0) > 0;
-    }),
-  );
+  const kept = new Map<string, Uint8Array>();
+  for (const [text, parts] of state.recentlyLost) {
+    const key = text === DEFAULT_HOST_PART ? text : configuration.ruleKeys[configuration.ruleTexts.indexOf(text)];
+    if (key !== undefined && (open[key] ?? 0) > 0) kept.set(text, stillInUse(state, key, parts));
+  }
   // What was nothing anyway is not less: the next plan names every rule again, and each would ask for another one.
-  const isLess = [...state.recentlyLost].some(([text, parts]) => parts.includes(1) && !kept.has(text));
+  const isLess = !isNothing(difference(state.recentlyLost, kept));
   state.recentlyLost = kept;
   return isLess;
+}
+
+/**
+ * A busy host always has connections of a rule, but soon none in the buckets that it lost. Two counts must say so, both
+ * trusted: while connections come and go, the kernel's list can skip one that stays.
+ */
+function stillInUse({ bucketsInUse, countsSinceLoss }: NlbState, key: string, lost: Uint8Array): Uint8Array {
+  const [before, newest] = [bucketsInUse[0]?.[key], bucketsInUse[1]?.[key]];
+  if (countsSinceLoss <= COUNTS_TO_TRUST || before === undefined || newest === undefined) return lost;
+  const kept = new Uint8Array(lost.length);
+  for (const bucket of [...before, ...newest]) kept[bucket] = lost[bucket] ?? 0;
+  return kept;
 }

@@ -113,7 +113,7 @@ export class NlbAgent implements NlbFacade {
         const snapshot = this.#life.thread?.snapshot;
         return { isDraining: snapshot?.mode === "draining", map: snapshot?.map?.id.hash ?? null };
       },
-      (open) => this.#life.thread?.send({ kind: "connections", open }),
+      (count) => this.#life.thread?.send({ kind: "connections", ...count }),
       options.log,
     );
     this.#listings = new Listings(this.#others, this.#counter, this.#affinity);

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicMs } from "../../platform/clock.ts";
 import { readKernelTable } from "../../platform/kernel-file.ts";
+import type { ConnectionCount } from "../core/inputs.ts";
 import type { ClusterParameters } from "../core/parameters.ts";
 import { virtualAddresses } from "../core/parameters.ts";
 import { parseTracked, TRACKING_TABLE } from "../filter/xdp-connections.ts";
-import { countByRule, ENDED, forwarded, keyOf, parseSockets } from "./connections.ts";
+import { bucketsByRule, countByRule, ENDED, forwarded, keyOf, parseSockets } from "./connections.ts";
 import type { OpenConnection } from "./connections.ts";
 import { CountingPace, PAUSE_MIN_MS } from "./counting-pace.ts";
 import type { CountingSituation } from "./counting-pace.ts";
@@ -20,7 +21,7 @@ const ASKED_LIMIT_MS = 500;
 export class ConnectionCounter {
   readonly #cluster: () => ClusterParameters;
   readonly #situation: () => CountingSituation;
-  readonly #onCount: (open: Readonly<Record<string, number>>) => void;
+  readonly #onCount: (count: ConnectionCount) => void;
   readonly #log: (line: string) => void;
   readonly #pace = new CountingPace();
   #counting: Promise<void> | null = null;
@@ -32,7 +33,7 @@ export class ConnectionCounter {
   constructor(
     cluster: () => ClusterParameters,
     situation: () => CountingSituation,
-    onCount: (open: Readonly<Record<string, number>>) => void,
+    onCount: (count: ConnectionCount) => void,
     log: (line: string) => void,
   ) {
     this.#cluster = cluster;
@@ -92,9 +93,10 @@ export class ConnectionCounter {
   async #count(situation: CountingSituation): Promise<void> {
     const startedMs = monotonicMs();
     try {
-      const open = countByRule(await this.#look(), this.#cluster());
+      const all = await this.#look();
       if (this.#isStopped) return;
-      this.#onCount(open);
+      const cluster = this.#cluster();
+      this.#onCount({ open: countByRule(all, cluster), buckets: bucketsByRule(all, cluster) });
       this.#said = "";
     } catch (error) {
       const { message } = error as Error;

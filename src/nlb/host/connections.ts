@@ -1,7 +1,8 @@
 import { endianness } from "node:os";
 import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
+import { bucketOf } from "../core/hash.ts";
 import type { ClusterParameters, PortRule } from "../core/parameters.ts";
-import { ruleKey, virtualAddresses } from "../core/parameters.ts";
+import { ruleKey, ruleSeed, virtualAddresses } from "../core/parameters.ts";
 import type { TrackedConnection } from "../filter/xdp-connections.ts";
 
 /** Connections of TCP that are open on this host to virtual addresses, from what the kernel tells: pure. */
@@ -67,6 +68,23 @@ export function countByRule(
   const virtual = new Set(virtualAddresses(cluster));
   for (const connection of connections) if (virtual.has(connection.address)) counts[keyOf(connection, cluster)]! += 1;
   return counts;
+}
+
+/** By the key of each rule that hosts share: the buckets of its connections, each once. */
+export function bucketsByRule(
+  connections: readonly OpenConnection[],
+  cluster: ClusterParameters,
+): Record<string, number[]> {
+  const shared = new Map(
+    cluster.rules
+      .filter(({ mode }) => mode === "multiple")
+      .map((rule) => [ruleKey(rule), { affinity: rule.affinity, seed: ruleSeed(rule), buckets: new Set<number>() }]),
+  );
+  for (const connection of connections) {
+    const rule = shared.get(keyOf(connection, cluster));
+    rule?.buckets.add(bucketOf(addressBytes(connection.client), connection.clientPort, rule.affinity, rule.seed));
+  }
+  return Object.fromEntries([...shared].map(([key, { buckets }]) => [key, [...buckets]]));
 }
 
 /** Key of the rule that covers a connection, or {@link DEFAULT_RULE_KEY}. */

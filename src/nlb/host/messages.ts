@@ -3,7 +3,7 @@ import type { EventName } from "../../model/events.ts";
 import type { RuleReport } from "../core/assignment.ts";
 import type { Digest } from "../core/consistency.ts";
 import type { Heartbeat, Refusal } from "../core/heartbeat.ts";
-import type { Command, Mode } from "../core/inputs.ts";
+import type { Command, ConnectionCount, Mode } from "../core/inputs.ts";
 import type { MapId, NlbMap } from "../core/map.ts";
 import type { ClusterParameters, HostId, HostParameters } from "../core/parameters.ts";
 import type { CauseName, HostState, OutReason } from "../core/states.ts";
@@ -35,7 +35,7 @@ export type ToBalancer =
   | { readonly kind: "configuration"; readonly cluster: ClusterParameters; readonly host: HostParameters }
   | { readonly kind: "command"; readonly request: number; readonly command: Command }
   | { readonly kind: "health"; readonly rule: string; readonly isHealthy: boolean; readonly capacity: number }
-  | { readonly kind: "connections"; readonly open: Readonly<Record<string, number>> }
+  | ({ readonly kind: "connections" } & ConnectionCount)
   | { readonly kind: "map"; readonly map: NlbMap }
   /** Clients of a rule who stay with other hosts, of all of them together. */
   | { readonly kind: "away"; readonly rule: string; readonly entries: readonly AffinityEntry[] }

@@ -14,6 +14,7 @@ const stateWith = (
 ): NlbState =>
   ({
     countsSinceLoss,
+    bucketsInUse: [],
     active: null,
     wanted: { digest: "new", ruleTexts: ["text"], ruleKeys: ["rule"] },
     openConnections: open,
@@ -46,6 +47,27 @@ describe("parts that were lost", () => {
     assert.equal(forgetLost(state), false);
     assert.equal(forgetLost(stateWith({ rule: 3 }, lost)), false);
     assert.deepEqual([...state.recentlyLost.keys()], ["text"]);
+  });
+
+  test("a busy host forgets the buckets in which two trusted counts have found no connection", () => {
+    const wire = converged([rule()]);
+    const key = "tcp all:80-80";
+    const state = wire.states.get(1)!;
+    const lost = (): number[] =>
+      [...(state.recentlyLost.get(state.wanted.ruleTexts[0]!) ?? [])].flatMap((part, at) => (part === 1 ? [at] : []));
+    const count = (...buckets: number[]): void =>
+      void wire.give(1, { kind: "connections", open: { [key]: 9 }, buckets: { [key]: buckets } });
+    wire.command(1, { verb: "drain", rule: key });
+    wire.run(300);
+    const all = lost();
+    const [first, second] = all as [number, number];
+    count(first);
+    count(first, second);
+    assert.deepEqual(lost(), all, "the first count may be from before");
+    count(first);
+    assert.deepEqual(lost(), [first, second], "one count may skip a connection");
+    count(first);
+    assert.deepEqual(lost(), [first]);
   });
 
   test("are kept while the map is for other rules than those that are counted by", () => {
