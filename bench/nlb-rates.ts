@@ -103,8 +103,9 @@ export class Stage {
 
   /**
    * The least that hosts without a dispatcher can cost on this wire. Three servers get every frame, and each has one
-   * rule, which takes a third of them by the low byte of the client's port; beside hosts with XDP, a program in front
-   * of it drops the rest. Both are gone in the turns of others.
+   * rule, which takes a third of them by a hash of the client's port; beside hosts with XDP, a program does that. Both
+   * are gone in the turns of others. Ranges of ports would not do: one client's ports come in order, so that one server
+   * would get dozens of connections in a row, and be woken less often than any clients of a cluster allow.
    */
   #onFloor(turn: () => Outcome): Outcome {
     const { lab } = this.#cluster;
@@ -126,10 +127,11 @@ export class Stage {
 
   #giveShare(number: number, first: number, last: number): void {
     const { lab } = this.#cluster;
+    const share = this.#engine === "XDP" ? "" : `jhash th sport mod 256 seed 1 ${first}-${last}`;
     lab.on(number, [
       "nft",
       "add table netdev floor; add chain netdev floor in { type filter hook ingress device eth0 priority 0; }; " +
-        `add rule netdev floor in @th,8,8 ${first}-${last} meta pkttype set host`,
+        `add rule netdev floor in ${share} meta pkttype set host`,
     ]);
     if (this.#engine !== "XDP") return;
     const object = join(this.#directory, `floor-${number}.o`);

@@ -60,11 +60,12 @@ export function ingressLines(plan: FilterPlan, decides: boolean): readonly strin
     ? []
     : familiesOf(plan).map(({ header, addresses }) => {
         const whole = header === "ip" ? "ip frag-off & 0x3fff == 0" : "exthdr frag missing";
-        return `${header} daddr { ${addresses.join(", ")} } ${whole} goto cold`;
+        return `${header} daddr { ${addresses.join(", ")} } ${whole} jump cold`;
       });
+  // Last, because most frames are another host's and end before it.
   return plan.operationMode === "windowsUnicast"
     ? cold
-    : [`ether daddr ${plan.hardwareAddress} meta pkttype set host`, ...cold];
+    : [...cold, `ether daddr ${plan.hardwareAddress} meta pkttype set host`];
 }
 
 /** Under which address frames leave in `windowsUnicast`: a chain of the hook egress. */

@@ -68,13 +68,10 @@ export function coldLines({ action }: FilterRule): readonly string[] | null {
   if (action.extendedAffinityMs > 0) return null;
   const foreign = foreignBuckets(action.owned, action.recentlyLost);
   if (foreign.length === 0) return null;
-  return [
-    ...VERSIONS.map(
-      (version) =>
-        `meta protocol ${version === 4 ? "ip" : "ip6"} ${hash(version, action)} ${ranges(foreign)} counter drop`,
-    ),
-    "accept",
-  ];
+  return VERSIONS.map(
+    (version) =>
+      `meta protocol ${version === 4 ? "ip" : "ip6"} ${hash(version, action)} ${ranges(foreign)} counter drop`,
+  );
 }
 
 function hash(version: Version, { affinity, seed }: Share): string {

@@ -123,8 +123,8 @@ export function rulesetOf(
   chains.set("inet output", outputLines(plan, delivery));
   chains.set("arp output", arpLines(plan, delivery));
   const coldFallback =
-    plan.isMember && !plan.isDefaultHost && !plan.wasDefaultHost ? "meta l4proto { tcp, udp } counter drop" : "accept";
-  chains.set("netdev pass", ["accept"]);
+    plan.isMember && !plan.isDefaultHost && !plan.wasDefaultHost ? "meta l4proto { tcp, udp } counter drop" : "return";
+  chains.set("netdev pass", []);
   for (const [name, lines] of dispatchChains(
     "netdev",
     by("cold", (number, rule) => (coldLines(rule) === null ? "pass" : `cold_${number}`), coldFallback),
