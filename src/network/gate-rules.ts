@@ -1,6 +1,6 @@
 import { addressBytes } from "../model/addresses.ts";
 import type { SlotFamily } from "./lease-slots.ts";
-import { armedSlots, pointedSlots, slotLines } from "./lease-slots.ts";
+import { SlotBatches, slotLines } from "./lease-slots.ts";
 import { replaceBatch } from "./nftables-batch.ts";
 import { chain, hook } from "./ruleset-text.ts";
 
@@ -67,13 +67,8 @@ export function removeText(table: string): string {
 }
 
 /** For {@link NftablesSocket}: what is done several times a second. */
-export function armBatch(table: string, slot: number, timeoutMs: number): Buffer {
-  return replaceBatch(armedSlots(FAMILIES, table, slot, timeoutMs));
-}
-
-/** For {@link NftablesSocket}. */
-export function pointBatch(table: string, slot: number): Buffer {
-  return replaceBatch(pointedSlots(FAMILIES, table, slot));
+export function slotBatches(table: string): SlotBatches {
+  return new SlotBatches(FAMILIES, table);
 }
 
 /** For {@link NftablesSocket}. */

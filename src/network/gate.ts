@@ -1,16 +1,8 @@
 import { normalizeAddress } from "../model/addresses.ts";
-import {
-  armBatch,
-  closeBatch,
-  clusteredText,
-  installText,
-  ownBatch,
-  ownText,
-  pointBatch,
-  removeText,
-} from "./gate-rules.ts";
+import { closeBatch, clusteredText, installText, ownBatch, ownText, removeText, slotBatches } from "./gate-rules.ts";
 import type { GateState } from "./gate-state.ts";
 import { parseGateState } from "./gate-state.ts";
+import type { SlotBatches } from "./lease-slots.ts";
 import { NftablesSocket } from "./nftables-batch.ts";
 import type { Nftables } from "./nftables.ts";
 
@@ -28,15 +20,14 @@ export class KernelGate {
   readonly #table: string;
   /** Opened when it is needed for the first time. */
   #socket: NftablesSocket | null = null;
-  /** What arms a slot and what points at it is always the same, and is needed several times a second. */
-  readonly #armBatches = new Map<number, { readonly timeoutMs: number; readonly batch: Buffer }>();
-  readonly #pointBatches = new Map<number, Buffer>();
+  readonly #slots: SlotBatches;
   #clustered: readonly string[] = [];
   #owned: readonly string[] = [];
 
   constructor(nftables: Nftables, table: string) {
     this.#nftables = nftables;
     this.#table = table;
+    this.#slots = slotBatches(table);
   }
 
   /**
@@ -71,22 +62,12 @@ export class KernelGate {
 
   /** Puts the slot into the gate with a time-out, whatever it held before. */
   arm(slot: number, timeoutMs: number): void {
-    let known = this.#armBatches.get(slot);
-    if (known?.timeoutMs !== timeoutMs) {
-      known = { timeoutMs, batch: armBatch(this.#table, slot, timeoutMs) };
-      this.#armBatches.set(slot, known);
-    }
-    this.#run(known.batch);
+    this.#run(this.#slots.arm(slot, timeoutMs));
   }
 
   /** From now on this slot alone decides. */
   point(slot: number): void {
-    let batch = this.#pointBatches.get(slot);
-    if (batch === undefined) {
-      batch = pointBatch(this.#table, slot);
-      this.#pointBatches.set(slot, batch);
-    }
-    this.#run(batch);
+    this.#run(this.#slots.point(slot));
   }
 
   close(): void {

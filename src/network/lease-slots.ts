@@ -1,4 +1,5 @@
 import { MusterError } from "../model/errors.ts";
+import { replaceBatch } from "./nftables-batch.ts";
 import type { SetContent } from "./nftables-batch.ts";
 
 /**
@@ -54,16 +55,40 @@ export function slotLines({ key }: SlotFamily, open: string): string[] {
   ];
 }
 
+/** The transactions for the slots of one table. They are needed several times a second, so each is made once. */
+export class SlotBatches {
+  readonly #families: readonly SlotFamily[];
+  readonly #table: string;
+  readonly #arming = new Map<number, { readonly timeoutMs: number; readonly batch: Buffer }>();
+  readonly #pointing = new Map<number, Buffer>();
+
+  constructor(families: readonly SlotFamily[], table: string) {
+    this.#families = families;
+    this.#table = table;
+  }
+
+  /** @throws MusterError MUSTER_PROPERTY_RANGE */
+  arm(slot: number, timeoutMs: number): Buffer {
+    const known = this.#arming.get(slot);
+    if (known?.timeoutMs === timeoutMs) return known.batch;
+    const batch = replaceBatch(armedSlots(this.#families, this.#table, slot, timeoutMs));
+    this.#arming.set(slot, { timeoutMs, batch });
+    return batch;
+  }
+
+  /** @throws MusterError MUSTER_PROPERTY_RANGE */
+  point(slot: number): Buffer {
+    const batch = this.#pointing.get(slot) ?? replaceBatch(pointedSlots(this.#families, this.#table, slot));
+    this.#pointing.set(slot, batch);
+    return batch;
+  }
+}
+
 /**
- * For {@link replaceBatch}. Emptied and filled in one transaction: a plain `add` would not prolong an element that is
+ * Emptied and filled in one transaction: a plain `add` would not prolong an element that is
  * there (reference: NLB data plane 3.3).
  */
-export function armedSlots(
-  families: readonly SlotFamily[],
-  table: string,
-  slot: number,
-  timeoutMs: number,
-): SetContent[] {
+function armedSlots(families: readonly SlotFamily[], table: string, slot: number, timeoutMs: number): SetContent[] {
   checkSlot(slot);
   checkTimeout(timeoutMs);
   return families.map(({ name, values }) => ({
@@ -74,8 +99,8 @@ export function armedSlots(
   }));
 }
 
-/** The map that leads to a slot, for {@link replaceBatch}. */
-export function pointedSlots(families: readonly SlotFamily[], table: string, slot: number): SetContent[] {
+/** The map that leads to a slot. */
+function pointedSlots(families: readonly SlotFamily[], table: string, slot: number): SetContent[] {
   checkSlot(slot);
   return families.map(({ name, values }) => ({
     family: name,

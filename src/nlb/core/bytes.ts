@@ -23,6 +23,8 @@ export class ByteWriter {
   }
 }
 
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
 /** Thrown by {@link ByteReader} alone, and never beyond the decoders. */
 export class Malformed extends Error {}
 
@@ -37,7 +39,7 @@ export class ByteReader {
   /** @throws Malformed when the bytes end before */
   number(length: number): number {
     let value = 0;
-    for (const byte of this.raw(length)) value = value * 256 + byte;
+    for (let at = this.#take(length); at < this.#offset; at++) value = value * 256 + this.#bytes[at]!;
     return value;
   }
 
@@ -49,18 +51,24 @@ export class ByteReader {
   }
 
   digest(): string {
-    return Array.from(this.raw(8), (byte) => byte.toString(16).padStart(2, "0")).join("");
+    let digest = "";
+    for (let at = this.#take(8); at < this.#offset; at++) digest += HEX[this.#bytes[at]!]!;
+    return digest;
   }
 
   raw(length: number): Uint8Array {
-    if (this.#offset + length > this.#bytes.length) throw new Malformed("too short");
-    const part = this.#bytes.subarray(this.#offset, this.#offset + length);
-    this.#offset += length;
-    return part;
+    return this.#bytes.subarray(this.#take(length), this.#offset);
   }
 
   /** @throws Malformed when something is left */
   end(): void {
     if (this.#offset !== this.#bytes.length) throw new Malformed("too long");
+  }
+
+  /** @returns where so many bytes begin. A view of them would cost more than reading them */
+  #take(length: number): number {
+    if (this.#offset + length > this.#bytes.length) throw new Malformed("too short");
+    this.#offset += length;
+    return this.#offset - length;
   }
 }

@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
-import { armedSlots, closeSlots, pointedSlots } from "../../network/lease-slots.ts";
-import { NftablesSocket, replaceBatch } from "../../network/nftables-batch.ts";
+import { closeSlots, SlotBatches } from "../../network/lease-slots.ts";
+import { NftablesSocket } from "../../network/nftables-batch.ts";
 import type { Nftables } from "../../network/nftables.ts";
 import type { FilterLeftover, FilterPlan, LeaseOrder } from "../core/filter-contract.ts";
 import type { AffinityEntry, KernelFilter, TakenCounts } from "./contract.ts";
@@ -27,6 +27,7 @@ export class NftFilter implements KernelFilter {
   readonly #table: string;
   readonly #delivery: Delivery;
   readonly #incarnation: number;
+  readonly #slots: SlotBatches;
   /** Numbers of rules, for the names of their chains. */
   readonly #numbers = new Map<string, number>();
   #openSocket: NftablesSocket | null = null;
@@ -41,6 +42,7 @@ export class NftFilter implements KernelFilter {
     this.#delivery = delivery;
     this.#table = filterTable(delivery.adapter);
     this.#incarnation = incarnation;
+    this.#slots = new SlotBatches([LEASE_FAMILY], this.#table);
   }
 
   leftover(): FilterLeftover {
@@ -102,13 +104,11 @@ export class NftFilter implements KernelFilter {
   }
 
   lease(order: LeaseOrder): void {
-    const families = [LEASE_FAMILY];
     // A new life closes what a former one left, if there is anything.
     if (this.#plan === null && order.do === "close" && !this.#isThere()) return;
-    if (order.do === "arm")
-      this.#socket.run(replaceBatch(armedSlots(families, this.#table, order.slot, order.lengthMs)));
-    else if (order.do === "point") this.#socket.run(replaceBatch(pointedSlots(families, this.#table, order.slot)));
-    else this.#nftables.run(closeSlots(families, this.#table));
+    if (order.do === "arm") this.#socket.run(this.#slots.arm(order.slot, order.lengthMs));
+    else if (order.do === "point") this.#socket.run(this.#slots.point(order.slot));
+    else this.#nftables.run(closeSlots([LEASE_FAMILY], this.#table));
   }
 
   taken(): TakenCounts {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { armBatch, pointBatch } from "../../../src/network/gate-rules.ts";
+import { slotBatches } from "../../../src/network/gate-rules.ts";
 
 /** What `nft -f` sends for the same commands, but for the numbers of sets inside a transaction, which are left out. */
 
@@ -21,7 +21,7 @@ function messagesOf(batch: Buffer): { type: number; flags: number; body: Buffer 
 }
 
 test("arming a slot empties and fills it in both tables, between the marks of a transaction", () => {
-  const messages = messagesOf(armBatch("muster_x", 3, 750));
+  const messages = messagesOf(slotBatches("muster_x").arm(3, 750));
   assert.deepEqual(
     messages.map(({ type, flags }) => [type, flags]),
     [
@@ -46,7 +46,7 @@ test("arming a slot empties and fills it in both tables, between the marks of a 
 });
 
 test("pointing leads to the chain of one slot", () => {
-  const [, , map] = messagesOf(pointBatch("muster_x", 5));
+  const [, , map] = messagesOf(slotBatches("muster_x").point(5));
   const text = map!.body.toString("latin1");
   assert.ok(text.includes("pointed\0") && text.includes("slot5\0"));
   assert.ok(map!.body.toString("hex").includes("fffffffc"));
