@@ -1,6 +1,5 @@
 import { addressBytes } from "../../model/addresses.ts";
 import type { FilterPlan } from "../core/filter-contract.ts";
-import { familiesOf } from "./dispatch.ts";
 
 /**
  * How frames for the virtual addresses get to every host (reference: NLB data plane 2): each
@@ -49,23 +48,9 @@ export function outputLines(
     });
 }
 
-/**
- * TCP takes only what the adapter says is for this host; and what is certainly another host's goes no further.
- * Fragments do: only the first has ports, and the kernel would wait for it with the others for half a minute.
- *
- * @param decides false = that was decided before
- */
-export function ingressLines(plan: FilterPlan, decides: boolean): readonly string[] {
-  const cold = !decides
-    ? []
-    : familiesOf(plan).map(({ header, addresses }) => {
-        const whole = header === "ip" ? "ip frag-off & 0x3fff == 0" : "exthdr frag missing";
-        return `${header} daddr { ${addresses.join(", ")} } ${whole} jump cold`;
-      });
-  // Last, because most frames are another host's and end before it.
-  return plan.operationMode === "windowsUnicast"
-    ? cold
-    : [...cold, `ether daddr ${plan.hardwareAddress} meta pkttype set host`];
+/** TCP takes only what the adapter says is for this host. */
+export function ingressLines({ operationMode, hardwareAddress }: FilterPlan): readonly string[] {
+  return operationMode === "windowsUnicast" ? [] : [`ether daddr ${hardwareAddress} meta pkttype set host`];
 }
 
 /** Under which address frames leave in `windowsUnicast`: a chain of the hook egress. */

@@ -39,12 +39,14 @@ function portLines({ plan, numberOf, target }: Dispatch, virtualAddress: string 
     const rules = plan.rules.filter(
       (rule) => rule.virtualAddress === virtualAddress && (rule.protocol === "both" || rule.protocol === protocol),
     );
-    const elements = rules.map((rule) => {
-      const ports = rule.startPort === rule.endPort ? rule.startPort : `${rule.startPort}-${rule.endPort}`;
-      return `${ports} : goto ${target(numberOf(rule.key), rule)}`;
-    });
+    const elements = rules.map((rule) => `${portsOf(rule)} : goto ${target(numberOf(rule.key), rule)}`);
     return elements.length === 0 ? [] : [`meta l4proto ${protocol} th dport vmap { ${elements.join(", ")} }`];
   });
+}
+
+/** `80`, or `8000-8010`. */
+export function portsOf({ startPort, endPort }: FilterRule): string {
+  return startPort === endPort ? String(startPort) : `${startPort}-${endPort}`;
 }
 
 /** The virtual addresses of each family that has any. */

@@ -59,19 +59,15 @@ export function affinitySets(
 }
 
 /**
- * What is certainly another host's; null = nothing can be told from the packet alone. Fragments are for connection
- * tracking.
+ * How a packet of the rule is told to be certainly another host's. Empty = all of them are; null = nothing can be told
+ * from the packet alone.
  */
-export function coldLines({ action }: FilterRule): readonly string[] | null {
-  if (action.kind === "drop") return ["counter drop"];
-  if (action.kind === "whole") return action.accepts || action.wasMine ? null : ["counter drop"];
+export function foreignTest({ action }: FilterRule, version: Version): string | null {
+  if (action.kind === "drop") return "";
+  if (action.kind === "whole") return action.accepts || action.wasMine ? null : "";
   if (action.extendedAffinityMs > 0) return null;
   const foreign = foreignBuckets(action.owned, action.recentlyLost);
-  if (foreign.length === 0) return null;
-  return VERSIONS.map(
-    (version) =>
-      `meta protocol ${version === 4 ? "ip" : "ip6"} ${hash(version, action)} ${ranges(foreign)} counter drop`,
-  );
+  return foreign.length === 0 ? null : `${hash(version, action)} ${ranges(foreign)}`;
 }
 
 function hash(version: Version, { affinity, seed }: Share): string {

@@ -6,7 +6,8 @@ import type { Delivery } from "./delivery.ts";
 import { arpLines, ingressLines, maskLines, outputLines } from "./delivery.ts";
 import type { Dispatch } from "./dispatch.ts";
 import { dispatchChains, familiesOf } from "./dispatch.ts";
-import { affinitySets, coldLines, mineLines, numberSet, ruleLines } from "./rule-lines.ts";
+import { earlyDropOf } from "./early-drop.ts";
+import { affinitySets, mineLines, numberSet, ruleLines } from "./rule-lines.ts";
 
 /**
  * What the kernel of one host has, as nftables: pure. Three tables of one name, for an adapter.
@@ -122,15 +123,10 @@ export function rulesetOf(
   chains.set("inet prerouting", preroutingLines(plan, delivery, decides));
   chains.set("inet output", outputLines(plan, delivery));
   chains.set("arp output", arpLines(plan, delivery));
-  const coldFallback =
-    plan.isMember && !plan.isDefaultHost && !plan.wasDefaultHost ? "meta l4proto { tcp, udp } counter drop" : "return";
-  chains.set("netdev pass", []);
-  for (const [name, lines] of dispatchChains(
-    "netdev",
-    by("cold", (number, rule) => (coldLines(rule) === null ? "pass" : `cold_${number}`), coldFallback),
-  ))
-    chains.set(name, lines);
-  chains.set("netdev ingress", ingressLines(plan, decides));
+  const early = decides ? earlyDropOf(plan, numberOf) : null;
+  for (const [name, lines] of early?.chains ?? []) chains.set(name, lines);
+  // Most frames are another host's, so that is tested first.
+  chains.set("netdev ingress", [...(early?.lines ?? []), ...ingressLines(plan)]);
   const mask = maskLines(plan);
   if (mask.length > 0) chains.set("netdev egress", mask);
   return { chains, kept };
@@ -149,8 +145,6 @@ function addRule(
   const { action } = rule;
   if (action.kind === "share" && action.extendedAffinityMs > 0)
     chains.set(`inet stay_${number}`, [...numberSet(rule, number), "accept"]);
-  const cold = coldLines(rule);
-  if (cold !== null) chains.set(`netdev cold_${number}`, cold);
 }
 
 /** TCP that is not a new connection, when its connection is open here. */

@@ -57,9 +57,11 @@ function anAction(chance: Chance): FilterAction {
 
 function aPlan(chance: Chance): FilterPlan {
   const rules: FilterRule[] = [];
-  for (const address of [null, ...VIRTUAL]) {
+  // nftables has another form for a few rules of all addresses.
+  const isPlain = chance.yes;
+  for (const address of isPlain ? [null] : [null, ...VIRTUAL]) {
     let port = chance.below(50);
-    for (let count = chance.below(address === null ? 12 : 4); count > 0; count--) {
+    for (let count = chance.below(address !== null || isPlain ? 5 : 12); count > 0; count--) {
       const end = port + chance.below(20);
       rules.push(rule(`${address} ${port}`, [port, end], chance.of(["tcp", "udp", "both"]), anAction(chance), address));
       port = end + 1 + chance.below(20);
