@@ -4,7 +4,6 @@ import { invalid } from "../../model/errors.ts";
 import {
   clusterProperties,
   groupProperties,
-  groupSetProperties,
   networkProperties,
   nodeProperties,
   resourceProperties,
@@ -17,6 +16,7 @@ import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
 import {
   changedProperties,
   changing,
@@ -68,6 +68,7 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
       ),
       ...roles.flatMap(ofRole),
       ...roles.flatMap((role) => ofResources(state, is, role)),
+      ...leavingOrders(is, wanted, deletes),
       ...orders.flatMap(ofOrder),
       // Now all that can be waited for is there.
       ...roles.flatMap(startOrderOfRole),
@@ -260,27 +261,9 @@ function setResource(state: ClusterState, name: string, is: ResourceDocument, wa
   } as Command);
 }
 
-function ofOrder({ name, is, wanted }: Pair<NonNullable<ClusterDocument["orders"]>[string]>): Command[] {
-  const changed = changedProperties(groupSetProperties, is?.properties, wanted.properties);
-  const groups = sorted(wanted.roles);
-  if (is === undefined)
-    return [{ verb: "groupset.create", name, groups, ...(changed === undefined ? {} : { properties: changed }) }];
-  return changing({
-    verb: "groupset.set",
-    set: name,
-    groups: unless(sorted(is.roles), groups),
-    properties: changed,
-  } as Command);
-}
-
 function startOrderOfRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
   const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
   return startsAfter === undefined ? [] : [{ verb: "group.set", group: name, startsAfter }];
-}
-
-function startOrderOfOrder({ name, is, wanted }: Pair<NonNullable<ClusterDocument["orders"]>[string]>): Command[] {
-  const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
-  return startsAfter === undefined ? [] : [{ verb: "groupset.set", set: name, startsAfter }];
 }
 
 function ofRule({ name, is, wanted }: Pair<NonNullable<ClusterDocument["rules"]>[string]>): Command[] {

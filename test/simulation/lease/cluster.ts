@@ -45,6 +45,9 @@ interface Service {
   acceptedAtMs: number;
 }
 
+/** Some ticks take up to so long, which is more than a short lease. */
+const LATE_MS = 400;
+
 export class LeaseCluster {
   readonly scheduler = new Scheduler();
   readonly random: Random;
@@ -58,6 +61,8 @@ export class LeaseCluster {
   readonly lagMs = new Map<number, number>();
   delayMaxMs = 5;
   lossChance = 0;
+  isPeace = false;
+  readonly #lateUntilMs = new Map<number, number>();
   pauseChance = 0;
   pauseMaxMs = 0;
   favourite: Thread["favourite"] = null;
@@ -252,12 +257,20 @@ export class LeaseCluster {
       if (life.self.node === machine.node) continue;
       for (let copies = this.random.chance(0.05) ? 2 : 1; copies > 0; copies--) {
         if (this.random.chance(this.lossChance)) continue;
-        const late = this.random.chance(0.02) ? 400 : 0;
+        const late = this.random.chance(0.02) && this.#mayBeLate(life.self.node) ? LATE_MS : 0;
         this.scheduler.after(this.random.next() * (this.delayMaxMs + late), () => {
           if (!this.isCut(machine.node, life.self.node)) life.workerThread.run(life.worker.tick(tick));
         });
       }
     }
+  }
+
+  /** In peace, a gate must outlast one tick that is as good as lost. Two of them and new terms can close it. */
+  #mayBeLate(node: number): boolean {
+    const { nowMs } = this.scheduler;
+    if (this.isPeace && nowMs < (this.#lateUntilMs.get(node) ?? 0)) return false;
+    this.#lateUntilMs.set(node, nowMs + LATE_MS);
+    return true;
   }
 
   /** First in first out; lost where there is no way. What arrives is a program of the main thread. */

@@ -61,6 +61,17 @@ test("a cluster that is made from the document of another one has the same docum
   assert.ok(roles > WORLDS, `${roles} roles`);
 });
 
+test("roles change places between orders, also from one that is deleted", () => {
+  const driver = Driver.started(1);
+  for (const [name, role] of Object.entries({ first: "a", second: "b", old: "c" })) {
+    driver.role(role);
+    driver.do({ verb: "groupset.create", name, groups: [role] });
+  }
+  const orders = { first: { roles: ["b", "c"] }, second: { roles: ["a"] } };
+  assert.deepEqual(apply(driver, { ...describeDocument(driver.state), orders }, true), []);
+  assert.deepEqual(describeDocument(driver.state).orders, orders);
+});
+
 test("what a document does not have stays: a file with one role takes no witness and no settings away", () => {
   const driver = Driver.started(3);
   driver.role("web");

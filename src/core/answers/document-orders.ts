@@ -1,0 +1,38 @@
+import type { ClusterDocument, OrderDocument } from "../../model/cluster-document.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { groupSetProperties } from "../../model/properties.ts";
+import { foldName } from "../state/order.ts";
+import { changedProperties, changing, sorted, unless } from "./document-values.ts";
+import type { Pair } from "./document-values.ts";
+
+/** The commands for the section `orders` of a document. */
+
+/** A role is in one order at most, so it leaves that before it comes to another. */
+export function leavingOrders(is: ClusterDocument, { orders = {} }: ClusterDocument, deletes: boolean): Command[] {
+  const wanted = Object.entries(orders).map(([name, { roles }]) => [foldName(name), sorted(roles)] as const);
+  const orderOf = new Map(wanted.flatMap(([name, roles]) => roles.map((role) => [foldName(role), name] as const)));
+  return Object.entries(is.orders ?? {}).flatMap(([set, { roles }]): Command[] => {
+    const own = foldName(set);
+    const groups = sorted(roles).filter((role) => (orderOf.get(foldName(role)) ?? own) === own);
+    const mayChange = deletes || wanted.some(([name]) => name === own);
+    return mayChange && groups.length < sorted(roles).length ? [{ verb: "groupset.set", set, groups }] : [];
+  });
+}
+
+export function ofOrder({ name, is, wanted }: Pair<OrderDocument>): Command[] {
+  const changed = changedProperties(groupSetProperties, is?.properties, wanted.properties);
+  const groups = sorted(wanted.roles);
+  if (is === undefined)
+    return [{ verb: "groupset.create", name, groups, ...(changed === undefined ? {} : { properties: changed }) }];
+  return changing({
+    verb: "groupset.set",
+    set: name,
+    groups: unless(sorted(is.roles), groups),
+    properties: changed,
+  } as Command);
+}
+
+export function startOrderOfOrder({ name, is, wanted }: Pair<OrderDocument>): Command[] {
+  const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
+  return startsAfter === undefined ? [] : [{ verb: "groupset.set", set: name, startsAfter }];
+}
