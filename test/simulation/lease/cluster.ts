@@ -45,9 +45,6 @@ interface Service {
   acceptedAtMs: number;
 }
 
-/** Some ticks take up to so long, which is more than a short lease. */
-const LATE_MS = 400;
-
 export class LeaseCluster {
   readonly scheduler = new Scheduler();
   readonly random: Random;
@@ -61,8 +58,6 @@ export class LeaseCluster {
   readonly lagMs = new Map<number, number>();
   delayMaxMs = 5;
   lossChance = 0;
-  isPeace = false;
-  readonly #lateUntilMs = new Map<number, number>();
   pauseChance = 0;
   pauseMaxMs = 0;
   favourite: Thread["favourite"] = null;
@@ -257,20 +252,12 @@ export class LeaseCluster {
       if (life.self.node === machine.node) continue;
       for (let copies = this.random.chance(0.05) ? 2 : 1; copies > 0; copies--) {
         if (this.random.chance(this.lossChance)) continue;
-        const late = this.random.chance(0.02) && this.#mayBeLate(life.self.node) ? LATE_MS : 0;
+        const late = this.random.chance(0.02) ? 400 : 0;
         this.scheduler.after(this.random.next() * (this.delayMaxMs + late), () => {
           if (!this.isCut(machine.node, life.self.node)) life.workerThread.run(life.worker.tick(tick));
         });
       }
     }
-  }
-
-  /** In peace, a gate must outlast one tick that is as good as lost. Two of them and new terms can close it. */
-  #mayBeLate(node: number): boolean {
-    const { nowMs } = this.scheduler;
-    if (this.isPeace && nowMs < (this.#lateUntilMs.get(node) ?? 0)) return false;
-    this.#lateUntilMs.set(node, nowMs + LATE_MS);
-    return true;
   }
 
   /** First in first out; lost where there is no way. What arrives is a program of the main thread. */
@@ -289,12 +276,13 @@ export class LeaseCluster {
   /** The worker says when its next beat is. That changes with the terms, with what is owned, and with each tick. */
   #ticking(machine: Machine, life: Life): { follow(): void; restart(): void } {
     let lastMs = 0;
+    let lateMs = 0;
     let timer = 0;
     const follow = (): void => {
       const own = ++timer;
       const { nowMs } = machine.clock;
       const waitMs = Math.max(1, life.worker.nextBeatAtMs(lastMs, nowMs) - nowMs);
-      this.scheduler.after(machine.clock.realMs(waitMs) + this.random.next(), () => {
+      this.scheduler.after(machine.clock.realMs(waitMs) + lateMs, () => {
         if (machine.life !== life || own !== timer) return;
         restart();
         if (life.workerThread.idle) life.workerThread.run(life.worker.timer());
@@ -302,6 +290,7 @@ export class LeaseCluster {
     };
     const restart = (): void => {
       lastMs = machine.clock.nowMs;
+      lateMs = this.random.next();
       follow();
     };
     restart();

@@ -196,7 +196,6 @@ function freeze(cluster: LeaseCluster): void {
 }
 
 function calm(cluster: LeaseCluster): void {
-  cluster.isPeace = true;
   cluster.delayMaxMs = 4;
   cluster.lossChance = 0;
   cluster.pauseChance = 0;

@@ -206,8 +206,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await until("the gate to open", () => isOpen(1));
     await sleep(300);
     const excluded = { epoch: 6, excluded: [1], weights };
-    type Accepted = { fromMs: number; holds: Hold[]; nowMs: number };
-    const accepted = await nodes[1]!.ask<Accepted>("accept", excluded);
+    const accepted = await nodes[1]!.ask<{ holds: Hold[]; nowMs: number }>("accept", excluded);
     const [hold] = accepted.holds;
     assert.equal(hold?.node, 1);
     assert.ok(hold.leaseMs > 0 && hold.leaseMs <= PARAMETERS.holdMs, `${hold.leaseMs}`);
@@ -217,12 +216,12 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await nodes[2]!.ask("accept", excluded);
     await until("node 1 to lose its majority", async () => !(await isOpen(1)));
     // After the exclusion no echo is given: what is left only shrinks.
-    const again = await nodes[1]!.ask<Accepted>("accept", { ...excluded, epoch: 7 });
-    const leftAfter = (elapsedMs: number): number => Math.max(0, hold.leaseMs - elapsedMs);
-    // Each was worked out at some moment between its two times.
-    const [least, most] = [leftAfter(again.nowMs - accepted.fromMs), leftAfter(again.fromMs - accepted.nowMs)];
-    const { leaseMs } = again.holds[0]!;
-    assert.ok(leaseMs >= least - 2 && leaseMs <= most + 2, `${leaseMs} ms, and not ${least} to ${most}`);
+    const again = await nodes[1]!.ask<{ holds: Hold[]; nowMs: number }>("accept", { ...excluded, epoch: 7 });
+    const elapsedMs = again.nowMs - accepted.nowMs;
+    assert.ok(
+      Math.abs(again.holds[0]!.leaseMs - Math.max(0, hold.leaseMs - elapsedMs)) <= 2,
+      `${again.holds[0]!.leaseMs} after ${elapsedMs} ms, ${hold.leaseMs} before`,
+    );
   });
 
   test("what was never echoed is held from the start of the process", async () => {

@@ -33,11 +33,7 @@ serve({
     await host.start();
   },
   active: (view: ActiveView) => theHost().activeDelivered(view),
-  accept: (install: AcceptedInstall) => ({
-    fromMs: monotonicMs(),
-    holds: theHost().accept(install),
-    nowMs: monotonicMs(),
-  }),
+  accept: (install: AcceptedInstall) => ({ holds: theHost().accept(install), nowMs: monotonicMs() }),
   own: (addresses: string[]) => theHost().ownAddresses(addresses),
   setClustered: (addresses: string[]) => theHost().setClustered(addresses),
   status: () => theHost().status(),
