@@ -14,7 +14,7 @@ export interface EarlyDrop {
   readonly chains: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Every host tests every frame, and up to so many rules, a line for each is faster than a look-up and two jumps. */
+/** With two rules, a line for each was faster than a look-up and two jumps. Each further line costs every frame. */
 const IN_A_ROW_MAX = 4;
 
 const HEADERS = {
