@@ -6,7 +6,7 @@ import { standardNetworks } from "../src/lab/plan.ts";
 import { activityOf, sumOf } from "../test/lab/support/activity.ts";
 import type { HostActivity } from "../test/lab/support/activity.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
-import { bareStore, ETCD_STORE, musterStore, stateFile } from "./database/stores.ts";
+import { ETCD_STORE, musterStore, stateFile } from "./database/stores.ts";
 import type { Store } from "./database/stores.ts";
 import { earlierBuild, THIS_BUILD } from "./support/builds.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
@@ -59,7 +59,7 @@ interface ProcessorTime {
 needRoot();
 const options = readOptions();
 const byRequests = musterStore(THIS_BUILD, "requests");
-const known = [musterStore(THIS_BUILD, "writer"), byRequests, ETCD_STORE, bareStore("design"), bareStore("node")];
+const known = [musterStore(THIS_BUILD, "writer"), byRequests, ETCD_STORE];
 const wanted = chosen(
   known.map(({ name }) => name),
   options.only,

@@ -12,7 +12,7 @@ export const KINDS = {
   bytes: { text: "files of 1 MiB", unit: "MiB/s" },
 } as const;
 export type Kind = keyof typeof KINDS;
-export type Contender = "3 hosts" | "one server" | "floor" | "tracking floor" | "haproxy" | "nginx";
+export type Contender = "3 hosts" | "one server" | "haproxy" | "nginx";
 
 /** One run of the client against one contender. */
 export interface Turn {
@@ -57,8 +57,6 @@ export function figuresOf(turns: readonly Turn[], earlier: Measured | null): { r
         );
       }
       if (kind !== "new") continue;
-      const floors = now.contenders.filter((name) => name.endsWith("floor"));
-      for (const name of floors) row(`${name} to haproxy`, "", now.ratio(name, "haproxy"));
       row("processor time with one server", "µs", now.costUs("one server"));
       for (const name of now.contenders)
         if (name !== "one server") row(`time added by ${name}`, "µs", now.addedUs(name));
@@ -71,7 +69,6 @@ export function figuresOf(turns: readonly Turn[], earlier: Measured | null): { r
       // Noise can make the earlier build seem to add nothing, and then there is no ratio.
       const toEarlier = (name: Contender): number =>
         before.addedPart("3 hosts") > 0 ? now.addedPart(name) / before.addedPart("3 hosts") : Number.NaN;
-      for (const name of floors) row(`time added by ${name}, to that of ${earlier.name}`, "", toEarlier(name));
       goals.push(goal(`${title}, added processor time, to that of ${earlier.name}`, toEarlier("3 hosts"), "<= 0.5"));
     }
   const errors = sum([...turns, ...(earlier?.turns ?? [])].map((turn) => turn.errors));

@@ -8,7 +8,6 @@ import type { Balanced } from "../test/nlb/support/balanced.ts";
 import { whenInterrupted } from "../test/support/interrupted.ts";
 import { ENGINES } from "./nlb-figures.ts";
 import type { Contender, Engine, Kind, Turn } from "./nlb-figures.ts";
-import { compileBpf } from "./support/bpf.ts";
 import { processorWatch } from "./support/cost.ts";
 import { talk } from "./support/options.ts";
 
@@ -26,7 +25,6 @@ const NGINX_PORT = 92;
 const FILE_BYTES = 1_048_576;
 const STREAM_MODULE = "/usr/lib/nginx/modules/ngx_stream_module.so";
 const START_LIMIT_MS = 15_000;
-const FLOOR = { address: "10.77.0.101", hardwareAddress: "02:bf:0a:4d:00:65" } as const;
 /** The kernel carries a packet to its receivers on the sender's time, so a single thread would be the limit. */
 const CLIENT_THREADS = Math.min(8, availableParallelism());
 /** The children of kthreadd. */
@@ -42,7 +40,6 @@ export class Stage {
   readonly #children: ChildProcess[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), "muster-nlb-bench-"));
   readonly #forget = whenInterrupted(() => this.close());
-  #engine: Engine = "nftables";
 
   /** @param withPeers false = only the hosts and one server are measured */
   constructor(cluster: Balanced, virtual: string, withPeers: boolean) {
@@ -50,8 +47,6 @@ export class Stage {
     this.#services = HOSTS.flatMap((number) => cluster.processes(number));
     const dispatcher = cluster.lab.machine(DISPATCHER).address;
     const peers = [
-      ["floor", `${FLOOR.address}:${WEB_PORT}`],
-      ["tracking floor", `${FLOOR.address}:${WEB_PORT}`],
       ["haproxy", `${dispatcher}:${HAPROXY_PORT}`],
       ...(existsSync(STREAM_MODULE) ? [["nginx", `${dispatcher}:${NGINX_PORT}`] as const] : []),
     ] as const;
@@ -67,9 +62,8 @@ export class Stage {
     lab.on(clientNumber, ["sysctl", "-qw", "net.ipv4.ip_local_port_range=1024 65000"]);
     lab.on(DISPATCHER, ["sysctl", "-qw", "net.ipv4.ip_local_port_range=1024 65000"]);
     // Frames for the cluster are for its hosts: an administrator keeps them from the ports of others.
-    this.#flood([DISPATCHER, ...SERVERS, clientNumber], "off");
-    for (const number of SERVERS) lab.on(number, ["ip", "address", "add", `${FLOOR.address}/32`, "dev", "lo"]);
-    lab.on(clientNumber, ["ip", "neighbour", "add", FLOOR.address, "lladdr", FLOOR.hardwareAddress, "dev", "eth0"]);
+    for (const number of [DISPATCHER, ...SERVERS, clientNumber])
+      this.#cluster.onSwitch(["bridge", "link", "set", "dev", `p${number}`, "flood", "off"]);
     writeFileSync(join(this.#directory, "file"), Buffer.alloc(FILE_BYTES, "x"));
     for (const number of [...HOSTS, ...SERVERS])
       this.#nginx(
@@ -94,70 +88,6 @@ export class Stage {
     );
     this.#spawn(DISPATCHER, ["haproxy", "-db", "-q", "-f", configuration]);
     for (const [name, address] of this.#contenders) await this.#answers(name, address);
-  }
-
-  #flood(machines: readonly number[], state: "on" | "off"): void {
-    for (const number of machines)
-      this.#cluster.onSwitch(["bridge", "link", "set", "dev", `p${number}`, "flood", state]);
-  }
-
-  /**
-   * The least that hosts without a dispatcher can cost on this wire. Three servers get every frame, and each has one
-   * rule, which takes a third of them by a hash of the client's port; beside hosts with XDP, a program does that. Both
-   * are gone in the turns of others. Ranges of ports would not do: one client's ports come in order, so that one server
-   * would get dozens of connections in a row, and be woken less often than any clients of a cluster allow.
-   */
-  #onFloor(turn: () => Outcome): Outcome {
-    const { lab } = this.#cluster;
-    const firstOf = (place: number): number => Math.round((256 * place) / SERVERS.length);
-    for (const [place, number] of SERVERS.entries()) this.#giveShare(number, firstOf(place), firstOf(place + 1) - 1);
-    this.#flood(SERVERS, "on");
-    this.#flood(HOSTS, "off");
-    try {
-      return turn();
-    } finally {
-      this.#flood(HOSTS, "on");
-      this.#flood(SERVERS, "off");
-      for (const number of SERVERS) {
-        lab.on(number, ["nft", "delete table netdev floor"]);
-        lab.on(number, ["ip", "link", "set", "eth0", "xdpdrv", "off"]);
-      }
-    }
-  }
-
-  #giveShare(number: number, first: number, last: number): void {
-    const { lab } = this.#cluster;
-    const share = this.#engine === "XDP" ? "" : `jhash th sport mod 256 seed 1 ${first}-${last}`;
-    lab.on(number, [
-      "nft",
-      "add table netdev floor; add chain netdev floor in { type filter hook ingress device eth0 priority 0; }; " +
-        `add rule netdev floor in ${share} meta pkttype set host`,
-    ]);
-    if (this.#engine !== "XDP") return;
-    const object = join(this.#directory, `floor-${number}.o`);
-    if (!existsSync(object))
-      compileBpf(new URL("./nlb-floor.bpf.c", import.meta.url), object, { FIRST: first, LAST: last });
-    lab.on(number, ["ip", "link", "set", "eth0", "xdpdrv", "object", object, "section", "xdp"]);
-  }
-
-  #turn(name: Contender, address: string, kind: Kind, seconds: number): Outcome {
-    const turn = (): Outcome => this.#wrk(address, kind, seconds);
-    if (name === "tracking floor") return this.#onFloor(() => this.#tracking(turn));
-    return name === "floor" ? this.#onFloor(turn) : turn();
-  }
-
-  /** A host that does not know its open connections breaks them whenever its share changes. */
-  #tracking(turn: () => Outcome): Outcome {
-    const onServers = (text: string): void => SERVERS.forEach((number) => this.#cluster.lab.on(number, ["nft", text]));
-    onServers(
-      "add table inet floor; add chain inet floor in { type filter hook prerouting priority 0; }; " +
-        "add rule inet floor in ct state established accept",
-    );
-    try {
-      return turn();
-    } finally {
-      onServers("delete table inet floor");
-    }
   }
 
   #nginx(number: number, server: string, first = ""): void {
@@ -191,7 +121,7 @@ export class Stage {
 
   async #answers(name: Contender, address: string): Promise<void> {
     const deadlineMs = performance.now() + START_LIMIT_MS;
-    while (this.#turn(name, address, "kept", 1).perSecond === 0) {
+    while (this.#wrk(address, "kept", 1).perSecond === 0) {
       if (performance.now() > deadlineMs) throw new Error(`${name} does not answer at ${address}`);
       await sleep(100);
     }
@@ -199,7 +129,6 @@ export class Stage {
 
   /** The hosts filter with this from now on. */
   async #use(name: Engine): Promise<void> {
-    this.#engine = name;
     const engine = name.toLowerCase();
     for (const number of HOSTS) {
       await this.#cluster.api(number).send("PATCH", "/v1/nlb/host", { body: { engine } });
@@ -253,7 +182,7 @@ export class Stage {
         const order = round % 2 === 1 ? this.#contenders : this.#contenders.toReversed();
         for (const kind of kinds)
           for (const [contender, address] of order) {
-            const outcome = this.#turn(contender, address, kind, seconds);
+            const outcome = this.#wrk(address, kind, seconds);
             if (outcome.requests === 0) throw new Error(`${contender}: no request was answered`);
             turns.push({ engine, kind, contender, ...outcome });
           }

@@ -1,8 +1,5 @@
-import { once } from "node:events";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import { LEAN_NODE_OPTIONS } from "../../src/platform/lean-process.ts";
 import { apiOf, formCluster, socketOf, viewOf } from "../failover/muster.ts";
 import type { Build } from "../support/builds.ts";
 import { succeed } from "../support/run.ts";
@@ -24,7 +21,6 @@ const LIMIT_MS = 90_000;
 const TOOL_LIMIT_MS = 15_000;
 const CLIENT_PORT = 2_379;
 const PEER_PORT = 2_380;
-const BARE = fileURLToPath(new URL("./programs/bare.ts", import.meta.url));
 
 export const musterStore = (build: Build, kind: Exclude<Speech, "etcd">): Store => ({
   name: kind === "writer" ? build.name : `${build.name} by requests`,
@@ -43,24 +39,6 @@ export const musterStore = (build: Build, kind: Exclude<Speech, "etcd">): Store 
       body: { operations: [{ operation: "set", key: "bench/0", value: { type: "number", value: 0 } }] },
     });
     return { host: lab.host(orderer!), kind, where: socketOf(lab, orderer!) };
-  },
-});
-
-/** Limits: see programs/bare.ts. */
-export const bareStore = (kind: "node" | "design"): Store => ({
-  name: `bare ${kind}`,
-  setup:
-    "no store, but a limit: three processes of Node that only take updates from writers, pass them on and sync them" +
-    (kind === "design" ? ", with Muster's encryption and its database thread" : ""),
-  async start({ hosts }) {
-    const [first, ...others] = hosts;
-    const where = join(first!.stateDirectory, "bare.sock");
-    for (const host of hosts) {
-      const words = host === first ? [where, ...others.map(addressOf)] : [];
-      const child = host.spawn([process.execPath, ...LEAN_NODE_OPTIONS, BARE, kind, "/var/lib/muster/bare", ...words]);
-      await once(child.stdout!, "data", { signal: AbortSignal.timeout(TOOL_LIMIT_MS) });
-    }
-    return { host: first!, kind: "writer", where };
   },
 });
 

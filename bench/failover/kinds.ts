@@ -1,7 +1,6 @@
 import { PROFILES } from "../../src/model/heartbeat.ts";
 import { THIS_BUILD } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
-import { Bare } from "./bare.ts";
 import { FAULTS } from "./contender.ts";
 import type { ContenderKind } from "./contender.ts";
 import { Keepalived } from "./keepalived.ts";
@@ -39,13 +38,6 @@ export const KINDS: readonly ContenderKind[] = [
     },
     { profile: "fast", isServedByAddressOnly: true, build: THIS_BUILD },
   ),
-  {
-    name: "bare fast",
-    setup: "no cluster, but a limit: corosync as in Muster fast, and the steps of a failover with nothing in them",
-    faults: ["node killed", "link cut", "service crashed"],
-    hasCost: false,
-    make: (lab) => new Bare(lab, PROFILES.fast),
-  },
   {
     name: `pacemaker token ${PROFILES.fast}`,
     setup: `Pacemaker with the token and link timers of Muster fast; monitors every second`,

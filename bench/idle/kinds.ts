@@ -1,19 +1,14 @@
 import type { Lab } from "../../src/lab/lab.ts";
-import { LeaseLengths } from "../../src/lease/rules/lengths.ts";
-import { TickPace } from "../../src/lease/rules/pace.ts";
-import { leaseParameters } from "../../src/lease/rules/parameters.ts";
 import { PROFILES } from "../../src/model/heartbeat.ts";
-import { tokenTimes } from "../../src/service/token-times.ts";
 import { ETCD_STORE } from "../database/stores.ts";
 import { Keepalived } from "../failover/keepalived.ts";
 import { formCluster, muster } from "../failover/muster.ts";
 import { Pacemaker } from "../failover/pacemaker.ts";
 import { ADDRESS, PORT, SERVER } from "../failover/role.ts";
-import { bareProgram, startCorosync } from "../support/bare.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
 import { until } from "../support/wait.ts";
-import type { BarePlan } from "./programs/bare-node.ts";
+import { startCorosync } from "./corosync.ts";
 
 /** What is compared when nothing happens: each on three hosts with two links, as installed. */
 export interface IdleKind {
@@ -27,7 +22,6 @@ export interface IdleKind {
 const LIMIT_MS = 60_000;
 const TOKEN_MS = PROFILES.standard;
 
-const BARE_NODE = new URL("./programs/bare-node.ts", import.meta.url);
 const PROGRAM = [process.execPath, SERVER, String(PORT)];
 const DETACHED = { detached: true, stdio: "ignore" } as const;
 
@@ -49,18 +43,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
       await muster(lab, "n1", "role", "create", "web", "--address", ADDRESS, "--", ...PROGRAM);
     },
   },
-  {
-    name: "bare node",
-    setup: "corosync, and the processes and threads of a node with their calls of the kernel, but no decisions",
-    start: startBareNodes,
-  },
   { name: EMBEDDED, setup: "one node of `muster try` with its role", hosts: 1, start: startEmbedded },
-  {
-    name: "bare embedded",
-    setup: "its two processes and the thread of its database, empty",
-    hosts: 1,
-    start: async (lab) => lab.hosts[0]!.spawn([...bareProgram(BARE_NODE), "embedded"], DETACHED).unref(),
-  },
   {
     name: "pacemaker",
     setup: "Pacemaker on corosync with the same token and link timers, without encryption and resources",
@@ -89,22 +72,6 @@ export function musterKind(build: Build): IdleKind {
     setup: `Muster, profile standard (token ${TOKEN_MS} ms), without roles`,
     start: (lab) => formCluster(lab, "standard", build),
   };
-}
-
-async function startBareNodes(lab: Lab): Promise<void> {
-  await startCorosync(lab, TOKEN_MS);
-  const lease = leaseParameters({ tokenMs: TOKEN_MS });
-  const logMs = tokenTimes(new LeaseLengths(lease), []).tickMs;
-  const leaseMs = 2 * new TickPace().beatMs(lease.tickMs);
-  const nodes = lab.hosts.map(({ addresses }, place) => ({
-    node: place + 1,
-    addresses: addresses.map(({ ipv4 }) => ipv4),
-  }));
-  const words = bareProgram(BARE_NODE);
-  for (const [place, host] of lab.hosts.entries()) {
-    const plan: BarePlan = { peers: nodes.toSpliced(place, 1), logMs, leaseMs };
-    host.spawn([...words, JSON.stringify(plan)], DETACHED).unref();
-  }
 }
 
 async function startEmbedded(lab: Lab): Promise<void> {
