@@ -1,0 +1,31 @@
+import { play } from "./kinds.ts";
+import { runLeaseSeed } from "./lease/run.ts";
+import { runNlbSeed } from "./nlb/run.ts";
+
+/** Every simulator that the hunt plays. A new simulator adds one entry here. */
+
+export interface Simulator {
+  /** @returns what was violated, or null */
+  play(seed: number): string | null;
+  /** The command that plays the seed again and prints its trace. */
+  replay(seed: number): string;
+}
+
+export const SIMULATORS: Readonly<Record<string, Simulator>> = {
+  cluster: {
+    play: (seed) => play("cluster", seed, false).error?.message ?? null,
+    replay: (seed) => `npm run simulate -- --kind cluster --seed ${seed} --trace`,
+  },
+  log: {
+    play: (seed) => play("log", seed, false).error?.message ?? null,
+    replay: (seed) => `npm run simulate -- --kind log --seed ${seed} --trace`,
+  },
+  lease: {
+    play: (seed) => runLeaseSeed(seed).error,
+    replay: (seed) => `npm run simulate:lease -- --seed ${seed} --trace`,
+  },
+  nlb: {
+    play: (seed) => runNlbSeed(seed).error,
+    replay: (seed) => `npm run simulate:nlb -- --seed ${seed} --trace`,
+  },
+};
