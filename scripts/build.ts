@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import { cpSync, globSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -55,6 +56,7 @@ const OPTIONS = {
   target: "node24",
   external: EXTERNAL,
   legalComments: "none",
+  define: { SOURCE_DIGEST: JSON.stringify(sourceDigest()) },
   plugins: [places(), withoutUnused()],
   logLevel: "warning",
 } as const satisfies BuildOptions;
@@ -90,11 +92,19 @@ await build({
   // bin/status.cjs runs it as a script, which cannot import.
   supported: { "dynamic-import": false },
   minify: true,
-  define: { "import.meta.url": "moduleUrl" },
+  define: { ...OPTIONS.define, "import.meta.url": "moduleUrl" },
   banner: { js: `const moduleUrl = require("node:url").pathToFileURL(__filename).href;` },
 });
 const { inputs } = await buildConsole(join(output, "console"), true);
 writeFileSync(join(output, NOTICES), notices({ inputs: { ...joined, ...inputs } }));
+
+/** Identifies the build (`build` in src/model/version.ts). Equal sources and dependencies give equal digests. */
+function sourceDigest(): string {
+  const hash = createHash("sha256");
+  for (const file of globSync(["src/**/*.*", "package-lock.json"], { cwd: root }).sort())
+    hash.update(`${file}\0`).update(readFileSync(join(root, file)));
+  return hash.digest("hex").slice(0, 8);
+}
 
 /** Declarations of what no door leads to are a promise that nobody made. */
 function pruneDeclarations(): void {

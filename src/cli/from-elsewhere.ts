@@ -172,7 +172,7 @@ Test-Cluster | status | A validation of its own comes with a later release.
 Test-ClusterResourceFailure | resource fail RESOURCE
 Test-WorkgroupCluster | status | A validation of its own comes with a later release.
 Test-WorkgroupClusterRemoting | - | ${WINDOWS}
-Update-ClusterFunctionalLevel | - | Nodes agree on what all of them can do by themselves.
+Update-ClusterFunctionalLevel | - | Not available. The level is the protocol version, which all nodes must share.
 Update-ClusterIPResource | - | Addresses of roles are fixed ones, not from DHCP.
 Update-ClusterNetworkNameResource | resource restart RESOURCE
 Update-ClusterVirtualMachineConfiguration | - | ${MACHINES}

@@ -50,7 +50,10 @@ export function sendActiveIfAccepted(state: LogState): void {
 /** What is out of the ordinary about a view. */
 function remarksOf(state: LogState, { install, holds }: Installing): Partial<ViewInput> {
   const { holdMs, permitHoldMs } = timesOf(state);
+  const { build } = state.options;
   return {
+    ...(build === undefined ? {} : { ordererBuild: build }),
+    ...(state.diverged.size === 0 ? {} : { diverged: [...state.diverged.values()] }),
     ...(install.claim === null ? {} : { claimed: true }),
     ...(install.forced ? { forced: true } : {}),
     ...(install.discarded.length === 0 ? {} : { discarded: install.discarded }),
@@ -76,6 +79,7 @@ export function tryActivate(state: LogState): void {
   state.installing = null;
   state.proposeAtMs = null;
   state.suspects = [];
+  state.diverged.clear();
   state.start = "normal";
   noteGone(state, install);
   const committedBefore = state.committed;
@@ -125,8 +129,10 @@ function createView(
   acknowledged: ReadonlyMap<number, number>,
 ): View {
   const { nowMs } = state.clock;
+  assertRule(entryZero.body.type === "input", "entry 0 is the view");
   return {
     install,
+    ordererBuild: (JSON.parse(entryZero.body.payload) as ViewInput).ordererBuild,
     epoch: install.epoch,
     voters: votersOf(install),
     appended: -1,

@@ -234,6 +234,8 @@ function onMessage(state: LogState, from: Member, message: LogMessage): void {
       return onRead(state, from, message);
     case "readAt":
       return onReadAt(state, message);
+    case "diverged":
+      return void state.diverged.set(from.node, message.divergence);
   }
 }
 

@@ -1,5 +1,6 @@
 import { INDEX_MAX, sameMember } from "../model/identifiers.ts";
 import type { Member, NodeId } from "../model/identifiers.ts";
+import { divergenceText } from "../model/version.ts";
 import type { Weights } from "../model/votes.ts";
 import { admitStore, isAdmitted, isViewQuorum } from "../quorum/weights.ts";
 import { AHEAD_MAX, confirm, flush, noteAnswer, resendOverdue } from "./direct.ts";
@@ -341,11 +342,11 @@ function compareHash(state: LogState, view: View): void {
   if (expected === null || (view.newestHash?.index ?? -1) < expected.index) return;
   const own = view.hashes[expected.index % HASHES_KEPT];
   view.expectedHash = null;
-  if (own?.index === expected.index && own.value !== expected.value) {
-    state.effects.push({
-      kind: "leave",
-      cause: "diverged",
-      reason: `the state at ${view.epoch}.${expected.index} differs from the orderer's`,
-    });
-  }
+  if (own?.index !== expected.index || own.value === expected.value) return;
+  const { self, build = "unknown" } = state.options;
+  const { install, ordererBuild = "unknown" } = view;
+  const divergence = { node: self.node, build, orderer: install.orderer.node, ordererBuild };
+  send(state, { kind: "diverged", divergence });
+  const reason = `at entry ${view.epoch}.${expected.index}, ${divergenceText(divergence, (node) => `node ${node}`)}`;
+  state.effects.push({ kind: "leave", cause: "diverged", reason });
 }

@@ -1,5 +1,6 @@
 import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
+import type { Divergence } from "../model/version.ts";
 import type { Hold, Voter } from "../model/votes.ts";
 import { EntryStore } from "./entries.ts";
 import { EXCLUSIONS_MAX } from "./types.ts";
@@ -48,6 +49,8 @@ export interface LogState {
   early: { readonly from: Member; readonly message: LogMessage }[];
   /** Members of the last view whose ticks stayed away. */
   suspects: Member[];
+  /** Members of the last view that reported a divergence before they left. */
+  readonly diverged: Map<NodeId, Divergence>;
 
   status: LogStatus;
   /** Highest epoch heard of in a refusal. */
@@ -128,6 +131,7 @@ export interface View {
   readonly install: Install;
   readonly epoch: number;
   readonly voters: readonly Voter[];
+  readonly ordererBuild: string | undefined;
   /** Index of the last entry received. */
   appended: number;
   /** Index of the last entry given to the core. */
@@ -200,6 +204,7 @@ export function createLogState(options: LogOptions, recovery: LogRecovery): LogS
     engineMembers: [],
     excluded: [],
     suspects: [],
+    diverged: new Map(),
     lastMembers: [],
     early: [],
     status: { phase: "forming", reason: "the node starts" },

@@ -1,4 +1,5 @@
 import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
+import type { Divergence } from "../model/version.ts";
 import type { Hold, Voter, Weights, WeightsInForce, WitnessVote } from "../model/votes.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome } from "../quorum/witness.ts";
@@ -128,6 +129,8 @@ export type LogMessage =
       readonly sent: number;
       readonly leftOut: readonly Member[];
     }
+  /** The last message of a node that leaves under rule 12, so that the next view can report the reason. */
+  | { readonly kind: "diverged"; readonly divergence: Divergence }
   | { readonly kind: "read"; readonly epoch: number; readonly id: number }
   | {
       readonly kind: "readAt";
@@ -329,6 +332,8 @@ export type LogStatus =
 export interface LogOptions {
   readonly self: Member;
   readonly store: string;
+  /** The build that this node runs, for reports of divergence. */
+  readonly build?: string;
   /** Silence after which a formation continues without a member (T of docs/safety.md). */
   readonly silenceMs: number;
   /** Between two ticks that are not answers; how often the log is told of the time is another matter. */

@@ -1,3 +1,5 @@
+import type { NodeId } from "./identifiers.ts";
+
 /** What a node can find out about itself; each at most once at a time. */
 export const FINDING_CODES = [
   "witness",
@@ -26,6 +28,8 @@ export interface NodeFinding {
   readonly text: string;
   /** The one command that helps, right on every node; null = there is none. */
   readonly command: string | null;
+  /** Nodes that are down for this reason. */
+  readonly keepsOut?: readonly NodeId[];
 }
 
 /** Texts may hold what a program or the system said. */

@@ -2,6 +2,7 @@ import type { Command, CommandOf } from "./commands/index.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
+import type { Divergence } from "./version.ts";
 import type { Hold, Weights } from "./votes.ts";
 
 export type { DatabaseOperation } from "./commands/cluster.ts";
@@ -45,6 +46,10 @@ export interface ViewInput {
   readonly forced?: boolean;
   /** Members whose copies held what the forced one does not: that is lost. */
   readonly discarded?: readonly NodeId[];
+  /** The build that the orderer runs. */
+  readonly ordererBuild?: string;
+  /** Nodes that left the previous view because their state differed. */
+  readonly diverged?: readonly Divergence[];
   /** Nodes that were left out and may still be serving. */
   readonly holds?: readonly Hold[];
   /** Nobody knows what ran before: every configured node that is not here may be serving for that long. */

@@ -1,6 +1,34 @@
 import packageDescription from "../../package.json" with { type: "json" };
+import type { NodeId } from "./identifiers.ts";
 
-/** Of what nodes say to each other and of the entries of the log; nodes of different ones refuse each other. */
-export const PROTOCOL_VERSION = 3;
+/**
+ * Version of the messages between nodes and of the core's decisions. Nodes with different versions refuse each other.
+ * Raise it once per release when either changes: `test/recorded/protocol-N.txt` detects changed decisions.
+ */
+export const PROTOCOL_VERSION = 4;
 
 export const version: string = packageDescription.version;
+
+/** A digest of the sources, set by `scripts/build.ts`. Undefined when the sources run directly. */
+declare const SOURCE_DIGEST: string | undefined;
+
+/** Distinguishes programs with the same version number: `0.2.0+1f0c2a9e`, or `0.2.0+source` in a clone. */
+export const build = `${version}+${typeof SOURCE_DIGEST === "string" ? SOURCE_DIGEST : "source"}`;
+
+/** A node whose state hash differed from the orderer's (docs/safety.md, rule 12), with the builds of both. */
+export interface Divergence {
+  readonly node: NodeId;
+  readonly build: string;
+  readonly orderer: NodeId;
+  readonly ordererBuild: string;
+}
+
+/** Why a diverged node left the view, as a clause about that node. */
+export function divergenceText(divergence: Divergence, nameOf: (node: NodeId) => string): string {
+  const { node, build: own, orderer, ordererBuild } = divergence;
+  const remedy = own === ordererBuild ? "This is a bug or a hardware fault" : "Install the same build on all nodes";
+  return (
+    `its state differs from that of ${nameOf(orderer)}. ` +
+    `${nameOf(node)} runs build ${own}, and ${nameOf(orderer)} runs build ${ordererBuild}. ${remedy}`
+  );
+}

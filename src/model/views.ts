@@ -331,6 +331,8 @@ export function effectiveProperties(table: PropertyTable, bag: PropertyBag): Rec
 export interface NodeInformation {
   readonly node: string;
   readonly version: string;
+  /** The version and a digest of the sources: `0.2.0+1f0c2a9e`. */
+  readonly build: string;
   readonly processId: number;
   readonly monitorProcessIds: readonly number[];
   /** Version of its copy of the database: promised:epoch:sequence. */

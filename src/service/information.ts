@@ -4,7 +4,7 @@ import type { LeaseHost } from "../lease/thread/host.ts";
 import type { LogStatus } from "../log/types.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Member, NodeId } from "../model/identifiers.ts";
-import { version } from "../model/version.ts";
+import { build, version } from "../model/version.ts";
 import type { NodeInformation } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { outdatedCode } from "../monitor/outdated-code.ts";
@@ -38,6 +38,7 @@ export function informationOf(
   return {
     node: nodeName,
     version,
+    build,
     processId: process.pid,
     monitorProcessIds: monitor.processIds(),
     tag: replica.tag,

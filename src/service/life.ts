@@ -8,6 +8,7 @@ import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Member } from "../model/identifiers.ts";
+import { build } from "../model/version.ts";
 import type { NodeInformation, NodeTypes } from "../model/views.ts";
 import type { MonitorListener } from "../monitor/contract.ts";
 import { createMonitorHost } from "../monitor/host.ts";
@@ -264,6 +265,7 @@ function createNode(
     ...engines.times,
     self: life.member,
     store,
+    build,
     diskLimitMs: () => clusterNumber(life.node.machine.state, "DiskTimeout"),
     direct: life.engine.datagram !== undefined,
     ...(start === undefined ? {} : { start }),

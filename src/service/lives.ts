@@ -106,7 +106,7 @@ export class Lives {
     if (pauseMs !== null) this.#planRestart(pauseMs);
     else
       this.#listener.onLeft(
-        "its state differed from the other nodes' twice in ten minutes, so it stays out until its service is restarted",
+        `${reason}. This happened twice in ten minutes, so the node stays out until it is restarted`,
       );
   }
 

@@ -1,5 +1,6 @@
 import { describeResourceTypes } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
+import type { Refusal } from "../engine/corosync/engine.ts";
 import type { LeaseHost } from "../lease/thread/host.ts";
 import { parseAgentName } from "../model/agents.ts";
 import type { NodeFinding } from "../model/findings.ts";
@@ -50,20 +51,21 @@ export function selfCheck(checked: Checked, nowMs: number): NodeFinding[] {
     ...one("configuration", configurationProblem === null ? null : `On ${name}, ${configurationProblem}`),
     ...one("units", units.problem, "muster status --fix"),
     ...one("certificate", checked.certificateProblem, "muster cluster certificate fullchain.pem privkey.pem"),
-    ...one("refused", refusedNodes(state, engines), "muster node list"),
+    ...refusedNodes(state, engines.refused?.() ?? []),
     ...one("alerts", alerts.problem, alerts.next),
     ...(types === null ? [] : typeFindings(checked, types)),
     ...(peers?.found(nowMs) ?? []),
   ];
 }
 
-function refusedNodes(state: ClusterState, engines: Checked["engines"]): string {
-  return (engines.refused?.() ?? [])
-    .map(({ node, problem }) => {
-      const name = state.tables.nodes.get(String(node))?.name ?? `node ${node}`;
-      return `${name} cannot be a member: ${problem}.`;
-    })
-    .join(" ");
+function refusedNodes(state: ClusterState, refused: readonly Refusal[]): NodeFinding[] {
+  if (refused.length === 0) return [];
+  const sentences = refused.map(({ node, problem }) => {
+    const name = state.tables.nodes.get(String(node))?.name ?? `node ${node}`;
+    return `${name} cannot be a member: ${problem}.`;
+  });
+  const keepsOut = refused.map(({ node }) => node);
+  return [{ code: "refused", text: sentences.join(" "), command: "muster node list", keepsOut }];
 }
 
 /** A role that needs a type would fail where it is missing. */

@@ -224,6 +224,7 @@ async function otherVersion(context: TestContext, refusals: Refusals): Promise<v
         );
         context.diagnostic(`${name}: ${pattern.exec(seen)![0]}`);
       }
+      assert.match((await cluster.nodes("n1")).find(({ name }) => name === "n3")!.reason.text, /protocol version/);
     })
     .finally(async () => {
       await cluster.try("n3", "node", "stop");

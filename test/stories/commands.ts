@@ -4,9 +4,10 @@ import { readCommands } from "../../src/model/commands/words.ts";
 import type { KnownTypes } from "../../src/model/commands/words.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
-import type { WitnessKind } from "../../src/model/states.ts";
+import { builtInResourceTypes } from "../../src/model/resource-types.ts";
+import type { ProtectionClass, WitnessKind } from "../../src/model/states.ts";
 
-/** An administrator's commands in a story, in the words of the command line; and three that only services send. */
+/** An administrator's commands in a story, in the words of the command line; and four that only services send. */
 export function parseCommand(words: readonly string[], state: ClusterState): Command {
   const [noun, verb, name = "", ...rest] = words;
   switch (`${noun} ${verb}`) {
@@ -15,6 +16,10 @@ export function parseCommand(words: readonly string[], state: ClusterState): Com
         verb: "quorum.set",
         witness: name === "none" ? null : { kind: name as WitnessKind, properties: Object.fromEntries(pairsOf(rest)) },
       };
+    case "type register": {
+      const type = { name, description: "", properties: {}, privateProperties: [] };
+      return { verb: "type.register", type: { ...type, protection: rest[0] as ProtectionClass } };
+    }
     case "node add":
       return { verb: "node.add", name };
     case "network discover":
@@ -52,6 +57,7 @@ function discovery(node: string, pairs: readonly (readonly [string, string])[]):
 
 /** Most stories do not care what a resource is: a program, or an address when its type says so. */
 function withDefaults(command: CommandOf<"resource.create">): Command {
+  if (!builtInResourceTypes.some(({ name }) => name === command.type)) return command;
   const needed: PropertyBag = command.type === "IP Address" ? { Address: "127.0.0.100" } : { CommandLine: "program" };
   return { ...command, privateProperties: { ...needed, ...command.privateProperties } };
 }

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { PROTOCOL_VERSION } from "../../src/model/version.ts";
 import { playStory } from "./story.ts";
 
 /**
@@ -20,14 +22,38 @@ function directoriesIn(path: string): string[] {
     .sort();
 }
 
+const isUpdating = process.env["UPDATE_GOLDEN"] === "1";
+/** Digest of each story's decisions, by its name and a digest of its inputs: an edited story counts as a new one. */
+const decided = new Map<string, string>();
+
 for (const story of stories) {
   test(`story ${story}`, () => {
-    const played = playStory(readFileSync(join(directory, story, "story.txt"), "utf8"));
+    const text = readFileSync(join(directory, story, "story.txt"), "utf8");
+    const { log, decisions } = playStory(text);
+    decided.set(`${story}@${hash("sha256", text.replaceAll(/^#.*\n/gm, "")).slice(0, 8)}`, decisions);
     const golden = join(directory, story, "golden.txt");
-    if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(golden, played);
-    assert.equal(played, existsSync(golden) ? readFileSync(golden, "utf8") : "");
+    if (isUpdating) writeFileSync(golden, log);
+    assert.equal(log, existsSync(golden) ? readFileSync(golden, "utf8") : "");
   });
 }
+
+test(`the decisions are those recorded for protocol version ${PROTOCOL_VERSION}`, () => {
+  const name = `test/recorded/protocol-${PROTOCOL_VERSION}.txt`;
+  const file = join(directory, "../..", name);
+  const lines = existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
+  const recorded = new Map(lines.map((line) => line.split(" ") as [string, string]));
+  const changed = [...decided].filter(([key, digest]) => (recorded.get(key) ?? digest) !== digest);
+  assert.ok(
+    changed.length === 0,
+    `The state hash changed in ${changed.length} stories, such as ${changed[0]?.[0]}. Nodes of this build would leave ` +
+      "a cluster of the last one: raise PROTOCOL_VERSION in src/model/version.ts, unless it was already raised " +
+      `since the last release. Then run: rm ${name}; UPDATE_GOLDEN=1 node --test test/stories/stories.test.ts`,
+  );
+  if (isUpdating && decided.size === stories.length)
+    return writeFileSync(file, [...decided].map((line) => `${line.join(" ")}\n`).join(""));
+  const missing = [...decided.keys()].filter((key) => !recorded.has(key));
+  assert.deepEqual(missing, [], `${name} lacks stories. Run: UPDATE_GOLDEN=1 node --test test/stories/stories.test.ts`);
+});
 
 test("every story is listed in README.md", () => {
   const listed = readFileSync(join(directory, "README.md"), "utf8");

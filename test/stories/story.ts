@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { parseHypotheses } from "../../src/cli/hypotheses.ts";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
@@ -22,10 +23,16 @@ import { parseCommand } from "./commands.ts";
  * Plays a story: lines of inputs in, a golden log out. The nodes are played here, with what
  * each of them runs; the decisions are the core's. The language is described in README.md.
  */
-export function playStory(text: string): string {
+export function playStory(text: string): PlayedStory {
   const story = new Story();
   for (const line of text.split("\n")) story.play(line);
-  return story.log();
+  return story.result();
+}
+
+export interface PlayedStory {
+  readonly log: string;
+  /** A digest of the state hash and the orders after every entry: what all nodes of a cluster must agree on. */
+  readonly decisions: string;
 }
 
 /** How long a played resource takes to do as it is told. */
@@ -78,8 +85,10 @@ class Story {
   #now = 0;
   #processId = 100;
 
-  log(): string {
-    return `${this.#lines.join("\n")}\n`;
+  readonly #decisions = createHash("sha256");
+
+  result(): PlayedStory {
+    return { log: `${this.#lines.join("\n")}\n`, decisions: this.#decisions.digest("hex").slice(0, 16) };
   }
 
   play(line: string): void {
@@ -577,6 +586,10 @@ class Story {
         return { forced: true };
       case "discarded":
         return { discarded: ids(rest) };
+      case "diverged": {
+        const [node = 0, orderer = 0] = ids([rest[0] ?? "", rest[2] ?? ""]);
+        return { diverged: [{ node, build: rest[1] ?? "", orderer, ordererBuild: rest[3] ?? "" }] };
+      }
       case "cold":
         return { holdAbsentMs: milliseconds(rest[0] ?? "") };
       default: {
@@ -732,6 +745,7 @@ class Story {
       input,
     );
     if (result.fault !== null) throw new Error(`the core failed: ${result.fault.message}`);
+    this.#decisions.update(core.stateHash(this.#cluster)).update(JSON.stringify(result.effects));
     for (const resource of core.describeResources(this.#cluster)) this.#names.set(resource.id, resource.name);
     for (const event of result.events)
       this.#say(

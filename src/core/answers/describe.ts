@@ -73,7 +73,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     quarantinedUntil: quarantinedUntil(state, node.id),
     addresses: node.addresses ?? [],
     groups: namesOf(state, state.groupIdsOwnedBy(node.id)),
-    reason: viewOfReason(state, row.reason),
+    reason: viewOfReason(state, (row.state === "Down" ? refusalOf(state, node.id) : null) ?? row.reason),
     properties: {
       ...effectiveProperties(nodeProperties, node.properties),
       DynamicWeight: voteOf(state, node.id),
@@ -90,6 +90,15 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
         nodeStatusBits(node, row) | (state.tables.quarantines.has(String(node.id)) ? NodeStatus.Quarantined : 0),
     },
   });
+}
+
+/** Why the members refuse a node that is trying to join; null = they do not. */
+function refusalOf(state: ClusterState, id: NodeId): Reason | null {
+  const finding = state
+    .nodeIds()
+    .flatMap((node) => state.tables.findings.get(String(node))?.findings ?? [])
+    .find(({ keepsOut }) => keepsOut?.includes(id) === true);
+  return finding === undefined ? null : { rule: "left", text: finding.text, sinceMs: finding.sinceMs };
 }
 
 /** Paused is shown of a node that is up: a member that takes no groups (Windows: states). */

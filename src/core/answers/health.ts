@@ -59,7 +59,7 @@ export function brokenThings(
     ...rolesOnHold(state, groups),
     ...brokenNetworks(state),
     ...brokenWitness(state),
-    ...foundByNodes(state),
+    ...foundByNodes(state, nodes),
   ];
 }
 
@@ -139,11 +139,11 @@ function brokenWitness(state: ClusterState): HealthLine[] {
     : [];
 }
 
-/** What several nodes found in the same words is one thing. */
-function foundByNodes(state: ClusterState): HealthLine[] {
+/** Each distinct finding once, except those that are already shown as the reason of a node. */
+function foundByNodes(state: ClusterState, nodes: readonly NodeView[]): HealthLine[] {
   const byText = new Map<string, HealthLine>();
   for (const node of state.nodeIds())
     for (const { text, command } of state.tables.findings.get(String(node))?.findings ?? [])
-      if (!byText.has(text)) byText.set(text, { text, command });
+      if (!byText.has(text) && !nodes.some(({ reason }) => reason.text === text)) byText.set(text, { text, command });
   return [...byText.values()];
 }

@@ -1,6 +1,8 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ViewInput } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { divergenceText } from "../../model/version.ts";
+import type { Divergence } from "../../model/version.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { noteArrival, noteDeparture, restoreQuarantines } from "../nodes/quarantine.ts";
@@ -61,7 +63,8 @@ export function reactToView(context: StepContext, input: ViewInput): void {
       const graceful = row.leaving && !present;
       if (row.incarnation !== null && (clusterHold(context.state) !== null || mayRunOn(context.state, id)))
         context.state.tables.away.put(String(id), { incarnation: row.incarnation });
-      const event = nodeLost(context, id, present, cause);
+      const divergence = input.diverged?.find(({ node }) => node === id);
+      const event = nodeLost(context, id, present, cause, divergence);
       lost.push({ id, why, cause: event, hasLeft: graceful });
       if (!graceful) noteDeparture(context, id, event);
     }
@@ -129,7 +132,13 @@ function sayViewActive(context: StepContext, input: ViewInput): EventId {
   });
 }
 
-function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: EventId): EventId {
+function nodeLost(
+  context: StepContext,
+  id: NodeId,
+  present: boolean,
+  cause: EventId,
+  divergence?: Divergence,
+): EventId {
   const { leaving } = context.node(id);
   context.setNode(id, { leaving: false, stops: false, drain: null, failbackStatus: "NotInitiated" });
   if (leaving && !present) {
@@ -143,7 +152,8 @@ function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: Eve
     });
     return context.event("NodeLeft", { node: id, text: left, cause });
   }
-  const why = present ? "its Cluster Service was restarted. Everything it ran has ended" : "it stopped responding";
+  const usual = present ? "its Cluster Service was restarted. Everything it ran has ended" : "it stopped responding";
+  const why = divergence === undefined ? usual : divergenceText(divergence, (node) => context.nodeName(node));
   const text = `${context.nodeName(id)} was removed from the active view: ${why}.`;
   context.setNode(id, {
     state: "Down",

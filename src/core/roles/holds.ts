@@ -1,6 +1,6 @@
 import type { GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
 import type { ProtectionClass } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import type { HoldRow } from "../state/records.ts";
@@ -48,7 +48,8 @@ function protectionsOf(state: ClusterState, group: GroupId): readonly Protection
   return resources.map(({ type, privateProperties }) => {
     // Of a type that does not say, nothing but its process is known.
     const protection = types.find((one) => one.name === type)?.protection ?? "process";
-    const isBehindGate = hasGate && privateProperties[SERVED_BY_ADDRESS_ONLY] === 1;
-    return protection === "process" && isBehindGate ? "gatedNetwork" : protection;
+    if (protection === "gatedNetwork")
+      return hasGate || builtInResourceTypes.some(({ name }) => name === type) ? protection : "process";
+    return hasGate && privateProperties[SERVED_BY_ADDRESS_ONLY] === 1 ? "gatedNetwork" : protection;
   });
 }

@@ -8,14 +8,14 @@ import type { HoldRow } from "../state/records.ts";
  *   not covered: its clocks stand still too.
  * - `process`: the monitor of that node ends the processes when their permit runs out. A monitor that is frozen too is
  *   not covered: only a watchdog or fencing ends the copy then.
- * - `diskReservation`: nothing, because the new owner pre-empts the reservation before it starts.
- * - `machineLock`: nothing, because the new owner is on the same machine and starts when the lock is free.
+ * - `diskReservation` and `machineLock`: the same as `process`. Muster takes no reservation yet, and a lock on one
+ *   machine protects nothing between machines. Only a protection that Muster enforces may shorten the wait.
  */
-const WAITS_UNTIL: Readonly<Record<ProtectionClass, "leaseUntilMs" | "permitUntilMs" | null>> = {
+const WAITS_UNTIL: Readonly<Record<ProtectionClass, "leaseUntilMs" | "permitUntilMs">> = {
   gatedNetwork: "leaseUntilMs",
   process: "permitUntilMs",
-  diskReservation: null,
-  machineLock: null,
+  diskReservation: "permitUntilMs",
+  machineLock: "permitUntilMs",
 };
 
 /** Until when a role waits for a node that was left out: for the slowest of its resources. 0 = not at all. */
@@ -23,8 +23,5 @@ export function heldUntilMs(
   classes: readonly ProtectionClass[],
   hold: Pick<HoldRow, "leaseUntilMs" | "permitUntilMs">,
 ): number {
-  return classes.reduce((longestMs, one) => {
-    const end = WAITS_UNTIL[one];
-    return end === null ? longestMs : Math.max(longestMs, hold[end]);
-  }, 0);
+  return Math.max(0, ...classes.map((one) => hold[WAITS_UNTIL[one]]));
 }

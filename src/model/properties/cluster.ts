@@ -60,7 +60,8 @@ export const clusterProperties = propertyTable([
     maximum: UNSET,
     readOnly: true,
     computed: true,
-    description: "The level the cluster runs at; behaviour that changed between releases is switched by it.",
+    description:
+      "The protocol version of this release, a constant. Nodes with different versions do not form one cluster.",
   },
   {
     name: "ClusterLogLevel",

@@ -68,9 +68,9 @@ describe("a start waits for a node that was left out", () => {
     const table: readonly (readonly [readonly ProtectionClass[], number])[] = [
       [["gatedNetwork"], 300],
       [["process"], 900],
-      [["diskReservation"], 0],
-      [["machineLock"], 0],
-      [["diskReservation", "gatedNetwork"], 300],
+      [["diskReservation"], 900],
+      [["machineLock"], 900],
+      [["diskReservation", "gatedNetwork"], 900],
       [["gatedNetwork", "process", "machineLock"], 900],
       [[], 0],
     ];
