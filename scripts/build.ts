@@ -89,8 +89,6 @@ await build({
   entryPoints: [`src/${QUICK}.ts`],
   outfile: `dist/src/${QUICK}.cjs`,
   format: "cjs",
-  // bin/status.cjs runs it as a script, which cannot import.
-  supported: { "dynamic-import": false },
   minify: true,
   define: { ...OPTIONS.define, "import.meta.url": "moduleUrl" },
   banner: { js: `const moduleUrl = require("node:url").pathToFileURL(__filename).href;` },

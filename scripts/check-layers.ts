@@ -41,7 +41,7 @@ const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {
   "src/monitor/token.ts": ["src/resources/systemd/generic-service.ts"],
 };
 /** The programs that run types are no types. */
-const RUNS_TYPES = /(-main|monitor-run)\.ts$/;
+const RUNS_TYPES = /-main\.ts$/;
 const WIDTH_MAX = 120;
 
 const problems: string[] = [];

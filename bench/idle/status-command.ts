@@ -7,10 +7,10 @@ import { spreadOf } from "../support/statistics.ts";
 const ROUNDS = 25;
 const LIMIT_MS = 60_000;
 /** What packaging/debian/muster runs for it. */
-const STATUS = join(THIS_BUILD.root, "bin", "status.cjs");
+const STATUS = join(THIS_BUILD.root, "bin", "muster.js");
 const SCRIPT = `set -e; TIMEFORMAT='%3U %3S'; : >/run/empty.cjs
 for _ in $(seq ${ROUNDS}); do
-  time sh -c 'exec "$@"' sh "$1" "$2" status >/dev/null
+  time MUSTER_BUILT=1 sh -c 'exec "$@"' sh "$1" "$2" status >/dev/null
   time "$1" /run/empty.cjs
 done 2>&1`;
 

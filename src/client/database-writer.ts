@@ -3,7 +3,7 @@ import { MusterError } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { Done } from "../model/explanations.ts";
 import type { DatabaseOperation } from "../model/inputs.ts";
-import { chunkOf, LINE_LENGTH_MAX, lineTooLong } from "../model/lines.ts";
+import { LINE_LENGTH_MAX, lineTooLong } from "../model/lines.ts";
 
 /** A request whose body is still being written, and its answer. */
 export interface Exchange {
@@ -64,7 +64,7 @@ export class DatabaseWriter {
     if (this.#request !== null && performance.now() < this.#renewAtMs) {
       this.#request.socket?.ref();
       this.#sentAtMs = performance.now();
-      return void this.#request.socket?.write(chunkOf(next.line));
+      return void this.#request.write(`${next.line}\n`);
     }
     this.#request?.destroy();
     this.#request = null;

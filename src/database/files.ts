@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import {
   accessSync,
   closeSync,
@@ -15,7 +16,6 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { MusterError } from "../model/errors.ts";
-import { randomHex } from "../platform/random.ts";
 
 /**
  * The files around a store. Nothing here opens the store itself: closing any descriptor of it would drop SQLite's lock.
@@ -30,7 +30,7 @@ const COMPANIONS = ["-wal", "-shm", "-journal"] as const;
  * @throws MusterError MUSTER_DATABASE_UNWRITABLE, MUSTER_DISK_FULL
  */
 export function assertWritable(path: string): void {
-  const trial = `${path}.trial-${randomHex(6)}`;
+  const trial = `${path}.trial-${randomBytes(6).toString("hex")}`;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory())
       throw Object.assign(new Error("it is a directory"), { code: "EISDIR" });
@@ -74,7 +74,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 /** A name for a store that is still being made. */
 export function unfinishedName(path: string): string {
-  return `${path}.new-${process.pid}-${randomHex(6)}`;
+  return `${path}.new-${process.pid}-${randomBytes(6).toString("hex")}`;
 }
 
 /** Removes stores that a crash left unfinished. */

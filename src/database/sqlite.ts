@@ -1,6 +1,5 @@
 import { Worker } from "node:worker_threads";
 import { MusterError } from "../model/errors.ts";
-import { soon } from "../platform/microtask.ts";
 import { programUrl } from "../platform/programs.ts";
 import type { Database, DurableState, DurableWrite } from "./contract.ts";
 import { isAppendOnly, LazyWrites } from "./lazy.ts";
@@ -113,7 +112,7 @@ class SqliteDatabase implements Database {
     if (this.#failure === null && !this.#isSending) {
       this.#isSending = true;
       // What is written in one turn of the event loop goes over together.
-      soon(() => this.#send());
+      queueMicrotask(() => this.#send());
     }
   }
 

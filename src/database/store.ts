@@ -1,8 +1,8 @@
+import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, fdatasyncSync, openSync, rmSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import type { StatementSync } from "node:sqlite";
 import { MusterError } from "../model/errors.ts";
-import { randomUuid } from "../platform/random.ts";
 import { assertOurs, Damage, load } from "./check.ts";
 import type { DurableState, DurableWrite } from "./contract.ts";
 import {
@@ -285,7 +285,7 @@ function create(path: string, damage: DurableState["damage"]): void {
     try {
       lockExclusively(database);
       configure(database);
-      initialise(database, randomUuid(), damage === null ? null : JSON.stringify(damage));
+      initialise(database, randomUUID(), damage === null ? null : JSON.stringify(damage));
     } finally {
       database.close();
     }

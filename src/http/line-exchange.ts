@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Writable } from "node:stream";
 import { MusterError } from "../model/errors.ts";
-import { chunkOf, LINE_LENGTH_MAX, LINES_TYPE, lineTooLong } from "../model/lines.ts";
+import { LINE_LENGTH_MAX, LINES_TYPE, lineTooLong } from "../model/lines.ts";
 import { isAllowedNow } from "./event-stream.ts";
 import { toMusterError } from "./http-server.ts";
 
@@ -19,8 +18,7 @@ export function exchangeLines(
   let isBusy = false;
   const refuse = (error: MusterError): void => void response.end(`${errorLine(error)}\n`, () => request.destroy());
   const send = (line: string): void => {
-    const full = writeLine(response, line);
-    if (full !== null) full.once("drain", () => setImmediate(next));
+    if (!response.write(`${line}\n`)) response.once("drain", () => setImmediate(next));
     // A line may be answered at once. Thousands in one turn of the loop would make the others take this node for lost.
     else if (unread !== "" || request.isPaused() || request.readableEnded) setImmediate(next);
     else isBusy = false;
@@ -51,13 +49,6 @@ export function exchangeLines(
   response.writeHead(200, { "content-type": LINES_TYPE, "x-accel-buffering": "no" }).flushHeaders();
   request.setEncoding("utf8");
   request.on("data", read).on("end", () => read("\n"));
-}
-
-/** @returns what to wait for "drain" of; null = more may be written */
-function writeLine(response: ServerResponse, line: string): Writable | null {
-  const { socket, chunkedEncoding } = response;
-  if (socket === null || !chunkedEncoding) return response.write(`${line}\n`) ? null : response;
-  return socket.write(chunkOf(line)) ? null : socket;
 }
 
 function errorLine(error: unknown): string {

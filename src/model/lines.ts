@@ -9,11 +9,3 @@ export const LINE_LENGTH_MAX = 64 * 1024;
 export function lineTooLong(): MusterError {
   return new MusterError("MUSTER_LIMIT", { what: "A line of a request", limit: `${LINE_LENGTH_MAX} characters` });
 }
-
-/**
- * A line of a body, with its line feed, as a chunk (RFC 9112, 7.1) to be written to the socket. Node would make four
- * writes of it and join them again a tick later, which is a tenth of what an update costs.
- */
-export function chunkOf(line: string): string {
-  return `${(Buffer.byteLength(line) + 1).toString(16)}\r\n${line}\n\r\n`;
-}

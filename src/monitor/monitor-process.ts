@@ -2,7 +2,6 @@ import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";
 import { Chore } from "../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
-import { COMPILE_AHEAD_OPTIONS } from "../platform/compile-ahead.ts";
 import { MONITOR_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { closeJournal, openJournal } from "./call-journal.ts";
@@ -309,9 +308,7 @@ export class MonitorProcess {
 
 function launch(options: MonitorOptions, journal: number | null, diesWithParent: boolean): ChildProcess {
   const preloads = process.execArgv.filter((one, at, all) => one.startsWith("--import") || all[at - 1] === "--import");
-  // Other monitors are started when they are needed, and then their start is what clients wait for.
-  const ahead = options.isCommon && options.isGated ? COMPILE_AHEAD_OPTIONS : [];
-  const handedOn = [...MONITOR_NODE_OPTIONS, ...ahead, ...preloads];
+  const handedOn = [...MONITOR_NODE_OPTIONS, ...preloads];
   return fork(programPath("monitor"), [JSON.stringify(options)], {
     execPath: diesWithParent ? "setpriv" : process.execPath,
     // Its own session: what a terminal sends to the service's group does not reach it.

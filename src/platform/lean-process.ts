@@ -1,6 +1,7 @@
 /** V8's own options come and go, and Node refuses to start with one that it does not know. */
 export const IS_MEASURED = process.versions.node.startsWith("24.");
 
+/** Not for processes that move data: without the optimizing compiler, a loop over a Buffer is ten times slower. */
 const MEASURED = [
   // Heaps stay small, but the young generation may grow under load, so that it is collected less often.
   "--memory-saver-mode",

@@ -19,3 +19,29 @@ export function udpSocket(family: Family, { reuseAddr = false } = {}): Socket {
     lookup: (address, _options, done) => done(null, address, number),
   });
 }
+
+/** A UDP port on all addresses of one family, which sends to the same port of other machines. */
+export class UdpPort {
+  /** For its events and options. It emits "error" when the port cannot be bound. */
+  readonly socket: Socket;
+  readonly #port: number;
+
+  constructor(family: Family, port: number) {
+    this.socket = udpSocket(family);
+    this.#port = port;
+  }
+
+  /** Call it once the listeners are attached. */
+  bind(onBound?: () => void): void {
+    this.socket.bind({ port: this.#port }, onBound);
+  }
+
+  /** @param onRefused called if this machine cannot send the message. Losses on the network are not reported */
+  send(message: Uint8Array, address: string, onRefused?: () => void): void {
+    this.socket.send(message, this.#port, address, (error) => error === null || onRefused?.());
+  }
+
+  close(): void {
+    this.socket.close();
+  }
+}

@@ -1,4 +1,139 @@
-import { compileAhead } from "../platform/compile-ahead.ts";
+import type { ReleaseOptions } from "../lease/thread/release.ts";
+import { CallJournal, JOURNAL_DESCRIPTOR } from "../monitor/call-journal.ts";
+import { CallRecord } from "../monitor/call-record.ts";
+import { forgetMonitor, noteMonitor, othersEnded } from "../monitor/company.ts";
+import type { MonitorOrder, MonitorReport } from "../monitor/contract.ts";
+import { MonitorExitCode } from "../monitor/exit-codes.ts";
+import { Guard } from "../monitor/guard.ts";
+import { Monitor } from "../monitor/monitor.ts";
+import type { MonitorOptions } from "../monitor/options.ts";
+import { OwnedAddresses } from "../monitor/owned-addresses.ts";
+import { loadResourceTypes } from "../monitor/type-loader.ts";
+import type { LoadedTypes } from "../monitor/type-loader.ts";
+import { returnFreeMemory } from "../platform/free-memory.ts";
+import { collectWhenCalm } from "../platform/garbage.ts";
+import { preferThisProcess } from "../platform/priority.ts";
+import { builtInTypes, endStaleAddresses, prepareAddresses } from "./index.ts";
+import { agentType } from "./ocf/index.ts";
 
-/** Where the Resource Monitor's process begins. */
-await compileAhead(() => import("./monitor-run.ts"), ["crypto", "dgram", "dns", "fs/promises", "os", "readline"]);
+/**
+ * The Resource Monitor's process: started by a {@link import("../monitor/host.ts").ProcessMonitorHost}, talks to it
+ * over Node's IPC channel, and ends every role at once when that channel ends.
+ */
+preferThisProcess();
+returnFreeMemory();
+collectWhenCalm();
+let ending = false;
+const options = readOptions();
+const guard = new Guard(options.token);
+const calls = new CallRecord(new CallJournal(options.hasJournal ? JOURNAL_DESCRIPTOR : null), (figures) =>
+  send({ kind: "calls", figures }),
+);
+// Before it starts anything, so that nobody says that this node runs nothing while it does.
+if (!options.isCommon) noteMonitor(options.directory, options.token);
+const types = await loadTypes();
+
+// At hand before it is needed: when it is, every millisecond is one that clients wait.
+const leasing = options.release === null ? null : await import("../lease/thread/release.ts");
+await Promise.all([
+  leasing?.prepareRelease(options.release as ReleaseOptions),
+  options.isGated ? prepareAddresses() : undefined,
+]).catch((error: unknown) =>
+  console.error(`muster: ${options.nodeName}: not everything could be loaded in advance: ${String(error)}`),
+);
+const addresses = new OwnedAddresses(options.isGated, send);
+const monitor = new Monitor({
+  options,
+  types,
+  loadTypes,
+  guard,
+  addresses,
+  calls,
+  report: send,
+  onDeadlock: (problem) => {
+    console.error(`muster: ${options.nodeName}: ${problem}. The resource monitor ends and is started again`);
+    void endWith(MonitorExitCode.Deadlock, `its monitor ended: ${problem}`);
+  },
+});
+
+// What a terminal or an administrator sends to the whole group is the service's to decide about.
+for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
+process.on("message", (order: MonitorOrder) => monitor.handle(order));
+process.on("disconnect", () => void endWith(MonitorExitCode.Orphaned, "the monitor lost its service"));
+// A type may end the process itself.
+process.on("exit", () => !ending && calls.blame());
+process.on("uncaughtException", (error) => {
+  const call = calls.blame();
+  console.error(`muster: ${options.nodeName}: internal error in the resource monitor:`, error);
+  const where = call === undefined ? "" : `, in ${call.what}`;
+  void endWith(MonitorExitCode.Internal, `internal error in the resource monitor${where}: ${error.message}`);
+});
+
+guard.start();
+// The gate lets nothing of them pass; but here they would stand in the way of this node's own programs as clients.
+if (options.isGated && options.staleAddresses?.length !== 0)
+  await endStaleAddresses(options.staleAddresses).catch((error: unknown) =>
+    console.error(`muster: ${options.nodeName}: addresses of an earlier life could not be removed: ${String(error)}`),
+  );
+if (process.connected) send({ kind: "ready", processId: process.pid });
+else void endWith(MonitorExitCode.Orphaned, "the monitor lost its service");
+
+async function loadTypes(): Promise<LoadedTypes> {
+  const loaded = await loadResourceTypes(builtInTypes, options.resourceTypeDirectory);
+  for (const { file, problem } of loaded.problems)
+    console.error(`muster: ${options.nodeName}: resource type ${file} was not loaded: ${problem}`);
+  return { ...loaded, make: agentType };
+}
+
+/** Kills first, then proves, then goes: also the guard, which has nothing left to do. */
+async function endWith(code: number, reason: string): Promise<void> {
+  if (ending) return;
+  ending = true;
+  const isOrphaned = code === MonitorExitCode.Orphaned;
+  calls.tellNow();
+  try {
+    if (isOrphaned) closeTheGate();
+    const ended = monitor.endAll(false, reason);
+    const opened = isOrphaned ? leasing?.openRelease(options.release as ReleaseOptions) : undefined;
+    opened?.catch(() => undefined);
+    await ended;
+    await guard.stop();
+    if (!options.isCommon) forgetMonitor(options.directory, options.token);
+    else if (isOrphaned) await othersEnded(options);
+    if (isOrphaned) await leasing?.announceRelease(options.release as ReleaseOptions, opened);
+  } catch (error) {
+    // The others wait out the hold then.
+    console.error(
+      `muster: ${options.nodeName}: the other nodes could not be notified that everything has ended: ${String(error)}`,
+    );
+  } finally {
+    process.exit(code);
+  }
+}
+
+/** The service that could have is dead; with the gate closed nothing is to be disowned. */
+function closeTheGate(): void {
+  if (leasing === null) return addresses.abandon();
+  try {
+    leasing.closeGate((options.release as ReleaseOptions).table);
+  } catch (error) {
+    console.error(
+      `muster: ${options.nodeName}: the gate could not be closed, and closes when the lease runs out: ${String(error)}`,
+    );
+  }
+  addresses.abandon();
+}
+
+function send(report: MonitorReport): void {
+  // A channel that broke is noticed by "disconnect"; there is nobody to tell.
+  if (process.connected) process.send?.(report, undefined, undefined, () => undefined);
+}
+
+function readOptions(): MonitorOptions {
+  try {
+    return JSON.parse(process.argv[2] ?? "") as MonitorOptions;
+  } catch {
+    console.error("muster: the resource monitor is started by the cluster service, not by hand");
+    process.exit(MonitorExitCode.BadOptions);
+  }
+}

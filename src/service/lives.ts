@@ -1,7 +1,6 @@
 import type { LeaveCause } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { soon } from "../platform/microtask.ts";
 import { startLife } from "./life.ts";
 import type { KeptRoles, Life, LifeListener, LifeOptions } from "./life.ts";
 import { Rejoin, RETRY_DELAY_MS } from "./rejoin.ts";
@@ -168,7 +167,7 @@ export class Lives {
   #flushSoon(life: Life): void {
     if (this.#flushPlanned || !life.node.replica.hasUnsent) return;
     this.#flushPlanned = true;
-    soon(() => {
+    queueMicrotask(() => {
       this.#flushPlanned = false;
       if (!life.over) life.node.flush();
     });

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { globSync, statSync } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { activityOf, sumOf } from "./support/activity.ts";
+import { activityOf } from "./support/activity.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";
 
@@ -12,10 +11,8 @@ const SECONDS = 15;
 /** corosync alone: 35 and 113. With ticks in its group: 200 and 690. Now: 46 and 160. */
 const PACKETS_MAX = 80;
 const WAKE_UPS_MAX = 320;
-/** Two connections to corosync have 3 MiB each, and the one that reads its links next to nothing. */
-const BUFFERS_BYTES_MAX = 7 * 1024 * 1024;
 
-test("an idle node sends little, is woken seldom, and has few buffers", async (context) => {
+test("an idle node sends little and is woken seldom", async (context) => {
   await withLab({ hosts: 3 }, async (lab) => {
     const cluster = await LabCluster.create(lab);
     await cluster.untilUp("n1", 3);
@@ -27,8 +24,5 @@ test("an idle node sends little, is woken seldom, and has few buffers", async (c
       assert.ok(Math.max(...packets) <= PACKETS_MAX, said);
       assert.ok(wakeUps <= WAKE_UPS_MAX, said);
     }
-    const buffers = globSync(`/proc/${lab.hosts[0]!.initProcessId}/root/dev/shm/qb-*/*-data`);
-    const bytes = sumOf(buffers.map((path) => statSync(path).size));
-    assert.ok(bytes > 0 && bytes <= BUFFERS_BYTES_MAX, `corosync's buffers have ${bytes} bytes`);
   });
 });

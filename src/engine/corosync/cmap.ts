@@ -1,8 +1,8 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import { IpcConnection, RESULT_AT } from "./ipc.ts";
-import { check, Result } from "./native.ts";
+import { bind, check, Result } from "./native.ts";
+import type { Handle } from "./native.ts";
 
-/** corosync's map of statistics. Every call waits for corosync's answer. The layout is that of ipc_cmap.h. */
+/** corosync's maps of keys and values: libcmap, as far as it is needed. Every call waits for corosync's answer. */
 
 /** One link to another node. */
 export interface LinkName {
@@ -16,33 +16,32 @@ export interface LinkState extends LinkName {
   readonly isConnected: boolean;
 }
 
-/** Of each of the three buffers. */
-const BUFFER_BYTES = 16 * 1024;
 const MAP_STATISTICS = 1;
-const CHOOSE_MAP = { name: "cmap_initialize_map", id: 9, answerId: 10, bytes: 24, mapAt: 16 } as const;
-const GET = { name: "cmap_get", id: 2, answerId: 2, bytes: 288, keyLengthAt: 16, keyAt: 24, roomAt: 280 } as const;
-const VALUE_AT = 40;
 
-/** Reads what corosync knows of the links to other nodes. Each key wakes corosync. */
+const library = bind("libcmap.so.4", {
+  initialize: "int cmap_initialize_map(_Out_ uint64_t *handle, int map)",
+  finalize: "int cmap_finalize(uint64_t handle)",
+  descriptor: "int cmap_fd_get(uint64_t handle, _Out_ int *descriptor)",
+  get: "int cmap_get_uint8(uint64_t handle, const char *key, _Out_ uint8_t *value)",
+});
+
+/** Reads what corosync knows of the links to other nodes. Each connection costs 3 MB, and each key wakes corosync. */
 export class LinkReader {
-  readonly #connection: IpcConnection;
+  readonly #handle: Handle;
+  readonly #value = Buffer.alloc(1);
 
   /** @throws CorosyncCallError while there is no corosync, or it is not ready, or it refuses this user */
   constructor() {
-    this.#connection = IpcConnection.connect("cmap", BUFFER_BYTES);
-    try {
-      const request = Buffer.alloc(CHOOSE_MAP.bytes);
-      request.writeInt32LE(MAP_STATISTICS, CHOOSE_MAP.mapAt);
-      check(CHOOSE_MAP.name, this.#connection.ask(CHOOSE_MAP, request).readInt32LE(RESULT_AT));
-    } catch (error) {
-      this.close();
-      throw error;
-    }
+    const handle: Handle[] = [0n];
+    check("cmap_initialize_map", library.initialize(handle, MAP_STATISTICS) as number);
+    this.#handle = handle[0]!;
   }
 
   /** Shutting it down ends the waiting for an answer. */
   get descriptor(): number {
-    return this.#connection.descriptor;
+    const descriptor = [-1];
+    check("cmap_fd_get", library.descriptor(this.#handle, descriptor) as number);
+    return descriptor[0]!;
   }
 
   /** Those that corosync does not have are left out. @throws CorosyncCallError */
@@ -55,19 +54,14 @@ export class LinkReader {
     });
   }
 
-  /** No more calls. */
   close(): void {
-    this.#connection.close();
+    library.finalize(this.#handle);
   }
 
   #isConnected({ node, link }: LinkName): boolean | null {
-    const request = Buffer.alloc(GET.bytes);
-    request.writeUInt16LE(request.write(`stats.knet.node${node}.link${link}.connected`, GET.keyAt), GET.keyLengthAt);
-    request.writeUInt32LE(1, GET.roomAt);
-    const answer = this.#connection.ask(GET, request, VALUE_AT + 1);
-    const result = answer.readInt32LE(RESULT_AT);
+    const result = library.get(this.#handle, `stats.knet.node${node}.link${link}.connected`, this.#value) as number;
     if (result === Result.notExist) return null;
-    check(GET.name, result);
-    return answer[VALUE_AT] === 1;
+    check("cmap_get_uint8", result);
+    return this.#value[0] === 1;
   }
 }

@@ -44,6 +44,7 @@ koffi.struct("cpg_model", {
   ring: "void *",
   flags: "uint32_t",
 });
+koffi.struct("io_vector", { base: "const void *", bytes: "size_t" });
 
 const { memcpy } = bind("libc.so.6", {
   memcpy: "void *memcpy(_Out_ uint8_t *target, const void *source, size_t bytes)",
@@ -118,10 +119,23 @@ export class CpgConnection {
   #poll: ReturnType<typeof koffi.node.poll> | null = null;
   #isClosed = false;
 
-  /** @throws CorosyncCallError while there is no corosync, or it is not ready, or it refuses this user */
-  static connect(callbacks: CpgCallbacks): CpgConnection {
+  /** The slow part of {@link connect}, in another thread. @returns undefined when it failed */
+  static async prepare(): Promise<Handle | undefined> {
     const handle: Handle[] = [0n];
-    check("cpg_model_initialize", library.initialize(handle, MODEL_1, MODEL, null) as number);
+    const result = await new Promise((resolve) =>
+      library.initialize.async(handle, MODEL_1, MODEL, null, (_error: unknown, code: unknown) => resolve(code)),
+    );
+    return result === Result.ok ? handle[0] : undefined;
+  }
+
+  /**
+   * @param prepared by {@link prepare}; it is used up
+   * @throws CorosyncCallError while there is no corosync, or it is not ready, or it refuses this user
+   */
+  static connect(callbacks: CpgCallbacks, prepared?: Handle): CpgConnection {
+    const handle: Handle[] = [prepared ?? 0n];
+    if (prepared === undefined)
+      check("cpg_model_initialize", library.initialize(handle, MODEL_1, MODEL, null) as number);
     try {
       const descriptor = [-1];
       check("cpg_fd_get", library.descriptor(handle[0], descriptor) as number);

@@ -1,14 +1,14 @@
-import { hkdfSync, randomBytes } from "node:crypto";
+import { createCipheriv, createDecipheriv, createSecretKey, hkdfSync, randomBytes } from "node:crypto";
+import type { KeyObject } from "node:crypto";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { hasAt, readNumber, writeNumber } from "../../platform/wire.ts";
-import { AesGcm, KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "./aes-gcm.ts";
 
 /** How datagrams are encrypted and made authentic, and how a recorded one that is sent again is detected. */
 
 interface Sender {
   readonly incarnation: number;
   readonly salt: Buffer;
-  readonly key: AesGcm;
+  readonly key: KeyObject;
   /**
    * The newest number read of each remainder by {@link WINDOW}: an equal or a lower one was read before, or is very
    * late.
@@ -18,6 +18,10 @@ interface Sender {
 
 /** So many may overtake one. */
 const WINDOW = 256;
+const CIPHER = "aes-256-gcm";
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 const SALT_BYTES = 16;
 const NUMBER_BYTES = 8;
 const INCARNATION_AT = 2;
@@ -52,7 +56,8 @@ export class DatagramCipher {
   seal(payload: Uint8Array): Buffer {
     const header = this.#header;
     writeNumber(header, NUMBER_AT, ++this.#number);
-    return this.#own.key.seal(nonceOf(header), header, payload);
+    const cipher = createCipheriv(CIPHER, this.#own.key, nonceOf(header)).setAAD(header);
+    return Buffer.concat([header, cipher.update(payload), cipher.final(), cipher.getAuthTag()]);
   }
 
   /** Whose it says it is; `open` proves it. */
@@ -71,8 +76,7 @@ export class DatagramCipher {
     const sender = isKnown ? known : this.#sender(from, Buffer.from(message.subarray(SALT_AT, NUMBER_AT)));
     const number = readNumber(message, NUMBER_AT);
     const place = number % WINDOW;
-    const payload = number > sender.read[place]! ? sender.key.open(nonceOf(message), HEADER_BYTES, message) : null;
-    if (!isKnown) (payload === null ? sender : known)?.key.close();
+    const payload = number > sender.read[place]! ? decrypt(sender.key, message) : null;
     if (payload === null) return null;
     // Not before it has proved to be the sender's.
     this.#senders.set(from.node, sender);
@@ -80,15 +84,22 @@ export class DatagramCipher {
     return payload;
   }
 
-  /** Forgets all keys. */
-  close(): void {
-    for (const { key } of [this.#own, ...this.#senders.values()]) key.close();
-  }
-
   #sender({ node, incarnation }: Member, salt: Buffer): Sender {
     const purpose = `muster datagram ${this.#clusterId} ${node} ${incarnation}`;
-    const key = new AesGcm(Buffer.from(hkdfSync("sha256", this.#clusterKey, salt, purpose, KEY_BYTES)));
+    const key = createSecretKey(Buffer.from(hkdfSync("sha256", this.#clusterKey, salt, purpose, KEY_BYTES)));
     return { incarnation, salt, key, read: new Float64Array(WINDOW) };
+  }
+}
+
+/** @returns the payload; null = the message was changed, or sealed with another key */
+function decrypt(key: KeyObject, message: Buffer): Buffer | null {
+  if (message.length < SEAL_BYTES) return null;
+  const decipher = createDecipheriv(CIPHER, key, nonceOf(message), { authTagLength: TAG_BYTES });
+  decipher.setAAD(message.subarray(0, HEADER_BYTES)).setAuthTag(message.subarray(-TAG_BYTES));
+  try {
+    return Buffer.concat([decipher.update(message.subarray(HEADER_BYTES, -TAG_BYTES)), decipher.final()]);
+  } catch {
+    return null;
   }
 }
 

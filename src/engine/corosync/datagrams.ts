@@ -1,6 +1,5 @@
 import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
-import { UdpPort } from "../../platform/udp-port.ts";
-import { FAMILIES, familyOf } from "../../platform/udp.ts";
+import { FAMILIES, familyOf, UdpPort } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { DATAGRAM_BYTES_MAX } from "../contract.ts";
 import { DatagramCipher } from "./datagram-cipher.ts";
@@ -45,15 +44,11 @@ export class Datagrams {
   /** Without its port this node sends and hears no datagrams; corosync carries everything then. */
   start(): void {
     for (const family of FAMILIES) {
-      try {
-        const port = new UdpPort(family, this.#options.port);
-        this.#sockets.set(family, port);
-        port.socket.on("error", (error) => this.#giveUp(family, error));
-        port.socket.on("message", (message) => this.#receive(message));
-        port.socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES);
-      } catch (error) {
-        this.#giveUp(family, error as Error);
-      }
+      const port = new UdpPort(family, this.#options.port);
+      this.#sockets.set(family, port);
+      port.socket.on("error", (error) => this.#giveUp(family, error));
+      port.socket.on("message", (message) => this.#receive(message));
+      port.bind(() => port.socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES));
     }
   }
 
@@ -97,7 +92,6 @@ export class Datagrams {
     for (const socket of this.#sockets.values()) socket.close();
     this.#sockets.clear();
     this.#members = [];
-    this.#cipher.close();
   }
 
   #receive(message: Buffer): void {

@@ -1,7 +1,6 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
-import { soon } from "../../platform/microtask.ts";
 import type { Engine, EngineListener } from "../contract.ts";
 import { MESSAGE_BYTES_MAX } from "../contract.ts";
 import type { LinkName, LinkState } from "./cmap.ts";
@@ -166,7 +165,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
     if (!this.#isMember || this.#isOver) return;
     // To this process as well, but never inside of what it is doing now.
     if (to.only?.includes(this.self.node) !== false)
-      soon(() => {
+      queueMicrotask(() => {
         if (this.#isMember && !this.#isOver) this.#listener?.onDatagram?.(this.self, payload);
       });
     if (!this.#isAlone) this.#datagrams?.send(payload, to);

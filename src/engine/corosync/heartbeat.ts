@@ -3,8 +3,7 @@ import { createHash, createHmac, createSecretKey, timingSafeEqual } from "node:c
 import type { NodeId } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { Chore } from "../../platform/chores.ts";
-import { UdpPort } from "../../platform/udp-port.ts";
-import { FAMILIES, familyOf } from "../../platform/udp.ts";
+import { FAMILIES, familyOf, UdpPort } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { StandingAside, whoStandsAside } from "./connectivity.ts";
 import type { KnownVotes, Row } from "./connectivity.ts";
@@ -134,14 +133,11 @@ export class Heartbeat {
   }
 
   #open(family: Family): void {
-    try {
-      const port = new UdpPort(family, this.#options.port);
-      this.#sockets.set(family, port);
-      port.socket.on("error", (error) => this.#openLater(family, error));
-      port.socket.on("message", (message, { address }) => this.#receive(message, address));
-    } catch (error) {
-      this.#openLater(family, error as Error);
-    }
+    const port = new UdpPort(family, this.#options.port);
+    this.#sockets.set(family, port);
+    port.socket.on("error", (error) => this.#openLater(family, error));
+    port.socket.on("message", (message, { address }) => this.#receive(message, address));
+    port.bind();
   }
 
   #openLater(family: Family, { message }: Error): void {

@@ -1,9 +1,9 @@
 import type { Member } from "../../model/identifiers.ts";
-import type { IpcConnection } from "./ipc.ts";
+import { copyMessage, CpgConnection } from "./cpg.ts";
 import { LeaseDatagrams } from "./lease-datagrams.ts";
 import type { LeaseDatagramOptions, NodeAddresses, TickCare } from "./lease-datagrams.ts";
 import { CorosyncCallError, Result } from "./native.ts";
-import { SmallGroup } from "./small-group.ts";
+import type { Handle } from "./native.ts";
 
 /**
  * How the ticks of the lease travel (docs/safety.md, "The lease"): as datagrams, and in a closed process group of their
@@ -29,6 +29,8 @@ export interface LeaseChannelDescription {
 }
 
 const RECONNECT_MS = 250;
+/** Longer than any tick. */
+const MESSAGE_BYTES_MAX = 4_096;
 
 export function openLeaseChannel(description: LeaseChannelDescription): CorosyncLeaseChannel {
   return new Channel(description);
@@ -37,9 +39,10 @@ export function openLeaseChannel(description: LeaseChannelDescription): Corosync
 class Channel implements CorosyncLeaseChannel {
   readonly #description: LeaseChannelDescription;
   #datagrams: LeaseDatagrams | null = null;
+  readonly #buffer = new Uint8Array(MESSAGE_BYTES_MAX);
   #onMessage: (bytes: Uint8Array) => void = () => undefined;
-  #connection: SmallGroup | null = null;
-  #prepared: IpcConnection | null = null;
+  #connection: CpgConnection | null = null;
+  #prepared: Handle | undefined;
   #isJoined = false;
   #retry: NodeJS.Timeout | null = null;
   #isClosed = false;
@@ -49,7 +52,7 @@ class Channel implements CorosyncLeaseChannel {
   }
 
   async prepare(): Promise<void> {
-    this.#prepared = await SmallGroup.prepare();
+    this.#prepared = await CpgConnection.prepare();
   }
 
   start(onMessage: (bytes: Uint8Array) => void): void {
@@ -91,10 +94,17 @@ class Channel implements CorosyncLeaseChannel {
     this.#retry = null;
     if (this.#isClosed) return;
     const prepared = this.#prepared;
-    this.#prepared = null;
+    this.#prepared = undefined;
     try {
-      const listener = { onMessage: this.#onMessage, onLost: (problem: Error) => this.#lose(problem) };
-      this.#connection ??= new SmallGroup(listener, prepared);
+      this.#connection ??= CpgConnection.connect(
+        {
+          onMessage: (_node, _process, source, bytes) => this.#receive(source, bytes),
+          onChange: () => undefined,
+          onRound: () => undefined,
+          onLost: (problem) => this.#lose(new Error(problem)),
+        },
+        prepared,
+      );
       this.#connection.join(this.#description.group);
       this.#isJoined = true;
     } catch (error) {
@@ -103,6 +113,12 @@ class Channel implements CorosyncLeaseChannel {
       if (error.result === Result.tryAgain || error.result === Result.exist) this.#later();
       else this.#lose(error);
     }
+  }
+
+  #receive(source: unknown, bytes: number): void {
+    if (bytes === 0 || bytes > MESSAGE_BYTES_MAX) return;
+    copyMessage(this.#buffer, source, bytes);
+    this.#onMessage(this.#buffer.subarray(0, bytes));
   }
 
   #lose(error: unknown): void {

@@ -38,8 +38,6 @@ const NAMES: Readonly<Record<number, string>> = {
   100: "SECURITY",
 };
 
-koffi.struct("io_vector", { base: "const void *", bytes: "size_t" });
-
 /** A call of corosync's libraries did not do what it was to do. */
 export class CorosyncCallError extends Error {
   override readonly name = "CorosyncCallError";

@@ -1,6 +1,6 @@
+import { randomBytes } from "node:crypto";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import { randomHex } from "../../platform/random.ts";
 import { Frame } from "../local/frames.ts";
 import { Batch } from "./batch.ts";
 import { copyMessage, CpgConnection } from "./cpg.ts";
@@ -47,7 +47,7 @@ const HELD_BYTES_MAX = 4 * 1024 * 1024;
 export class Session implements CpgCallbacks {
   readonly #options: SessionOptions;
   readonly #roster: Roster;
-  readonly #connectionId = randomHex(CONNECTION_BYTES);
+  readonly #connectionId = randomBytes(CONNECTION_BYTES).toString("hex");
   readonly #batch = new Batch();
   readonly #cpg: CpgConnection;
   readonly #timers = new Set<NodeJS.Timeout>();

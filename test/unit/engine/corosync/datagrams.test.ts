@@ -9,7 +9,7 @@ import { DATAGRAM_BYTES_MAX } from "../../../../src/engine/contract.ts";
 import { DatagramCipher, SEAL_BYTES } from "../../../../src/engine/corosync/datagram-cipher.ts";
 import { Datagrams } from "../../../../src/engine/corosync/datagrams.ts";
 import type { Member } from "../../../../src/model/identifiers.ts";
-import { UdpPort } from "../../../../src/platform/udp-port.ts";
+import { UdpPort } from "../../../../src/platform/udp.ts";
 import { PATIENCE_MS } from "../../../support/patience.ts";
 
 const LOOK_MS = 10;
