@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { ClusterClient } from "../src/client/cluster-client.ts";
 import { LocalCluster } from "../src/launcher/local-cluster.ts";
-import { clusterPaths } from "../src/service/cluster-files.ts";
+import { clusterPaths } from "../src/service/directory/cluster-files.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
 import { pause } from "./support/wait.ts";

@@ -17,7 +17,7 @@ const IMPURE = new RegExp(
     'from "node:',
   ].join("|"),
 );
-const LINES_MAX = 400;
+const LINES_MAX = 600;
 
 /**
  * Types that come with Muster are written against the contract that every package can import
@@ -26,25 +26,27 @@ const LINES_MAX = 400;
 const CONTRACT = "src/monitor/resource-type.ts";
 const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {
   // Which processes a role has: to name the ports of a program that does not answer, or what an agent left running.
-  "src/monitor/role-processes.ts": [
+  "src/monitor/processes/role-processes.ts": [
     "src/resources/generic-application.ts",
     "src/resources/health-checks.ts",
     "src/resources/ocf/mains.ts",
     "src/resources/systemd/generic-service.ts",
   ],
   // Processes that systemd starts are no children of the monitor, and are tied to it in another way.
-  "src/monitor/role-units.ts": [
+  "src/monitor/processes/role-units.ts": [
     "src/resources/systemd/generic-service.ts",
     "src/resources/systemd/role-settings.ts",
     "src/resources/systemd/why-not-here.ts",
   ],
-  "src/monitor/token.ts": ["src/resources/systemd/generic-service.ts"],
+  "src/monitor/processes/token.ts": ["src/resources/systemd/generic-service.ts"],
 };
 /** The programs that run types are no types. */
 const RUNS_TYPES = /-main\.ts$/;
 const WIDTH_MAX = 120;
 
 const problems: string[] = [];
+/** The files that each file of src/ imports, including dynamic imports and types. */
+const graph = new Map<string, readonly string[]>();
 for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
   const text = readFileSync(join(root, file), "utf8");
   const room = roomOf(file);
@@ -53,12 +55,18 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
     continue;
   }
   checkImports(file, room, text);
+  graph.set(
+    file,
+    importsOf(file, text.replaceAll(/^\s*\/?\*.*$/gm, "")).map(([, target]) => target),
+  );
   if (rooms[room]?.isPure === true) checkPurity(file, text);
   if (room === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
   checkWidth(file, text);
   const lines = text.split("\n").length - 1;
   if (lines > LINES_MAX) problems.push(`${file}: ${lines} lines; is it about one thing? (at most ${LINES_MAX})`);
 }
+const acyclic = new Set<string>();
+for (const file of graph.keys()) checkCycles(file, []);
 for (const file of globSync("{test,bench,scripts,bin}/**/*.{ts,js}", { cwd: root }))
   checkWidth(file, readFileSync(join(root, file), "utf8"));
 for (const problem of problems) process.stderr.write(`${problem}\n`);
@@ -75,6 +83,14 @@ function checkImports(file: string, room: string, text: string): void {
     if (targetRoom === null || mayUse(room, targetRoom)) continue;
     problems.push(`${file}: ${room} must not import ${targetRoom} (${written})`);
   }
+}
+
+/** oxlint does not follow dynamic imports. */
+function checkCycles(file: string, path: readonly string[]): void {
+  if (acyclic.has(file)) return;
+  if (path.includes(file)) problems.push(`import cycle: ${[...path.slice(path.indexOf(file)), file].join(" -> ")}`);
+  else for (const target of graph.get(file) ?? []) checkCycles(target, [...path, file]);
+  acyclic.add(file);
 }
 
 function checkContract(file: string, text: string): void {

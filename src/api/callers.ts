@@ -8,8 +8,8 @@ import { typedLine } from "../model/commands/words.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import { hashOfToken } from "../security/user-token.ts";
+import { hideSecretsOf } from "../service/admission/secret-values.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { hideSecretsOf } from "../service/secret-values.ts";
 
 /** Users of the cluster at the door of its API, and the record of what each of them changed. */
 

@@ -4,7 +4,7 @@ import { filterChanges } from "../model/changes.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import { compareOrdinalIds } from "../model/identifiers.ts";
 import { ownTurn } from "../platform/clock.ts";
-import type { ChangeLog } from "../service/change-log.ts";
+import type { ChangeLog } from "../service/events/change-log.ts";
 
 /**
  * A change is told almost at once to few readers. To many, all that comes within a moment goes out together: a failover

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describeNodes, ownAddressOf } from "../core/index.ts";
 import type { ConsoleAddress } from "../model/session.ts";
-import { clusterPaths } from "../service/cluster-files.ts";
+import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 
 /** Where browsers reach the nodes: the cluster's own address first, because it goes where a node answers. */

@@ -11,10 +11,10 @@ import { LineWriter } from "../platform/line-writer.ts";
 import { peerUser } from "../platform/peer-user.ts";
 import { preferThisProcess } from "../platform/priority.ts";
 import { indicationOf } from "../providers/indication.ts";
-import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/cluster-files.ts";
+import { keptCertificate } from "../service/admission/secret-values.ts";
+import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
-import { keptCertificate } from "../service/secret-values.ts";
 import { ClusterService } from "../service/service.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
@@ -201,7 +201,7 @@ class NodeProcess {
     if (this.#service !== null) await untilEmpty(this.#service, () => this.#stopping);
     const configuration = readCluster(directory);
     if (configuration?.host === undefined) return this.#stop("the node was evicted");
-    const { forgetNode } = await import("../service/farewell.ts");
+    const { forgetNode } = await import("../service/directory/farewell.ts");
     await this.#stop("the node was evicted", () =>
       forgetNode(directory, configuration, node, (text) => this.#log(text)),
     );

@@ -4,7 +4,7 @@ import { createServer } from "node:https";
 import { createSecureContext } from "node:tls";
 import { readApiCertificate } from "../security/api-certificate.ts";
 import { CLUSTER_SERVER_NAME } from "../security/pinned.ts";
-import { clusterPaths } from "../service/cluster-files.ts";
+import { clusterPaths } from "../service/directory/cluster-files.ts";
 
 /** Who connects and says nothing is not waited for. */
 const HANDSHAKE_LIMIT_MS = 10_000;

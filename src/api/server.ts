@@ -8,7 +8,7 @@ import type { ApiServer } from "../http/http-server.ts";
 import { pageRoutes } from "../http/pages.ts";
 import { toolRoutes } from "../providers/routes.ts";
 import type { Namespace } from "../providers/schema/definition.ts";
-import { clusterPaths } from "../service/cluster-files.ts";
+import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { callerOf, writeDownChanges } from "./callers.ts";
 import { consoleAddresses } from "./console-addresses.ts";

@@ -9,7 +9,7 @@ import type {
   QuorumView,
   ResourceView,
 } from "../model/views.ts";
-import type { Outages } from "../service/event-figures.ts";
+import type { Outages } from "../service/events/event-figures.ts";
 
 /** The cluster as all nodes of its view know it. */
 export interface ViewFigures {

@@ -1,5 +1,5 @@
-import type { Endpoint, Trust } from "../client/api-client.ts";
 import { ClusterClient } from "../client/cluster-client.ts";
+import type { Endpoint, Trust } from "../client/endpoint.ts";
 import type { ClusterAnswer } from "../client/questions.ts";
 import { findEndpoints } from "../host/endpoints.ts";
 import { runningClusters } from "../launcher/runtime-directory.ts";

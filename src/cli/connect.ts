@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import type { Endpoint } from "../client/api-client.ts";
 import { ClusterClient } from "../client/cluster-client.ts";
+import type { Endpoint } from "../client/endpoint.ts";
 import type { ClusterAnswer } from "../client/questions.ts";
 import { otherNodes, ownDirectory } from "../host/credentials.ts";
 import { findEndpoints, parseAddress } from "../host/endpoints.ts";

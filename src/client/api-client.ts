@@ -5,18 +5,8 @@ import type { ErrorBody } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { LINES_TYPE } from "../model/lines.ts";
 import type { Exchange } from "./database-writer.ts";
+import type { Endpoint } from "./endpoint.ts";
 import { callSocket } from "./socket-call.ts";
-
-/** Where a node answers: its Unix socket, or a URL with a token. */
-export type Endpoint =
-  | { readonly socket: string }
-  | { readonly url: string; readonly token: string | null; readonly trust?: Trust };
-
-/**
- * Whom a client with TLS believes: who is signed by this authority (PEM), or by the one with this fingerprint. Absent =
- * those the system trusts.
- */
-export type Trust = { readonly authority: string } | { readonly fingerprint: string };
 
 export interface RequestOptions {
   readonly query?: Readonly<Record<string, string | undefined>>;

@@ -3,7 +3,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { TLSSocket } from "node:tls";
 import { connectPinned } from "../security/pinned.ts";
-import type { Endpoint } from "./api-client.ts";
+import type { Endpoint } from "./endpoint.ts";
 
 /** A request of which the answer is read as it comes, or that goes to another machine. */
 export interface HttpCall {

@@ -6,7 +6,7 @@ export { ClusterClient } from "./cluster-client.ts";
 export { followChanges } from "./follow.ts";
 export type { AskOptions, Done, RunOptions } from "./cluster-client.ts";
 export type { DatabaseWriter } from "./database-writer.ts";
-export type { Endpoint, Trust } from "./api-client.ts";
+export type { Endpoint, Trust } from "./endpoint.ts";
 export type { AnswerOf, ClusterAnswer, NodeAnswer, QuestionName } from "./questions.ts";
 export type { ChangeFilter, ClusterChange, ObjectChange } from "../model/changes.ts";
 export { MusterError } from "../model/errors.ts";

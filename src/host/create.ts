@@ -10,8 +10,8 @@ import {
   forgetMembership,
   readCluster,
   writeMembers,
-} from "../service/cluster-files.ts";
-import type { ClusterConfiguration, KnownMembers } from "../service/cluster-files.ts";
+} from "../service/directory/cluster-files.ts";
+import type { ClusterConfiguration, KnownMembers } from "../service/directory/cluster-files.ts";
 import { checkNodeName, defaultPorts, tokenOf } from "./settings.ts";
 
 export interface NewCluster {
@@ -129,6 +129,6 @@ export async function forgetOwnMembership(directory: string, onProblem: (text: s
   const found = readCluster(directory);
   if (found?.host === undefined) throw new MusterError("MUSTER_NOT_MEMBER", { path: directory });
   // The kernel's doors are loaded by those who need them alone.
-  const { forgetNode } = await import("../service/farewell.ts");
+  const { forgetNode } = await import("../service/directory/farewell.ts");
   await forgetNode(directory, found, found.host.node, onProblem);
 }

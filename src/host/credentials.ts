@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
-import { clusterPaths, DIRECTORY_DEFAULT, readCluster, readMembers } from "../service/cluster-files.ts";
+import { clusterPaths, DIRECTORY_DEFAULT, readCluster, readMembers } from "../service/directory/cluster-files.ts";
 
 /** What this machine, being a node, can show the API of other nodes. */
 
-export { PUBLIC_SOCKET } from "../service/cluster-files.ts";
+export { PUBLIC_SOCKET } from "../service/directory/cluster-files.ts";
 
 /** Where this machine keeps its membership by default. */
 export function ownDirectory(): string {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Endpoint, Trust } from "../client/api-client.ts";
+import type { Endpoint, Trust } from "../client/endpoint.ts";
 import { runningClusters } from "../launcher/runtime-directory.ts";
 import { MusterError } from "../model/errors.ts";
 import { knownAuthority, otherNodes, ownDirectory, ownToken, PUBLIC_SOCKET } from "./credentials.ts";

@@ -1,6 +1,6 @@
 import type { NodeAnswer } from "../client/questions.ts";
-import { readOwnCopy } from "../service/own-copy.ts";
-import type { OwnCopy } from "../service/own-copy.ts";
+import { readOwnCopy } from "../service/directory/own-copy.ts";
+import type { OwnCopy } from "../service/directory/own-copy.ts";
 import { askOthers } from "./known-addresses.ts";
 import type { OwnConfiguration } from "./known-addresses.ts";
 

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { ApiClient } from "../client/api-client.ts";
 import type { NodeView } from "../model/views.ts";
 import { fingerprint } from "../security/certificates.ts";
-import { clusterPaths, readMembers } from "../service/cluster-files.ts";
-import type { ClusterConfiguration, HostSettings } from "../service/cluster-files.ts";
-import { hostPort } from "../service/joining.ts";
+import { clusterPaths, readMembers } from "../service/directory/cluster-files.ts";
+import type { ClusterConfiguration, HostSettings } from "../service/directory/cluster-files.ts";
+import { hostPort } from "../service/peers/joining.ts";
 
 const ASK_LIMIT_MS = 2_000;
 

@@ -10,7 +10,7 @@ import type { AdapterDescription } from "../network/outward-adapters.ts";
 
 /** What a machine that becomes a node decides for itself. */
 
-export { DIRECTORY_DEFAULT } from "../service/cluster-files.ts";
+export { DIRECTORY_DEFAULT } from "../service/directory/cluster-files.ts";
 
 /** Where Windows' cluster service listens (Windows: ports), and the one beside it. */
 export const defaultPorts = { apiPort: 3343, transferPort: 3344 } as const;

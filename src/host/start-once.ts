@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import type { NodeObserver } from "../api/node-main.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { clusterPaths } from "../service/cluster-files.ts";
+import { clusterPaths } from "../service/directory/cluster-files.ts";
 
 /**
  * How the Cluster Service starts the next time, for a service that systemd starts: its unit has no arguments.

@@ -10,8 +10,8 @@ import { MusterError } from "../model/errors.ts";
 import type { ClusterView } from "../model/views.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { isSource, packageUrl, programPath } from "../platform/programs.ts";
-import { checkClusterName, clusterPaths, createCluster, readCluster } from "../service/cluster-files.ts";
-import type { ClusterConfiguration } from "../service/cluster-files.ts";
+import { checkClusterName, clusterPaths, createCluster, readCluster } from "../service/directory/cluster-files.ts";
+import type { ClusterConfiguration } from "../service/directory/cluster-files.ts";
 import {
   claimDirectory,
   forgetRuntimeRootIfEmpty,

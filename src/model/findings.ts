@@ -41,3 +41,8 @@ export interface UnitFix {
   readonly commands: readonly string[];
   readonly problems: readonly string[];
 }
+
+/** The finding as a list of one, or an empty list if `text` is null or empty. */
+export function finding(code: FindingCode, text: string | null, command: string | null = null): NodeFinding[] {
+  return text === null || text === "" ? [] : [{ code, text, command }];
+}

@@ -5,14 +5,14 @@ import type { PropertyBag, PropertyValue, PropertyTable } from "../model/propert
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
 import type { SystemUser } from "../platform/users.ts";
-import type { ProgramLimits } from "./program-limits.ts";
-import type { Remedy } from "./remainders.ts";
+import type { ProgramLimits } from "./processes/program-limits.ts";
+import type { Remedy } from "./processes/remainders.ts";
 
 /** For the reasons that people read: words of Muster's own types. */
 export { describeExit } from "./exit-codes.ts";
 export { LimitExceededError, reasonOf } from "./limits.ts";
-export type { ProgramLimits } from "./program-limits.ts";
-export type { Remedy } from "./remainders.ts";
+export type { ProgramLimits } from "./processes/program-limits.ts";
+export type { Remedy } from "./processes/remainders.ts";
 
 /**
  * The contract between the Resource Monitor and a resource type: what Windows calls a resource DLL

@@ -1,8 +1,8 @@
 import { parseCommandLine } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
+import { findRoleProcesses } from "../monitor/processes/role-processes.ts";
 import type { Health, ProcessExit, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { LimitExceededError, defineResourceType, describeExit } from "../monitor/resource-type.ts";
-import { findRoleProcesses } from "../monitor/role-processes.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { readProcess, readProcesses, hasEnded } from "../platform/process-table.ts";
 import type { SystemUser } from "../platform/users.ts";

@@ -1,7 +1,7 @@
 import { parseCommandLine } from "../model/command-line.ts";
+import { findRoleProcesses } from "../monitor/processes/role-processes.ts";
 import type { PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { describeExit } from "../monitor/resource-type.ts";
-import { findRoleProcesses } from "../monitor/role-processes.ts";
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { listeningPorts } from "../platform/listening-ports.ts";
 import { readProcess } from "../platform/process-table.ts";

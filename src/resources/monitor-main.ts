@@ -1,13 +1,13 @@
 import type { ReleaseOptions } from "../lease/thread/release.ts";
 import { CallJournal, JOURNAL_DESCRIPTOR } from "../monitor/call-journal.ts";
-import { CallRecord } from "../monitor/call-record.ts";
-import { forgetMonitor, noteMonitor, othersEnded } from "../monitor/company.ts";
 import type { MonitorOrder, MonitorReport } from "../monitor/contract.ts";
 import { MonitorExitCode } from "../monitor/exit-codes.ts";
-import { Guard } from "../monitor/guard.ts";
-import { Monitor } from "../monitor/monitor.ts";
 import type { MonitorOptions } from "../monitor/options.ts";
-import { OwnedAddresses } from "../monitor/owned-addresses.ts";
+import { Guard } from "../monitor/processes/guard.ts";
+import { CallRecord } from "../monitor/runtime/call-record.ts";
+import { Monitor } from "../monitor/runtime/monitor.ts";
+import { OwnedAddresses } from "../monitor/runtime/owned-addresses.ts";
+import { forgetMonitor, noteMonitor, othersEnded } from "../monitor/supervisor/extra-monitors.ts";
 import { loadResourceTypes } from "../monitor/type-loader.ts";
 import type { LoadedTypes } from "../monitor/type-loader.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
@@ -17,8 +17,8 @@ import { builtInTypes, endStaleAddresses, prepareAddresses } from "./index.ts";
 import { agentType } from "./ocf/index.ts";
 
 /**
- * The Resource Monitor's process: started by a {@link import("../monitor/host.ts").ProcessMonitorHost}, talks to it
- * over Node's IPC channel, and ends every role at once when that channel ends.
+ * The Resource Monitor's process: started by the service (src/monitor/supervisor/host.ts), talks
+ * to it over Node's IPC channel, and ends every role at once when that channel ends.
  */
 preferThisProcess();
 returnFreeMemory();

@@ -7,16 +7,16 @@ import type { Command } from "../model/inputs.ts";
 import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
-import type { AgentTypes } from "./agent-types.ts";
-import type { AlertSender } from "./alert-sender.ts";
-import type { ChangeLog } from "./change-log.ts";
-import type { ClusterConfiguration } from "./cluster-files.ts";
-import type { DatabaseListener } from "./database-watch.ts";
-import type { EventLog } from "./event-log.ts";
-import type { ServiceHistory } from "./history.ts";
-import type { Joining } from "./joining.ts";
-import type { OutputOfNodes } from "./output-of-nodes.ts";
-import type { UnitFixRequest } from "./unit-watch.ts";
+import type { AgentTypes } from "./admission/agent-types.ts";
+import type { AlertSender } from "./alerts/sender.ts";
+import type { UnitFixRequest } from "./checks/unit-watch.ts";
+import type { ClusterConfiguration } from "./directory/cluster-files.ts";
+import type { ChangeLog } from "./events/change-log.ts";
+import type { DatabaseListener } from "./events/database-watch.ts";
+import type { EventLog } from "./events/event-log.ts";
+import type { ServiceHistory } from "./events/history.ts";
+import type { OutputOfNodes } from "./events/output-of-nodes.ts";
+import type { Joining } from "./peers/joining.ts";
 
 export type ServiceStatus =
   | { readonly phase: "active"; readonly epoch: number; readonly members: readonly string[]; readonly orderer: string }

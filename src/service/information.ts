@@ -1,40 +1,24 @@
 import type { ClusterState } from "../core/index.ts";
-import type { Engine } from "../engine/contract.ts";
-import type { LeaseHost } from "../lease/thread/host.ts";
 import type { LogStatus } from "../log/types.ts";
-import type { NodeFinding } from "../model/findings.ts";
-import type { Member, NodeId } from "../model/identifiers.ts";
+import type { NodeId } from "../model/identifiers.ts";
 import { build, version } from "../model/version.ts";
 import type { NodeInformation } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
-import { outdatedCode } from "../monitor/outdated-code.ts";
+import { outdatedCode } from "../monitor/processes/outdated-code.ts";
 import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import type { DiskWatch } from "./disk-watch.ts";
-import type { EngineSource } from "./engines.ts";
+import type { EngineSource } from "./engines/engines.ts";
 import type { LinkView } from "./facade.ts";
-import { ANSWER_LIMITS_MS } from "./other-nodes.ts";
-import type { NodeQuestion } from "./other-nodes.ts";
+import type { Life } from "./incarnation.ts";
 
-/** Facts of one node that are not part of the replicated state, and how another node is asked for them. */
+/** Facts of one node that are not part of the replicated state. */
 
 export function informationOf(
   nodeName: string,
   clusterId: string,
-  {
-    node: { replica, permitUntilMs, machine },
-    monitor,
-    disk,
-    lease,
-    findings,
-  }: {
-    readonly node: ClusterNode;
-    readonly monitor: MonitorHost;
-    readonly disk: DiskWatch | null;
-    readonly lease: LeaseHost | null;
-    readonly findings: () => readonly NodeFinding[];
-  },
+  { node, monitor, subsystems, lease }: Life,
 ): NodeInformation {
+  const { replica, permitUntilMs, machine } = node;
   return {
     node: nodeName,
     version,
@@ -45,9 +29,9 @@ export function informationOf(
     committed: replica.committed,
     isOrderer: replica.isOrderer,
     permitLeftMs: Math.max(0, Math.round(permitUntilMs - monotonicMs())),
-    diskWaitsMs: Math.round(disk?.waitsMs(monotonicMs()) ?? 0),
+    diskWaitsMs: Math.round(subsystems.disk?.waitsMs(monotonicMs()) ?? 0),
     watchdog: lease?.watchdog ?? null,
-    realTimeProblem: findings().find(({ code }) => code === "realTime")?.text ?? null,
+    realTimeProblem: subsystems.findings().find(({ code }) => code === "realTime")?.text ?? null,
     outdated: outdatedRoles(clusterId, machine.state),
     memoryBytes: process.memoryUsage.rss(),
   };
@@ -66,21 +50,6 @@ function outdatedRoles(clusterId: string, { tables }: ClusterState): NodeInforma
     if (role !== undefined) files.set(role.name, file);
   }
   return [...files].map(([role, file]) => ({ role, file }));
-}
-
-/** @param about what the question needs to be answered @returns null when it does not answer */
-export async function askNode<Answer>(
-  engine: Engine,
-  member: Member,
-  what: NodeQuestion,
-  about?: unknown,
-): Promise<Answer | null> {
-  try {
-    const reply = await engine.fetch(member, Buffer.from(JSON.stringify({ what, about })), ANSWER_LIMITS_MS[what]);
-    return JSON.parse(Buffer.from(reply).toString()) as Answer;
-  } catch {
-    return null;
-  }
 }
 
 /** null = the engine has no links. */

@@ -2,7 +2,7 @@ import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import { clampTimerMs, monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
-import type { Life } from "./life.ts";
+import type { Life } from "./incarnation.ts";
 import type { ViewWatch } from "./view-watch.ts";
 
 /** An entry of the log; larger things are several commands. */

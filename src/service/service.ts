@@ -13,31 +13,30 @@ import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import { Secrets } from "../security/secrets.ts";
-import { AgentTypes } from "./agent-types.ts";
-import { deliver } from "./alert-delivery.ts";
-import { AlertSender } from "./alert-sender.ts";
-import type { AlertSenderOptions } from "./alert-sender.ts";
-import { ChangeLog } from "./change-log.ts";
-import { clusterPaths, nameOfNode, readKey, selfIn } from "./cluster-files.ts";
-import type { ClusterConfiguration } from "./cluster-files.ts";
-import { checkCommand, checkOfSteps } from "./command-check.ts";
-import { proofOf } from "./command-proof.ts";
-import { DatabaseWatch } from "./database-watch.ts";
-import { embeddedEngines } from "./engines.ts";
-import type { EngineSource } from "./engines.ts";
-import { proposedBy, refuseNowhere } from "./examination.ts";
+import { AgentTypes } from "./admission/agent-types.ts";
+import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
+import { proposedBy, refuseNowhere } from "./admission/examination.ts";
+import { JoinedBatches } from "./admission/joined-batches.ts";
+import { openCommand, openTarget, sealCommand } from "./admission/secret-values.ts";
+import { deliver } from "./alerts/delivery.ts";
+import { AlertSender } from "./alerts/sender.ts";
+import type { AlertSenderOptions } from "./alerts/sender.ts";
+import { clusterPaths, nameOfNode, readKey, selfIn } from "./directory/cluster-files.ts";
+import type { ClusterConfiguration } from "./directory/cluster-files.ts";
+import { embeddedEngines } from "./engines/engines.ts";
+import type { EngineSource } from "./engines/engines.ts";
+import { HostEngines } from "./engines/host-engines.ts";
+import { leaseView } from "./engines/lease-view.ts";
+import { ChangeLog } from "./events/change-log.ts";
+import { DatabaseWatch } from "./events/database-watch.ts";
+import { ServiceHistory } from "./events/history.ts";
+import { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
-import { ServiceHistory } from "./history.ts";
-import { HostEngines } from "./host-engines.ts";
+import type { Life } from "./incarnation.ts";
+import { Lives } from "./incarnations.ts";
 import { linksOf, rolesEnding, whyWaiting } from "./information.ts";
-import { JoinedBatches } from "./joined-batches.ts";
-import { Joining } from "./joining.ts";
-import { leaseView } from "./lease-view.ts";
-import type { Life } from "./life.ts";
-import { Lives } from "./lives.ts";
-import { OutputOfNodes } from "./output-of-nodes.ts";
-import { NodeQuestions } from "./questions.ts";
-import { openCommand, openTarget, sealCommand } from "./secret-values.ts";
+import { Joining } from "./peers/joining.ts";
+import { NodeQuestions } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UserTypes } from "./user-types.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
@@ -288,11 +287,11 @@ export class ClusterService implements ServiceFacade {
   }
 
   findings(): readonly NodeFinding[] {
-    return this.#lives.current?.findings() ?? [];
+    return this.#lives.current?.subsystems.findings() ?? [];
   }
 
   risks(): Risks | null {
-    return this.#lives.current?.losses.risks ?? null;
+    return this.#lives.current?.subsystems.losses.risks ?? null;
   }
 
   state(): ClusterState {

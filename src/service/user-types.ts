@@ -3,8 +3,8 @@ import { describeResourceTypes } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ResourceTypeRecord } from "../model/objects.ts";
 import type { NodeTypes } from "../model/views.ts";
-import { describeResourceTypes as describeModules } from "../monitor/describe-types.ts";
-import { clusterPaths } from "./cluster-files.ts";
+import { describeResourceTypes as describeModules } from "../monitor/supervisor/describe-types.ts";
+import { clusterPaths } from "./directory/cluster-files.ts";
 import type { ServiceFacade } from "./facade.ts";
 
 const COMMAND_LIMIT_MS = 60_000;

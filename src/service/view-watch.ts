@@ -1,8 +1,8 @@
 import type { Sight } from "../core/index.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
-import type { EngineSource } from "./engines.ts";
+import type { EngineSource } from "./engines/engines.ts";
 import type { ServiceStatus } from "./facade.ts";
-import type { Life } from "./life.ts";
+import type { Life } from "./incarnation.ts";
 
 /** Reading waits no longer, however long a silent node is waited for. */
 const READING_WAITS_MAX_MS = 2_000;

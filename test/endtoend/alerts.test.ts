@@ -5,7 +5,7 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
 import type { ClusterEvent } from "../../src/model/events.ts";
-import type { AlertMessage } from "../../src/service/alert-message.ts";
+import type { AlertMessage } from "../../src/service/alerts/message.ts";
 import { Launcher } from "./support/launcher.ts";
 import { kill } from "./support/processes.ts";
 import { Sandbox } from "./support/sandbox.ts";

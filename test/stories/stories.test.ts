@@ -45,8 +45,8 @@ test(`the decisions are those recorded for protocol version ${PROTOCOL_VERSION}`
   const changed = [...decided].filter(([key, digest]) => (recorded.get(key) ?? digest) !== digest);
   assert.ok(
     changed.length === 0,
-    `The state hash changed in ${changed.length} stories, such as ${changed[0]?.[0]}. Nodes of this build would leave ` +
-      "a cluster of the last one: raise PROTOCOL_VERSION in src/model/version.ts, unless it was already raised " +
+    `The state hash changed in ${changed.length} stories, such as ${changed[0]?.[0]}. Nodes of this build would ` +
+      "leave a cluster of the last one: raise PROTOCOL_VERSION in src/model/version.ts, unless it was already raised " +
       `since the last release. Then run: rm ${name}; UPDATE_GOLDEN=1 node --test test/stories/stories.test.ts`,
   );
   if (isUpdating && decided.size === stories.length)

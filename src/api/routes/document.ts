@@ -6,8 +6,8 @@ import { ref } from "../../http/schemas.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/words.ts";
+import { hideSecretsOf, setsWhatIsKept } from "../../service/admission/secret-values.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { hideSecretsOf, setsWhatIsKept } from "../../service/secret-values.ts";
 import { ClusterDocumentSchema, DocumentChangesSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
 

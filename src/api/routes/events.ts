@@ -9,7 +9,7 @@ import { choice } from "../../http/schemas.ts";
 import { EVENT_LEVELS, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
-import type { EventRequest } from "../../service/event-log.ts";
+import type { EventRequest } from "../../service/events/event-log.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
 import { EventSchema } from "../schemas/events.ts";

@@ -5,8 +5,8 @@ import { describeGroup, describeResource, describeRole } from "../../core/index.
 import { failures, mutable } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
+import type { OutputWanted } from "../../service/events/output-of-nodes.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import type { OutputWanted } from "../../service/output-of-nodes.ts";
 import { missingHeader } from "../missing.ts";
 import { NameSchema } from "../schemas/common.ts";
 import { OutputLineSchema } from "../schemas/output.ts";

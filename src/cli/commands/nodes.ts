@@ -15,7 +15,7 @@ export function nodeCommands(program: Program): void {
     NODE: (one) => one.name,
     STATE: stateWord,
     ROLES: (one) => list(one.groups),
-    BUILD: (one) => one.information?.build ?? one.information?.version ?? "-",
+    BUILD: (one) => one.information?.build ?? "-",
     SERVICE: (one) => String(one.information?.processId ?? "-"),
     MONITORS: (one) => one.information?.monitorProcessIds.join(",") ?? "-",
     WHY: (one) => one.reason.text,
@@ -62,7 +62,7 @@ function nodeText(one: NodeAnswer): string {
     const mib = Math.round(information.memoryBytes / 1_048_576);
     const orders = information.isOrderer ? ", orders the log" : "";
     lines.push(
-      `Service: process ${information.processId}, build ${information.build ?? information.version}, ${mib} MiB${orders}`,
+      `Service: process ${information.processId}, build ${information.build}, ${mib} MiB${orders}`,
       `Resource monitors: process ${list(information.monitorProcessIds.map(String))}`,
       `Database: ${information.tag}. Without an answer of a majority its roles may run for another ` +
         `${duration(information.permitLeftMs)}.`,

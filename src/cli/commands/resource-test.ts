@@ -3,7 +3,7 @@ import { parseAgentName } from "../../model/agents.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
-import type { TrialStep } from "../../monitor/trial.ts";
+import type { TrialStep } from "../../monitor/supervisor/trial.ts";
 import { asking, print, timeoutMs } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -38,7 +38,7 @@ async function runTest(words: readonly string[], options: TestOptions): Promise<
   const limitMs = timeoutMs(options);
   const { record, module } = await typeOf(options);
   const { properties = {}, privateProperties = {} } = valuesFor(record, words);
-  const { tryResource } = await import("../../monitor/trial.ts");
+  const { tryResource } = await import("../../monitor/supervisor/trial.ts");
   const isJson = options.json === true || options.output === "json";
   const steps: TrialStep[] = [];
   // What was started is ended first, and nothing stays in /tmp.

@@ -1,5 +1,5 @@
-import type { Endpoint } from "../../client/api-client.ts";
 import { ClusterClient } from "../../client/cluster-client.ts";
+import type { Endpoint } from "../../client/endpoint.ts";
 import type { ClusterAnswer } from "../../client/questions.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";

@@ -1,20 +1,22 @@
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
-import type { DryRun, Hypothesis, Plan, PlannedMove } from "../../model/explanations.ts";
-import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { DryRun, Hypothesis, Plan, PlannedMove, PlannedState } from "../../model/explanations.ts";
+import type { GroupId, Member, NodeId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import type { OwnerChange } from "../context/context.ts";
+import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
 import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
+import { compareText, sortedText } from "../state/order.ts";
 import { findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { step } from "../step.ts";
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
-import { groupRow, nodeName, nodeRow } from "./describe.ts";
-import { ordersUnderWay } from "./orders-under-way.ts";
-import { differencesOf, markAnyway } from "./plan-differences.ts";
+import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
+import { describeRole } from "./roles.ts";
 
 /** A change of the view is followed by few changes of the votes. */
 const VOTE_CHANGES_MAX = 8;
@@ -393,4 +395,136 @@ function findNodes(state: ClusterState, names: readonly string[]): NodeId[] {
   if (!Array.isArray(names) || names.length === 0)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "nodes", problem: "node names are required" });
   return [...new Set(names.map((name) => findNode(state, name, "nodes").id))];
+}
+
+/** Orders that were given and whose answers are on their way. */
+function ordersUnderWay(state: ClusterState): Effect[] {
+  return [...ordersToResources(state), ...ordersToLeftovers(state)];
+}
+
+function ordersToResources(state: ClusterState): Effect[] {
+  const orders: Effect[] = [];
+  for (const id of state.tables.resourceRuntime.keys()) {
+    const row = state.tables.resourceRuntime.get(id);
+    const resource = state.tables.resources.get(id);
+    const group = resource === undefined ? undefined : state.tables.groups.get(resource.group);
+    if (row?.pendingEffect === undefined || row.pendingEffect === null || resource === undefined || group === undefined)
+      continue;
+    const { owner, generation } = groupRow(state, group.id);
+    if (owner === null) continue;
+    orders.push({
+      id: row.pendingEffect,
+      node: owner,
+      action: row.pendingAction,
+      group: group.id,
+      groupName: group.name,
+      generation,
+      resource,
+      reason: "",
+    });
+  }
+  return orders;
+}
+
+function ordersToLeftovers(state: ClusterState): Effect[] {
+  const orders: Effect[] = [];
+  for (const id of state.tables.leftovers.keys()) {
+    const leftover = state.tables.leftovers.get(id);
+    for (const place of leftover?.places ?? []) {
+      orders.push({
+        id: place.effect,
+        node: place.node,
+        action: "terminate",
+        group: leftover?.group ?? "",
+        groupName: leftover?.groupName ?? "",
+        generation: place.generation,
+        resource: leftover?.resource as Effect["resource"],
+        reason: "",
+      });
+    }
+  }
+  return orders;
+}
+
+/**
+ * Groups whose state or owner differs between a state and its fork, by name.
+ *
+ * @param stopped the cluster has stopped in the fork: nothing runs
+ */
+function differencesOf(before: ClusterState, after: ClusterState, stopped: boolean): PlannedState[] {
+  const ids =
+    (stopped ? null : changedGroups(before, after)) ??
+    new Set([...before.tables.groups.keys(), ...after.tables.groups.keys()]);
+  const found: PlannedState[] = [];
+  for (const id of rolesOf(before, after, ids)) {
+    const old = before.tables.groups.get(id);
+    const now = after.tables.groups.get(id);
+    const owner = now === undefined || stopped ? null : nodesOf(after, now);
+    const states = {
+      before: stateOf(before, old),
+      after: stopped && now !== undefined ? ("Offline" as const) : stateOf(after, now),
+    };
+    if (states.before === states.after && owner === (old === undefined ? null : nodesOf(before, old))) continue;
+    found.push({ group: now?.name ?? old?.name ?? id, ...states, ownerNode: owner });
+  }
+  return found.sort((left, right) => compareText(left.group, right.group));
+}
+
+/** Marks the roles to which the same would happen, at the same times, if nobody did anything. */
+function markAnyway(plan: Plan, leftAlone: Plan): Plan {
+  const anyway = new Set(storiesOf(leftAlone));
+  if (anyway.size === 0) return plan;
+  const stories = storiesOf(plan);
+  return {
+    ...plan,
+    groups: plan.groups.map((one, at) => (anyway.has(stories[at]!) ? { ...one, isAnyway: true } : one)),
+  };
+}
+
+function storiesOf({ groups, events }: Plan): string[] {
+  const byGroup = Map.groupBy(events, ({ group }) => group);
+  return groups.map((one) =>
+    JSON.stringify([one, byGroup.get(one.group)?.map(({ code, wallTimeMs }) => [code, wallTimeMs])]),
+  );
+}
+
+/** People see roles, not their instances. */
+function rolesOf(before: ClusterState, after: ClusterState, ids: Iterable<GroupId>): ReadonlySet<GroupId> {
+  const found = new Set<GroupId>();
+  for (const id of ids) {
+    const group = after.tables.groups.get(id) ?? before.tables.groups.get(id);
+    found.add(group === undefined ? id : roleOf(group));
+  }
+  return found;
+}
+
+function stateOf(state: ClusterState, group: GroupRecord | undefined): PlannedState["before"] {
+  if (group === undefined) return null;
+  return hasInstances(state, group.id) ? describeRole(state, group.id).state : groupStateOf(state, group);
+}
+
+/** Where it is; null = nowhere. */
+function nodesOf(state: ClusterState, group: GroupRecord): string | null {
+  const owners = instancesOf(state, group.id).flatMap((id) => groupRow(state, id).owner ?? []);
+  return sortedText(owners.map((owner) => nodeName(state, owner))).join(", ") || null;
+}
+
+/** Groups with any change; null = so much has changed that the fork no longer keeps track of it. */
+function changedGroups(before: ClusterState, after: ClusterState): Set<string> | null {
+  const { groups, groupRuntime, resources, resourceRuntime } = after.tables;
+  const ofGroups = [groups.changedKeys(), groupRuntime.changedKeys()];
+  const ofResources = [resources.changedKeys(), resourceRuntime.changedKeys()];
+  const found = new Set<string>();
+  for (const keys of ofGroups) {
+    if (keys === null) return null;
+    for (const key of keys) found.add(key);
+  }
+  for (const keys of ofResources) {
+    if (keys === null) return null;
+    for (const key of keys) {
+      const group = resources.get(key)?.group ?? before.tables.resources.get(key)?.group;
+      if (group !== undefined) found.add(group);
+    }
+  }
+  return found;
 }

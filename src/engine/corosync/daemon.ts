@@ -2,14 +2,14 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { MusterError, invalid } from "../../model/errors.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { programPath } from "../../platform/programs.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { readCorosyncConfiguration } from "./configuration.ts";
 import type { ReadConfiguration } from "./configuration.ts";
 import { LogFile } from "./log-file.ts";
 import { configurationOf, isCorosync, isListening, isPortHeld, lockHolder, removeLeftovers } from "./machine.ts";
-import { reloadCorosync } from "./reload.ts";
 import { SilentLoss } from "./silent-loss.ts";
 
 export interface CorosyncDaemonOptions {
@@ -65,6 +65,8 @@ const BACK_OFF_LAST_MS = 30_000;
 /** Who ran for so long is started again at once. */
 const STABLE_MS = 60_000;
 const ERRORS_CHARACTERS_MAX = 4_000;
+const RELOAD_MS = 15_000;
+const OUTPUT_CHARACTERS_MAX = 4_000;
 
 /** Starts and supervises the corosync of this node, or watches one that another program runs. */
 export class CorosyncDaemon {
@@ -392,4 +394,33 @@ export class CorosyncDaemon {
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * Asks corosync to read its configuration again, in a process of its own, because corosync may not answer.
+ *
+ * @param lastProblem what corosync logged last, for the error
+ * @throws MusterError MUSTER_TIMEOUT, or MUSTER_INTERNAL if corosync refuses the configuration
+ */
+async function reloadCorosync(lastProblem: () => string): Promise<void> {
+  const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", programPath("corosyncReload")], {
+    stdio: ["ignore", "pipe", "ignore"],
+    timeout: RELOAD_MS,
+    killSignal: "SIGKILL",
+  });
+  let output = "";
+  child.stdout.on("data", (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(-OUTPUT_CHARACTERS_MAX)));
+  const code = await new Promise<number | null>((resolve) => {
+    child.once("error", (error) => {
+      output = error.message;
+      resolve(1);
+    });
+    child.once("close", resolve);
+  });
+  if (code === null) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs: RELOAD_MS });
+  if (code === 0) return;
+  const why = lastProblem();
+  throw new MusterError("MUSTER_INTERNAL", {
+    problem: `corosync refused its configuration: ${output}${why === "" ? "" : ` (${why})`}`,
+  });
 }

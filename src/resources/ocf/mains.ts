@@ -1,5 +1,5 @@
+import { findRoleProcesses } from "../../monitor/processes/role-processes.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
-import { findRoleProcesses } from "../../monitor/role-processes.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { listeningSockets } from "../../platform/listening-ports.ts";
 import type { ListeningSocket } from "../../platform/listening-ports.ts";

@@ -1,13 +1,13 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { invalid } from "../../model/errors.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import { findRoleProcesses } from "../../monitor/processes/role-processes.ts";
+import { claimOf, claimUnit } from "../../monitor/processes/role-units.ts";
+import type { RoleUnit } from "../../monitor/processes/role-units.ts";
+import type { RoleToken } from "../../monitor/processes/token.ts";
+import { formatRoleToken, roleMark } from "../../monitor/processes/token.ts";
 import type { Health, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
-import { findRoleProcesses } from "../../monitor/role-processes.ts";
-import { claimOf, claimUnit } from "../../monitor/role-units.ts";
-import type { RoleUnit } from "../../monitor/role-units.ts";
-import type { RoleToken } from "../../monitor/token.ts";
-import { formatRoleToken, roleMark } from "../../monitor/token.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
 import { hasEnded, readProcess } from "../../platform/process-table.ts";
 import { environmentOf, text } from "../application-place.ts";

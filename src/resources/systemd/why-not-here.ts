@@ -1,7 +1,7 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import { claimOf, hasSystemd } from "../../monitor/processes/role-units.ts";
 import type { Place, PrivateValues } from "../../monitor/resource-type.ts";
-import { claimOf, hasSystemd } from "../../monitor/role-units.ts";
 import { findExecutable } from "../../platform/executables.ts";
 import { text } from "../application-place.ts";
 import type { UnitManager } from "./manager.ts";

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { after, before, beforeEach, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { claimUnit, claimedUnits, endRoleUnits } from "../../../src/monitor/role-units.ts";
+import { claimUnit, claimedUnits, endRoleUnits } from "../../../src/monitor/processes/role-units.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { Workbench, runs, until } from "../../unit/monitor/helpers.ts";
 import type { TestHost } from "../../unit/monitor/helpers.ts";

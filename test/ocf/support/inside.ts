@@ -5,7 +5,7 @@ import { knownTypes } from "../../../src/cli/declared.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { readCommands } from "../../../src/model/commands/words.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
-import { findRoleProcesses, killProcess } from "../../../src/monitor/role-processes.ts";
+import { findRoleProcesses, killProcess } from "../../../src/monitor/processes/role-processes.ts";
 import { Launcher } from "../../endtoend/support/launcher.ts";
 import { commandLine } from "../../endtoend/support/processes.ts";
 import { Sandbox } from "../../endtoend/support/sandbox.ts";

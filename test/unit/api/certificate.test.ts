@@ -15,9 +15,9 @@ import { certify, createAuthority, createRequest, fingerprint } from "../../../s
 import type { KeyPair } from "../../../src/security/certificates.ts";
 import { connectPinned } from "../../../src/security/pinned.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
-import { CertificateWatch } from "../../../src/service/certificate-watch.ts";
-import { clusterPaths } from "../../../src/service/cluster-files.ts";
-import { sealCommand } from "../../../src/service/secret-values.ts";
+import { sealCommand } from "../../../src/service/admission/secret-values.ts";
+import { CertificateWatch } from "../../../src/service/checks/certificate-watch.ts";
+import { clusterPaths } from "../../../src/service/directory/cluster-files.ts";
 import { Driver } from "../core/driver.ts";
 
 const NAME = "muster.example.com";

@@ -10,7 +10,7 @@ import { openEventStream } from "../../../src/http/event-stream.ts";
 import type { ApiServer } from "../../../src/http/http-server.ts";
 import type { ChangeFilter, ClusterChange } from "../../../src/model/changes.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { ChangeLog } from "../../../src/service/change-log.ts";
+import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { FacadeOfCore } from "./facade.ts";
 
 const TOKEN = "a-token";

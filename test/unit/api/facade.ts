@@ -20,13 +20,13 @@ import type { UnitFix } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
-import { ChangeLog } from "../../../src/service/change-log.ts";
-import type { ClusterConfiguration } from "../../../src/service/cluster-files.ts";
-import { EventFigures } from "../../../src/service/event-figures.ts";
+import type { UnitFixRequest } from "../../../src/service/checks/unit-watch.ts";
+import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
+import { ChangeLog } from "../../../src/service/events/change-log.ts";
+import { EventFigures } from "../../../src/service/events/event-figures.ts";
+import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
-import { Joining } from "../../../src/service/joining.ts";
-import { RepeatedChanges } from "../../../src/service/repeated-changes.ts";
-import type { UnitFixRequest } from "../../../src/service/unit-watch.ts";
+import { Joining } from "../../../src/service/peers/joining.ts";
 
 /**
  * A service without processes: the real core, stepped here instead of by a log, with

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { nothingRuns } from "../../../src/cli/nothing-runs.ts";
 import { createHostCluster } from "../../../src/host/create.ts";
-import { createCluster } from "../../../src/service/cluster-files.ts";
+import { createCluster } from "../../../src/service/directory/cluster-files.ts";
 
 const place = mkdtempSync(join(tmpdir(), "muster-nothing-"));
 after(() => rmSync(place, { recursive: true }));

@@ -4,8 +4,8 @@ import * as core from "../../../src/core/index.ts";
 import type { ErrorCode } from "../../../src/model/errors.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { checkNewAddresses, checkUnlink } from "../../../src/service/link-check.ts";
-import { membersOf } from "../../../src/service/members.ts";
+import { checkNewAddresses, checkUnlink } from "../../../src/service/admission/link-check.ts";
+import { membersOf } from "../../../src/service/peers/members.ts";
 import { Driver } from "./driver.ts";
 
 /** Links and addresses of nodes change while roles run. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CallJournal, closeJournal, openJournal } from "../../../src/monitor/call-journal.ts";
 import type { Call } from "../../../src/monitor/call-journal.ts";
-import { Culprits } from "../../../src/monitor/culprits.ts";
+import { Culprits } from "../../../src/monitor/supervisor/culprits.ts";
 
 const call = (resource: string): Call => ({ resource, what: `isAlive of '${resource}'` });
 const HOUR_MS = 3_600_000;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, before, describe, test } from "node:test";
-import type { MonitorHostOptions } from "../../../src/monitor/host.ts";
-import { endLeftovers } from "../../../src/monitor/leftovers.ts";
-import { lockPath, takeRoleLock } from "../../../src/monitor/role-lock.ts";
+import { endLeftovers } from "../../../src/monitor/processes/leftovers.ts";
+import { lockPath, takeRoleLock } from "../../../src/monitor/processes/role-lock.ts";
+import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { hasEnded, readProcesses } from "../../../src/platform/process-table.ts";
 import { CLEAR_ENVIRONMENT, Workbench, runs, until, untilGone } from "./helpers.ts";

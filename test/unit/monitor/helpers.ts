@@ -5,11 +5,11 @@ import { join } from "node:path";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import type { MonitorLoss, MonitorOrder, MonitorReport } from "../../../src/monitor/contract.ts";
-import type { MonitorHostOptions } from "../../../src/monitor/host.ts";
-import { ProcessMonitorHost } from "../../../src/monitor/host.ts";
-import { endLeftovers } from "../../../src/monitor/leftovers.ts";
-import { parseLines } from "../../../src/monitor/output-lines.ts";
-import { killProcess } from "../../../src/monitor/role-processes.ts";
+import { endLeftovers } from "../../../src/monitor/processes/leftovers.ts";
+import { killProcess } from "../../../src/monitor/processes/role-processes.ts";
+import { parseLines } from "../../../src/monitor/runtime/output-lines.ts";
+import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
+import { ProcessMonitorHost } from "../../../src/monitor/supervisor/host.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import {
   hasEnded,

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { getPriority } from "node:os";
 import { after, before, describe, test } from "node:test";
-import { outdatedCode } from "../../../src/monitor/outdated-code.ts";
+import { outdatedCode } from "../../../src/monitor/processes/outdated-code.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { readVariable } from "../../../src/platform/process-table.ts";
 import type { TestHost } from "./helpers.ts";

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { parseLines, stamped } from "../../../src/monitor/output-lines.ts";
-import { RoleOutput, outputPath } from "../../../src/monitor/role-output.ts";
+import { parseLines, stamped } from "../../../src/monitor/runtime/output-lines.ts";
+import { RoleOutput, outputPath } from "../../../src/monitor/runtime/role-output.ts";
 import { Workbench, runs, until } from "./helpers.ts";
 
 /** A file's lines without their times. */

@@ -4,10 +4,10 @@ import { mkdtempSync, openSync, closeSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { tryLock, waitForLock } from "../../../src/monitor/flock.ts";
-import type { RoleLockRecord } from "../../../src/monitor/role-lock.ts";
-import { SupersededError, lockPath, readRecordAt, takeRoleLock } from "../../../src/monitor/role-lock.ts";
-import { findRoleProcesses } from "../../../src/monitor/role-processes.ts";
+import { tryLock, waitForLock } from "../../../src/monitor/processes/flock.ts";
+import type { RoleLockRecord } from "../../../src/monitor/processes/role-lock.ts";
+import { SupersededError, lockPath, readRecordAt, takeRoleLock } from "../../../src/monitor/processes/role-lock.ts";
+import { findRoleProcesses } from "../../../src/monitor/processes/role-processes.ts";
 import {
   formatMonitorToken,
   formatRoleToken,
@@ -16,7 +16,7 @@ import {
   resourceMark,
   roleMark,
   rolePrefix,
-} from "../../../src/monitor/token.ts";
+} from "../../../src/monitor/processes/token.ts";
 import {
   hasEnded,
   readLockHolders,

@@ -6,10 +6,10 @@ import { afterEach, beforeEach, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { MonitorReport } from "../../../src/monitor/contract.ts";
-import type { Guard } from "../../../src/monitor/guard.ts";
-import { OwnedAddresses } from "../../../src/monitor/owned-addresses.ts";
-import { ResourceRunner } from "../../../src/monitor/resource-runner.ts";
+import type { Guard } from "../../../src/monitor/processes/guard.ts";
 import type { ResourceType } from "../../../src/monitor/resource-type.ts";
+import { OwnedAddresses } from "../../../src/monitor/runtime/owned-addresses.ts";
+import { ResourceRunner } from "../../../src/monitor/runtime/resource-runner.ts";
 
 /** The orders of one resource, with a type that takes its time to end. */
 

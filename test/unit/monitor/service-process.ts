@@ -1,6 +1,6 @@
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
-import type { MonitorHostOptions } from "../../../src/monitor/host.ts";
-import { ProcessMonitorHost } from "../../../src/monitor/host.ts";
+import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
+import { ProcessMonitorHost } from "../../../src/monitor/supervisor/host.ts";
 
 /** Stands for a node's service in tests that kill it: hosts a monitor, obeys and tells its parent over IPC. */
 const host = new ProcessMonitorHost(JSON.parse(process.argv[2] ?? "") as MonitorHostOptions);

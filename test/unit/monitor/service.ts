@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
-import type { MonitorHostOptions } from "../../../src/monitor/host.ts";
+import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
 import { hasEnded, readProcesses } from "../../../src/platform/process-table.ts";
 import type { StateReport } from "./helpers.ts";
 import { runs, until, untilGone } from "./helpers.ts";

@@ -1,6 +1,6 @@
 import { KernelGate } from "../../../src/network/gate.ts";
 import { Nftables } from "../../../src/network/nftables.ts";
-import { GatedAddresses } from "../../../src/service/gated-addresses.ts";
+import { GatedAddresses } from "../../../src/service/engines/gated-addresses.ts";
 import { Driver } from "../core/driver.ts";
 import { serve } from "./lab.ts";
 

@@ -9,7 +9,7 @@ import { selectEvents } from "../../../src/history/events.ts";
 import type { ApiServer } from "../../../src/http/http-server.ts";
 import { indicationOf } from "../../../src/providers/indication.ts";
 import type { XmlElement } from "../../../src/providers/xml/reader.ts";
-import { AlertSender } from "../../../src/service/alert-sender.ts";
+import { AlertSender } from "../../../src/service/alerts/sender.ts";
 import { until } from "../../endtoend/support/until.ts";
 import { className, instance, keyOf, operation, property } from "../../support/cim-requests.ts";
 import { checkCimXml } from "../../support/cim-rules.ts";

@@ -4,8 +4,8 @@ import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { Guard } from "../../../src/monitor/guard.ts";
-import type { KeptLimits } from "../../../src/monitor/program-limits.ts";
+import { Guard } from "../../../src/monitor/processes/guard.ts";
+import type { KeptLimits } from "../../../src/monitor/processes/program-limits.ts";
 import { ControlGroup } from "../../../src/platform/control-group.ts";
 import type { StateReport, TestHost } from "../monitor/helpers.ts";
 import { Workbench, until } from "../monitor/helpers.ts";
@@ -134,7 +134,7 @@ describe("what a program may take", () => {
 
   test("without control groups memory is limited for each process, and what is not limited is named", async (t) => {
     if (process.getuid?.() !== 0) return t.skip("only root can take the control groups away from a process");
-    const { href } = new URL("../../../src/monitor/program-limits.ts", import.meta.url);
+    const { href } = new URL("../../../src/monitor/processes/program-limits.ts", import.meta.url);
     const token = { clusterId: bench.clusterId, resource: "n1", generation: 1 };
     const limits = `{ memoryBytes: ${64 * MEBIBYTE}, tasks: 5 }`;
     const script =

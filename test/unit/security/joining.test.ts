@@ -14,10 +14,10 @@ import type { Command } from "../../../src/model/inputs.ts";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import { createRequest, fingerprintOfKey } from "../../../src/security/certificates.ts";
 import { formatJoinToken, parseJoinToken } from "../../../src/security/join-token.ts";
-import { clusterPaths, readCluster, readMembers, writeMembers } from "../../../src/service/cluster-files.ts";
-import type { ClusterConfiguration } from "../../../src/service/cluster-files.ts";
-import { Joining } from "../../../src/service/joining.ts";
-import type { JoinRequest } from "../../../src/service/joining.ts";
+import { clusterPaths, readCluster, readMembers, writeMembers } from "../../../src/service/directory/cluster-files.ts";
+import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
+import { Joining } from "../../../src/service/peers/joining.ts";
+import type { JoinRequest } from "../../../src/service/peers/joining.ts";
 
 const base = mkdtempSync(join(tmpdir(), "muster-joining-"));
 after(() => rmSync(base, { recursive: true, force: true }));

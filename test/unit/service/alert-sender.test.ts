@@ -9,10 +9,10 @@ import { events } from "../../../src/core/index.ts";
 import { selectEvents } from "../../../src/history/events.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
-import { deliver } from "../../../src/service/alert-delivery.ts";
-import { messageOf } from "../../../src/service/alert-message.ts";
-import type { AlertMessage } from "../../../src/service/alert-message.ts";
-import { AlertSender } from "../../../src/service/alert-sender.ts";
+import { deliver } from "../../../src/service/alerts/delivery.ts";
+import { messageOf } from "../../../src/service/alerts/message.ts";
+import type { AlertMessage } from "../../../src/service/alerts/message.ts";
+import { AlertSender } from "../../../src/service/alerts/sender.ts";
 import { until } from "../../endtoend/support/until.ts";
 import { Driver } from "../core/driver.ts";
 

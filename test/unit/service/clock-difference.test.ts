@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ClockDifference } from "../../../src/service/clock-difference.ts";
+import { ClockDifference } from "../../../src/service/checks/clock-difference.ts";
 
 const HOUR_MS = 3_600_000;
 

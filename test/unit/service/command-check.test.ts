@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { checkCommand } from "../../../src/service/command-check.ts";
+import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { Driver } from "../core/driver.ts";
 
 const NAME: PropertyBag = { Name: "web", DnsZone: "example.org", TsigKeyFile: "/etc/key" };

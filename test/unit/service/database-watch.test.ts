@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { StepResult } from "../../../src/core/index.ts";
 import type { LogEntry } from "../../../src/log/types.ts";
-import { DatabaseWatch } from "../../../src/service/database-watch.ts";
-import type { DatabaseChange } from "../../../src/service/database-watch.ts";
+import { DatabaseWatch } from "../../../src/service/events/database-watch.ts";
+import type { DatabaseChange } from "../../../src/service/events/database-watch.ts";
 
 const value = { type: "string", value: "blue" } as const;
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
-import { DiskWatch } from "../../../src/service/disk-watch.ts";
+import { DiskWatch } from "../../../src/service/checks/disk-watch.ts";
 
 const LIMIT_MS = 2_000;
 const LOOK_MS = 50;
@@ -18,6 +18,7 @@ async function watchRefusing(context: {
   const directory = mkdtempSync(join(tmpdir(), "disk-watch-"));
   const deaths: string[] = [];
   const watch = new DiskWatch({
+    node: "n1",
     path: join(directory, "disk", "check"),
     limitMs: () => LIMIT_MS,
     others: async () => context.others,

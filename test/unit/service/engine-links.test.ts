@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KnownMember } from "../../../src/service/cluster-files.ts";
-import { EngineLinks, withSameLinks } from "../../../src/service/engine-links.ts";
+import type { KnownMember } from "../../../src/service/directory/cluster-files.ts";
+import { EngineLinks, withSameLinks } from "../../../src/service/engines/engine-links.ts";
 
 /** What corosync is given while links change: at least one always works. */
 

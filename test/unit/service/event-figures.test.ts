@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { StepResult } from "../../../src/core/index.ts";
-import { EventFigures } from "../../../src/service/event-figures.ts";
+import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { Driver } from "../core/driver.ts";
 
 test("a role is away from when the cluster knew until it is online; one that was stopped is not away", () => {

@@ -5,9 +5,9 @@ import { selectEvents } from "../../../src/history/events.ts";
 import type { EventQuery } from "../../../src/history/events.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
-import { EventLog } from "../../../src/service/event-log.ts";
-import type { NodeQuestion, OtherNodes } from "../../../src/service/other-nodes.ts";
-import { OwnEvents } from "../../../src/service/own-events.ts";
+import { EventLog } from "../../../src/service/events/event-log.ts";
+import { OwnEvents } from "../../../src/service/events/own-events.ts";
+import type { NodeQuestion, OtherNodes } from "../../../src/service/peers/rpc.ts";
 import { Driver } from "../core/driver.ts";
 
 /** Nodes that remember in memory, and ask each other by a call. */

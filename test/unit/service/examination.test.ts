@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Finding } from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { proposedBy, refuseNowhere } from "../../../src/service/examination.ts";
+import { proposedBy, refuseNowhere } from "../../../src/service/admission/examination.ts";
 import { Driver } from "../core/driver.ts";
 
 const create = (CommandLine: string, more: Partial<Command> = {}): Command =>

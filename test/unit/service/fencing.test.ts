@@ -7,8 +7,13 @@ import type { Member } from "../../../src/model/identifiers.ts";
 import type { Hold } from "../../../src/model/votes.ts";
 import { fenceStep } from "../../../src/node/fencing.ts";
 import type { FenceSight } from "../../../src/node/fencing.ts";
-import { checkFenceAgent, checkMetadata, isMachineOn, switchMachine } from "../../../src/service/fence-agent.ts";
-import { Fencing } from "../../../src/service/fencing.ts";
+import {
+  checkFenceAgent,
+  checkMetadata,
+  isMachineOn,
+  switchMachine,
+} from "../../../src/service/fencing/fence-agent.ts";
+import { Fencing } from "../../../src/service/fencing/fencing.ts";
 import { Driver } from "../core/driver.ts";
 
 const MINUTE_MS = 60_000;

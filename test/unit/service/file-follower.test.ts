@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, test } from "node:test";
 import { readFiles } from "../../../src/checkpoints/read.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
-import { FileFollower } from "../../../src/service/file-follower.ts";
-import type { Saved } from "../../../src/service/resource-files.ts";
+import { FileFollower } from "../../../src/service/checkpoints/file-follower.ts";
+import type { Saved } from "../../../src/service/checkpoints/resource-files.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
 /** Changes of real files are noticed, however programs write them. */

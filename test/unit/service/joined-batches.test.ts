@@ -4,8 +4,8 @@ import { setImmediate as turn } from "node:timers/promises";
 import * as fc from "fast-check";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { DatabaseOperation } from "../../../src/model/inputs.ts";
-import { JoinedBatches } from "../../../src/service/joined-batches.ts";
-import type { SendBatch } from "../../../src/service/joined-batches.ts";
+import { JoinedBatches } from "../../../src/service/admission/joined-batches.ts";
+import type { SendBatch } from "../../../src/service/admission/joined-batches.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 
 const set = (key: string, value = 1): DatabaseOperation => ({

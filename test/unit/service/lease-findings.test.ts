@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { LateRenewals } from "../../../src/lease/rules/late-renewals.ts";
 import { isRealTime } from "../../../src/platform/real-time.ts";
-import { leaseFindings } from "../../../src/service/lease-findings.ts";
+import { leaseFindings } from "../../../src/service/checks/lease-findings.ts";
 
 /** What a node says of its lease, word by word: it is read in `muster status`. */
 

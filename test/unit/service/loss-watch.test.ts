@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LossWatch } from "../../../src/service/loss-watch.ts";
+import { LossWatch } from "../../../src/service/checks/loss-watch.ts";
 import { Driver } from "../core/driver.ts";
 
 /** What the next loss would do is known a moment after a change, and is never taken from before it. */

@@ -3,7 +3,7 @@ import { beforeEach, describe, test } from "node:test";
 import type { InventoryItem, ReportedState } from "../../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { MonitorHost, MonitorListener, MonitorOrder, MonitorReport } from "../../../src/monitor/contract.ts";
-import { MonitorWithFiles } from "../../../src/service/monitor-with-files.ts";
+import { MonitorWithFiles } from "../../../src/service/checkpoints/monitor-with-files.ts";
 
 /** When a monitor gets its orders, and the cluster its reports, with files that take their time. */
 

@@ -3,12 +3,12 @@ import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, describe, test } from "node:test";
-import { stamped } from "../../../src/monitor/output-lines.ts";
-import { outputPath } from "../../../src/monitor/role-output.ts";
-import type { NodeQuestion, OtherNodes } from "../../../src/service/other-nodes.ts";
-import { OutputOfNodes } from "../../../src/service/output-of-nodes.ts";
-import { readOutput } from "../../../src/service/role-log.ts";
-import type { OutputRequest } from "../../../src/service/role-log.ts";
+import { stamped } from "../../../src/monitor/runtime/output-lines.ts";
+import { outputPath } from "../../../src/monitor/runtime/role-output.ts";
+import { OutputOfNodes } from "../../../src/service/events/output-of-nodes.ts";
+import { readOutput } from "../../../src/service/events/role-log.ts";
+import type { OutputRequest } from "../../../src/service/events/role-log.ts";
+import type { NodeQuestion, OtherNodes } from "../../../src/service/peers/rpc.ts";
 import { until } from "../monitor/helpers.ts";
 
 const RESOURCES = [

@@ -7,8 +7,8 @@ import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
 import { dataNotes } from "../../../src/host/forced-start.ts";
 import { encodeEntry } from "../../../src/log/codec.ts";
 import { ACCEPTED_MEMBERS_KEY } from "../../../src/node/recovery.ts";
-import { clusterPaths } from "../../../src/service/cluster-files.ts";
-import { readOwnCopy } from "../../../src/service/own-copy.ts";
+import { clusterPaths } from "../../../src/service/directory/cluster-files.ts";
+import { readOwnCopy } from "../../../src/service/directory/own-copy.ts";
 
 /** What a forced start is told beforehand of its data. */
 

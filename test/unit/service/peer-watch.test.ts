@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FindingCode } from "../../../src/model/findings.ts";
-import { differenceOf } from "../../../src/service/clock-difference.ts";
-import { PeerWatch } from "../../../src/service/peer-watch.ts";
+import { differenceOf } from "../../../src/service/checks/clock-difference.ts";
+import { PeerWatch } from "../../../src/service/checks/peer-watch.ts";
 
 /** Ports that a firewall closes between nodes, and clocks that differ. */
 

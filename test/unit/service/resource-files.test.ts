@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, test } from "node:test";
 import { Sealing } from "../../../src/checkpoints/sealing.ts";
 import { CheckpointStore } from "../../../src/checkpoints/store.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
-import { ResourceFiles } from "../../../src/service/resource-files.ts";
-import type { Contents, Saved } from "../../../src/service/resource-files.ts";
+import { ResourceFiles } from "../../../src/service/checkpoints/resource-files.ts";
+import type { Contents, Saved } from "../../../src/service/checkpoints/resource-files.ts";
 import { Driver } from "../core/driver.ts";
 
 /**

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { Command } from "../../../src/model/inputs.ts";
 import { HIDDEN, isSealed } from "../../../src/model/secrets.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
-import { hideSecretsOf, openCommand, sealCommand } from "../../../src/service/secret-values.ts";
+import { hideSecretsOf, openCommand, sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { Driver } from "../core/driver.ts";
 
 const KEY = "s3cret";

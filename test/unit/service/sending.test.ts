@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MusterError } from "../../../src/model/errors.ts";
-import type { Life } from "../../../src/service/life.ts";
+import type { Life } from "../../../src/service/incarnation.ts";
 import { sendCommand } from "../../../src/service/sending.ts";
 import type { ViewWatch } from "../../../src/service/view-watch.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogStatus } from "../../../src/log/types.ts";
-import { SilenceWatch } from "../../../src/service/silence-watch.ts";
+import { SilenceWatch } from "../../../src/service/events/silence-watch.ts";
 
 const member = (node: number): { node: number; incarnation: number } => ({ node, incarnation: 1 });
 const active = (orderer: number, ...nodes: number[]): LogStatus => ({

@@ -4,8 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { generationAt } from "../../../src/model/identifiers.ts";
-import { clusterPaths, createCluster, readCluster, readInitialStore } from "../../../src/service/cluster-files.ts";
-import { lastIncarnation, openStore } from "../../../src/service/store.ts";
+import {
+  clusterPaths,
+  createCluster,
+  readCluster,
+  readInitialStore,
+} from "../../../src/service/directory/cluster-files.ts";
+import { lastIncarnation, openStore } from "../../../src/service/directory/store.ts";
 
 describe("the first copy of a node's database", () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-store-"));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterState } from "../../../src/core/index.ts";
-import { UnitWatch } from "../../../src/service/unit-watch.ts";
+import { UnitWatch } from "../../../src/service/checks/unit-watch.ts";
 
 test("a service that runs without the cluster is named, on nodes that may run it", async () => {
   const resource = (ServiceName: string, possibleOwners: readonly number[] | null, more: object = {}): object => ({

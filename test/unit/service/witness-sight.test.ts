@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WitnessRecord } from "../../../src/model/objects.ts";
 import type { Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
-import { WitnessSight } from "../../../src/service/witness-sight.ts";
+import { WitnessSight } from "../../../src/service/checks/witness-watch.ts";
 
 /** Whether each node sees the witness that another one says works (Windows: witnesses). */
 

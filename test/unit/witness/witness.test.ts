@@ -11,7 +11,7 @@ import type { ClaimRecord, ClaimRequest } from "../../../src/quorum/claims.ts";
 import { claim } from "../../../src/quorum/witness.ts";
 import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/quorum/witness.ts";
 import { createIdentity, fingerprint } from "../../../src/security/certificates.ts";
-import { proveWitness } from "../../../src/service/witnesses.ts";
+import { proveWitness } from "../../../src/service/engines/witnesses.ts";
 import { createWitnessDaemon } from "../../../src/witness/daemon-server.ts";
 import { daemonStore } from "../../../src/witness/daemon.ts";
 import { fileShareStore } from "../../../src/witness/file-share.ts";

@@ -1,0 +1,112 @@
+import { spawn } from "node:child_process";
+import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { NodeId, ResourceId } from "../../model/identifiers.ts";
+
+/**
+ * Some roles have more than processes: a mount, an address. When their monitor is killed, nobody is left who knows how
+ * to take that away. So it is written down before it is made.
+ */
+
+/** A program that takes it away; it may be run as often as it needs. */
+export interface Remedy {
+  readonly command: string;
+  readonly words: readonly string[];
+  /** All that it gets. */
+  readonly environment: Readonly<Record<string, string>>;
+  readonly limitMs: number;
+  /** Exit codes that mean that nothing is left. */
+  readonly goodCodes: readonly number[];
+}
+
+interface Remainder extends Remedy {
+  readonly clusterId: string;
+  readonly node: NodeId;
+  readonly resource: ResourceId;
+  /** A machine that was restarted has nothing of it. */
+  readonly boot: string;
+}
+
+interface Owner {
+  /** Of the cluster. */
+  readonly directory: string;
+  readonly clusterId: string;
+  readonly node: NodeId;
+  readonly resource: ResourceId;
+}
+
+function pathOf(directory: string, resource: ResourceId): string {
+  return join(directory, "remainders", `${encodeURIComponent(resource)}.json`);
+}
+
+/** @param remedy null = nothing is left to be taken away */
+export function noteRemainder({ directory, ...owner }: Owner, remedy: Remedy | null): void {
+  const path = pathOf(directory, owner.resource);
+  if (remedy === null) return rmSync(path, { force: true });
+  mkdirSync(join(directory, "remainders"), { recursive: true });
+  // It need not outlast the machine, so nothing waits for the disk.
+  writeFileSync(`${path}.next`, JSON.stringify({ ...owner, ...remedy, boot: bootId() } satisfies Remainder), {
+    mode: 0o600,
+  });
+  renameSync(`${path}.next`, path);
+}
+
+/**
+ * Takes away what dead monitors left. Their processes must have ended.
+ *
+ * @returns what could not be, as sentences with the command to try by hand
+ */
+export async function clearRemainders(
+  directory: string,
+  isMeant: (owner: Omit<Owner, "directory">) => boolean,
+): Promise<string[]> {
+  const problems = await Promise.all(
+    noted(directory).map(async (one) => {
+      if (!isMeant(one)) return [];
+      const problem = one.boot === bootId() ? await run(one) : null;
+      if (problem === null) rmSync(pathOf(directory, one.resource), { force: true });
+      return problem === null ? [] : [problem];
+    }),
+  );
+  return problems.flat();
+}
+
+function noted(directory: string): Remainder[] {
+  let names: string[];
+  try {
+    names = readdirSync(join(directory, "remainders")).filter((name) => name.endsWith(".json"));
+  } catch {
+    return [];
+  }
+  return names.flatMap((name) => {
+    try {
+      return [JSON.parse(readFileSync(join(directory, "remainders", name), "utf8")) as Remainder];
+    } catch {
+      // Taken away by its role meanwhile.
+      return [];
+    }
+  });
+}
+
+function run({ command, words, environment, limitMs, goodCodes }: Remainder): Promise<string | null> {
+  return new Promise((resolve) => {
+    const child = spawn(command, words, { cwd: "/", env: environment, detached: true, stdio: "ignore" });
+    const end = (problem: string | null): void => {
+      clearTimeout(timer);
+      resolve(problem);
+    };
+    const line = [command, ...words].join(" ");
+    const timer = setTimeout(() => {
+      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+      end(`'${line}' did not end within ${limitMs} ms`);
+    }, limitMs);
+    child.once("error", (error) => end(`'${line}' could not be started: ${error.message}`));
+    child.once("exit", (code) =>
+      end(code !== null && goodCodes.includes(code) ? null : `'${line}' exited with code ${code ?? "unknown"}`),
+    );
+  });
+}
+
+function bootId(): string {
+  return readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+}

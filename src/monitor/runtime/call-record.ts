@@ -1,0 +1,59 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { CallFigures } from "../../model/calls.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { CallCounter } from "../call-figures.ts";
+import type { CallOutcome } from "../call-figures.ts";
+import type { Call, CallJournal } from "../call-journal.ts";
+
+/** What is noted of the calls into one resource. */
+export interface CallNotes {
+  /** Makes the call; all that it leaves running (timers, handlers) is known as its own. */
+  make<Answer>(entry: string, call: () => Promise<Answer>): Promise<Answer>;
+  /** It has answered, or is not waited for any longer. Once for each call. */
+  over(entry: string, outcome: CallOutcome, tookMs: number): void;
+}
+
+/** Often enough for people who look; each is a message to the service. */
+const TELL_MS = 2_000;
+
+/** All calls of this process into resource types: who is to blame for its end, and how they go. */
+export class CallRecord {
+  readonly #journal: CallJournal;
+  readonly #tell: (figures: readonly CallFigures[]) => void;
+  readonly #current = new AsyncLocalStorage<Call>();
+  readonly #counter = new CallCounter();
+  #timer: NodeJS.Timeout | null = null;
+
+  /** @param tell hears all figures when some have changed */
+  constructor(journal: CallJournal, tell: (figures: readonly CallFigures[]) => void) {
+    this.#journal = journal;
+    this.#tell = tell;
+  }
+
+  /** For one start of a resource. */
+  of(resource: Pick<ResourceRecord, "id" | "name" | "type">): CallNotes {
+    return {
+      make: (entry, call) => {
+        const noted: Call = { resource: resource.id, what: `${entry} of '${resource.name}'` };
+        const end = this.#journal.begin(noted);
+        return this.#current.run(noted, call).finally(end);
+      },
+      over: (entry, outcome, tookMs) => {
+        this.#counter.add(resource.type, entry, outcome, tookMs);
+        this.#timer ??= setTimeout(() => this.tellNow(), TELL_MS).unref();
+      },
+    };
+  }
+
+  /** This process ends because of a call. @param call default: the one whose code runs now, if there is one */
+  blame(call: Call | undefined = this.#current.getStore()): Call | undefined {
+    if (call !== undefined) this.#journal.blame(call);
+    return call;
+  }
+
+  tellNow(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+    this.#tell(this.#counter.all());
+  }
+}

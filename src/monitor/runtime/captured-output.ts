@@ -1,0 +1,37 @@
+import type { ChildProcess } from "node:child_process";
+import { withinMs } from "../../platform/clock.ts";
+import { lastLineOf } from "./role-output.ts";
+
+const TAIL_CHARACTERS = 8192;
+/** What it left running may keep its output open for ever. */
+const REST_LIMIT_MS = 100;
+
+/** The end of what a short-lived program writes: it belongs into a reason, not into the log of its role. */
+export class CapturedOutput {
+  readonly #child: ChildProcess;
+  readonly #closed: Promise<void>;
+  #text = "";
+
+  constructor(child: ChildProcess) {
+    this.#child = child;
+    this.#closed = new Promise((resolve) => child.once("close", () => resolve()));
+    for (const stream of [child.stdout, child.stderr]) {
+      stream?.setEncoding("utf8");
+      stream?.on("data", (text: string) => (this.#text = (this.#text + text).slice(-TAIL_CHARACTERS)));
+      stream?.on("error", () => undefined);
+    }
+  }
+
+  /** To be called when the program has ended. */
+  async text(): Promise<string> {
+    await withinMs(this.#closed, REST_LIMIT_MS, undefined);
+    this.#child.stdout?.destroy();
+    this.#child.stderr?.destroy();
+    return this.#text;
+  }
+
+  /** The same of its last line. */
+  async lastLine(): Promise<string | null> {
+    return lastLineOf(await this.text());
+  }
+}

@@ -1,0 +1,210 @@
+import { MusterError } from "../../model/errors.ts";
+import type { EffectId, ResourceId } from "../../model/identifiers.ts";
+import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
+import type { MonitorOrder, MonitorReport } from "../contract.ts";
+import { examine } from "../examine.ts";
+import { inWords } from "../limits.ts";
+import type { MonitorOptions } from "../options.ts";
+import type { Guard } from "../processes/guard.ts";
+import { typeNamed } from "../type-loader.ts";
+import type { LoadedTypes } from "../type-loader.ts";
+import type { CallRecord } from "./call-record.ts";
+import type { OwnedAddresses } from "./owned-addresses.ts";
+import { ResourceRunner } from "./resource-runner.ts";
+import type { OnlineOrder, RunnerOptions } from "./resource-runner.ts";
+
+/** Ids of orders that are remembered: far more than can be on their way at one time. */
+const EFFECTS_MAX = 4096;
+
+export interface MonitorDependencies {
+  readonly options: MonitorOptions;
+  /** What {@link MonitorDependencies.loadTypes} gave at the start. */
+  readonly types: LoadedTypes;
+  readonly loadTypes: () => Promise<LoadedTypes>;
+  readonly guard: Guard;
+  readonly addresses: OwnedAddresses;
+  readonly calls: CallRecord;
+  readonly report: (report: MonitorReport) => void;
+  /** A call into a resource type does not return; the problem names it and its limit. */
+  readonly onDeadlock: (problem: string) => void;
+}
+
+/** The Resource Monitor without its process: carries out orders, has no policy (Windows: parts of a node). */
+export class Monitor {
+  readonly #dependencies: MonitorDependencies;
+  readonly #runners = new Map<ResourceId, ResourceRunner>();
+  readonly #seen = new Set<EffectId>();
+  /** null until the first permit: a service that gives none trusts the connection alone. */
+  #permitUntilMs: number | null = null;
+  #permitTimer: NodeJS.Timeout | null = null;
+  #ended = false;
+  #types: LoadedTypes;
+
+  constructor(dependencies: MonitorDependencies) {
+    this.#dependencies = dependencies;
+    this.#types = dependencies.types;
+  }
+
+  handle(order: MonitorOrder): void {
+    switch (order.kind) {
+      case "online":
+        if (this.#isNew(order.effect, order.resource.id)) this.#runner(order.resource.id).online(order);
+        return;
+      case "offline":
+      case "terminate":
+        if (this.#isNew(order.effect, order.resource)) this.#offline(order);
+        return;
+      case "permit":
+        if (order.replaces === true) this.#permitUntilMs = order.untilMs;
+        this.#permit(order.untilMs);
+        return;
+      case "update":
+        this.#runners.get(order.resource.id)?.update(order.resource);
+        return;
+      case "providers":
+        this.#runners.get(order.resource)?.provide(order.providers);
+        return;
+      case "endAll":
+        void this.endAll(order.graceful, order.reason).then(() => {
+          // Its channel closes next.
+          this.#dependencies.calls.tellNow();
+          this.#dependencies.report({ kind: "ended" });
+        });
+        return;
+      case "addressesOwned":
+        this.#dependencies.addresses.answered(order.number, order.problem);
+        return;
+      case "loadTypes":
+        void this.#dependencies.loadTypes().then((types) => {
+          this.#types = types;
+        });
+        return;
+      case "examine":
+        void this.#examine(order);
+        return;
+      case "ping":
+        this.#dependencies.report({ kind: "pong", number: order.number });
+        return;
+    }
+  }
+
+  /**
+   * Ends everything; nothing more is started. Without grace every tree is sent SIGKILL before this
+   * returns its promise, which resolves when all is gone.
+   */
+  async endAll(graceful: boolean, reason: string): Promise<void> {
+    this.#ended = true;
+    // The permit continues counting: an end with grace may take longer than the node may run its roles.
+    await this.#endRunners(graceful, (runner) => runner.offline(graceful, 0, reason, null));
+    if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
+  }
+
+  #endRunners(graceful: boolean, end: (runner: ResourceRunner) => void): Promise<unknown> {
+    const runners = [...this.#runners.values()].filter(
+      (runner) => runner.state !== "offline" && runner.state !== "failed",
+    );
+    if (!graceful) for (const runner of runners) runner.killNow();
+    for (const runner of runners) end(runner);
+    // Those that had failed may still be on their way out.
+    return Promise.all([...this.#runners.values()].map((runner) => runner.settled()));
+  }
+
+  async #examine({ number, proposal }: Extract<MonitorOrder, { kind: "examine" }>): Promise<void> {
+    const { options, report } = this.#dependencies;
+    report({ kind: "examined", number, problem: await examine(this.#types, proposal, options) });
+  }
+
+  #offline(order: Extract<MonitorOrder, { kind: "offline" | "terminate" }>): void {
+    this.#runner(order.resource).offline(order.kind === "offline", order.generation, order.reason, order.effect);
+  }
+
+  /**
+   * Makes orders idempotent (docs/safety.md, rule 14): one that was seen before, or was overtaken by a later one for
+   * the same resource, is answered with the level.
+   */
+  #isNew(effect: EffectId, resource: ResourceId): boolean {
+    const runner = this.#runner(resource);
+    if (this.#seen.has(effect) || runner.isOvertaken(effect)) {
+      runner.reportLevel();
+      return false;
+    }
+    this.#seen.add(effect);
+    for (const oldest of this.#seen) {
+      if (this.#seen.size <= EFFECTS_MAX) break;
+      this.#seen.delete(oldest);
+    }
+    return true;
+  }
+
+  #runner(resource: ResourceId): ResourceRunner {
+    for (const [id, runner] of this.#runners)
+      if (runner.isIdle && id !== resource && this.#runners.size > EFFECTS_MAX) this.#runners.delete(id);
+    let runner = this.#runners.get(resource);
+    if (runner === undefined) {
+      runner = new ResourceRunner({
+        resource,
+        report: this.#dependencies.report,
+        lifeOptions: (order) => this.#lifeOptions(order),
+      });
+      this.#runners.set(resource, runner);
+    }
+    return runner;
+  }
+
+  #lifeOptions(order: OnlineOrder): ReturnType<RunnerOptions["lifeOptions"]> {
+    const { options, guard, addresses, calls, onDeadlock } = this.#dependencies;
+    const { types, problems } = this.#types;
+    const type = typeNamed(this.#types, order.resource.type, order.type);
+    if (type === undefined) {
+      const known = [...types.keys()].join(", ");
+      const notLoaded = problems.map(({ file, problem }) => `; ${file} could not be loaded: ${problem}`).join("");
+      throw new MusterError("MUSTER_TYPE_NOT_FOUND", { name: order.resource.type, known: `${known}${notLoaded}` });
+    }
+    return {
+      monitor: options,
+      type,
+      resource: order.resource,
+      providers: order.providers ?? [],
+      groupName: order.groupName,
+      generation: order.generation,
+      instance: order.instance ?? null,
+      isHandover: order.handover === true,
+      reason: order.reason,
+      guard,
+      addresses,
+      notes: calls.of(order.resource),
+      refusal: () => this.#refusal(order.startBeforeMs),
+      onDeadlock: (entry, limitMs) => {
+        const call = { resource: order.resource.id, what: `${entry} of '${order.resource.name}'` };
+        calls.blame(call);
+        onDeadlock(`${call.what} did not return within DeadlockTimeout (${inWords(limitMs)})`);
+      },
+    };
+  }
+
+  /** Why nothing may be started at this moment (docs/safety.md, rule 14); null = it may. */
+  #refusal(startBeforeMs: number): string | null {
+    const nowMs = monotonicMs();
+    if (this.#ended) return "not started: the monitor is ending";
+    if (nowMs > startBeforeMs) return `not started: the order was ${Math.round(nowMs - startBeforeMs)} ms too old`;
+    if (this.#permitUntilMs !== null && nowMs > this.#permitUntilMs) return "not started: the node has no valid permit";
+    return null;
+  }
+
+  #permit(untilMs: number): void {
+    this.#permitUntilMs = Math.max(this.#permitUntilMs ?? 0, untilMs);
+    if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
+    this.#permitTimer = setTimeout(
+      () => this.#checkPermit(),
+      clampTimerMs(Math.ceil(this.#permitUntilMs - monotonicMs())),
+    );
+  }
+
+  #checkPermit(): void {
+    const lateMs = monotonicMs() - (this.#permitUntilMs ?? 0);
+    if (lateMs < 0) return this.#permit(0);
+    void this.#endRunners(false, (runner) =>
+      runner.endWithPermit("the permit of the node has expired, because its service did not renew it"),
+    );
+  }
+}

@@ -1,0 +1,477 @@
+import type { Generation } from "../../model/identifiers.ts";
+import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
+import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
+import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
+import type { InstanceInfo } from "../contract.ts";
+import { LimitExceededError, pendingLimit, reasonOf } from "../limits.ts";
+import type { CallLimit } from "../limits.ts";
+import type { MonitorOptions } from "../options.ts";
+import type { Guard } from "../processes/guard.ts";
+import { noteRemainder } from "../processes/remainders.ts";
+import { takeRoleLock } from "../processes/role-lock.ts";
+import type { RoleLock } from "../processes/role-lock.ts";
+import { formatRoleToken } from "../processes/token.ts";
+import { privateValuesOf } from "../resource-type.ts";
+import type {
+  Health,
+  PrivateValues,
+  ResourceContext,
+  ResourceType,
+  RoleProcess,
+  SpawnOptions,
+} from "../resource-type.ts";
+import type { CallNotes } from "./call-record.ts";
+import { EntryCalls } from "./entry-calls.ts";
+import { HealthPolls, pollIntervals } from "./health-polls.ts";
+import type { PollIntervals } from "./health-polls.ts";
+import type { OwnedAddresses } from "./owned-addresses.ts";
+import { RoleOutput } from "./role-output.ts";
+import { RolePrograms } from "./role-programs.ts";
+import { StartProgress } from "./start-progress.ts";
+
+export interface LifeOptions {
+  readonly monitor: MonitorOptions;
+  readonly type: ResourceType;
+  readonly resource: ResourceRecord;
+  /** What it depends on, as it was when the order was given. */
+  readonly providers: readonly ProviderRecord[];
+  readonly groupName: string;
+  readonly instance: InstanceInfo | null;
+  readonly generation: Generation;
+  readonly isHandover: boolean;
+  readonly reason: string;
+  readonly guard: Guard;
+  readonly addresses: OwnedAddresses;
+  readonly notes: CallNotes;
+  /** Why it may not start, or no longer; null = it may. Asked last thing before the type is called. */
+  readonly refusal: () => string | null;
+  /** Noticed after `start` has returned: an event, or a poll. At most once. */
+  readonly onFailure: (reason: string) => void;
+  /** The type says something new beside the state. */
+  readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
+  /** Why it is not online yet; the same may be said again and again. */
+  readonly onWaiting: (reason: string) => void;
+  /** It should have ended, but something of it is still there; said again every few seconds. */
+  readonly onLingering: (problem: string) => void;
+  readonly onDeadlock: (entry: string, limitMs: number) => void;
+}
+
+/** Longest time for ending what an earlier copy left. */
+const END_LIMIT_MS = 5_000;
+/** Terminate and Close are to be immediate; the tree is killed without them. */
+const TERMINATE_LIMIT_MS = 1_000;
+const LOOKS_ALIVE_LIMIT_MIN_MS = 2_000;
+const IS_ALIVE_LIMIT_MIN_MS = 5_000;
+/** Between two attempts to take away what is no process. */
+const CLEAR_PAUSE_MS = 1_000;
+const CLEAR_PAUSE_MAX_MS = 30_000;
+
+/**
+ * One life of a resource, from an order to bring it online to the proof that nothing of it is left. It has
+ * its own context, lock and process tree, so that no life can disturb the next.
+ */
+export class ResourceLife {
+  readonly #options: LifeOptions;
+  readonly #programs: RolePrograms;
+  readonly #calls: EntryCalls;
+  readonly #abort = new AbortController();
+  readonly #polls: HealthPolls;
+  readonly #failed = Promise.withResolvers<never>();
+  /** Of this life: what its type forgets to give up is given up with it. */
+  readonly #owned = new Set<string>();
+  #resource: ResourceRecord;
+  #providers: readonly ProviderRecord[];
+  #values: PrivateValues = {};
+  #output: RoleOutput | null = null;
+  #lock: RoleLock | null = null;
+  #acquiring: Promise<RoleLock> | null = null;
+  #context: ResourceContext | null = null;
+  #typeState: unknown = undefined;
+  #opened = false;
+  /** Its type has begun to bring it online. */
+  #begun = false;
+  #clearing = false;
+  #serving = false;
+  #failureTold = false;
+  #terminated: Promise<unknown> | null = null;
+  #ending: Promise<void> | null = null;
+  readonly #progress: StartProgress;
+  /** The limit that ended it; null = none did. */
+  exceeded: ExceededLimit | null = null;
+
+  constructor(options: LifeOptions) {
+    this.#options = options;
+    this.#resource = options.resource;
+    this.#providers = options.providers;
+    this.#programs = new RolePrograms(options);
+    this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
+    this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
+    // A failure may be signalled before anything listens.
+    this.#failed.promise.catch(() => undefined);
+    this.#polls = new HealthPolls({
+      looksAlive: () => this.#ask("looksAlive", Math.max(this.#intervals().looksAliveMs, LOOKS_ALIVE_LIMIT_MIN_MS)),
+      isAlive: () =>
+        this.#ask(
+          "isAlive",
+          options.type.isAliveLimitMs?.(this.#values) ?? Math.max(this.#intervals().isAliveMs, IS_ALIVE_LIMIT_MIN_MS),
+        ),
+      intervals: () => this.#intervals(),
+      onUnhealthy: (reason) => this.#fail(reason),
+    });
+  }
+
+  /** The process people look for; null when there is none, or no longer. */
+  get processId(): number | null {
+    return this.#programs.processId;
+  }
+
+  get isEnding(): boolean {
+    return this.#ending !== null;
+  }
+
+  /**
+   * Takes the lock (ending what earlier copies left) and brings the resource online.
+   *
+   * @throws the reason, in the words people read; the caller must then call {@link end}
+   */
+  async start(): Promise<void> {
+    const { monitor, type, generation, reason } = this.#options;
+    this.#values = privateValuesOf(type, this.#resource.privateProperties, { isGated: monitor.isGated });
+    this.#refuseIfLate();
+    this.#output = new RoleOutput(monitor.directory, this.#resource.id, monitor.nodeName);
+    this.#output.onProgress = (how) => this.#progress.goesOn(how);
+    this.#context = this.#makeContext(this.#output);
+
+    this.#acquiring = takeRoleLock(
+      monitor.directory,
+      {
+        resource: this.#resource.id,
+        clusterId: monitor.clusterId,
+        generation,
+        node: monitor.nodeId,
+        incarnation: monitor.incarnation,
+        monitorProcessId: process.pid,
+        token: formatRoleToken({ clusterId: monitor.clusterId, resource: this.#resource.id, generation }),
+      },
+      END_LIMIT_MS,
+      type.startsNoPrograms !== true,
+    );
+    this.#lock = await this.#acquiring;
+    if (this.#lock.ended.length > 0)
+      this.#output.log(`ended processes that an earlier copy left: ${this.#lock.ended.join(", ")}`);
+    // Taking the lock may have taken its time; and this is the last moment at which nothing has been started.
+    this.#refuseIfLate();
+    this.#output.log(`online, generation ${generation}: ${reason}`);
+
+    const context = this.#context;
+    const limit = this.#pending("it was not online");
+    const pending = (async () => {
+      if (type.open !== undefined) this.#typeState = await this.#calls.run("open", limit, () => type.open?.(context));
+      this.#opened = true;
+      await ownTurn();
+      this.#throwIfEnding();
+      this.#begun = true;
+      await this.#calls.run("online", limit, () => type.online(context, this.#typeState));
+    })();
+    pending.catch((error: unknown) => this.#noteLimit(error));
+    await Promise.race([pending, this.#failed.promise]);
+    this.#throwIfEnding();
+    // From here the lock is exactly as long-lived as the processes that inherited it.
+    if (type.lockHolder === "processes" && this.#programs.isUsed) this.#lock.release();
+    this.#serving = true;
+    this.#output.onProgress = null;
+    this.#polls.start();
+  }
+
+  /** New intervals and values for a resource that runs. Values that do not hold together are not taken over. */
+  update(resource: ResourceRecord): void {
+    try {
+      this.#values = privateValuesOf(this.#options.type, resource.privateProperties, {
+        isGated: this.#options.monitor.isGated,
+      });
+    } catch (error) {
+      this.#output?.log(`new properties are not used: ${reasonOf(error)}`);
+      return;
+    }
+    this.#resource = resource;
+    this.#calls.limitsChanged();
+    if (this.#serving && !this.isEnding) this.#polls.start();
+  }
+
+  provide(providers: readonly ProviderRecord[]): void {
+    this.#providers = providers;
+  }
+
+  /** Sends SIGKILL to the whole tree now; {@link end} must follow. */
+  killNow(): void {
+    this.#abort.abort();
+    this.#programs.killNow();
+  }
+
+  /**
+   * Ends the life: with grace (Offline), or at once (Terminate). Called again without grace it cuts a
+   * graceful end short. Resolves when everything is proven gone, however long that takes: a process that
+   * waits for a broken disk cannot be killed, and must not be called offline.
+   */
+  end(graceful: boolean, reason: string): Promise<void> {
+    if (!graceful) this.#terminateNow();
+    this.#ending ??= this.#end(graceful && this.#serving, reason);
+    return this.#ending;
+  }
+
+  async #end(graceful: boolean, reason: string): Promise<void> {
+    const { type } = this.#options;
+    this.#polls.stop();
+    this.#output?.log(`${graceful ? "offline" : "terminate"}: ${reason}`);
+    const offline = graceful && type.offline !== undefined && (await this.#offline());
+    // A start that is still waiting for the lock must not get it behind our back.
+    await this.#acquiring?.then((lock) => (this.#lock = lock)).catch(() => undefined);
+    const terminated = offline ? this.killNow() : this.#terminateNow();
+    const gone = this.#proveGone();
+    await terminated;
+    await this.#clear(gone);
+    await this.#close();
+    await Promise.allSettled([...this.#owned].map((address) => this.#disown(address)));
+    await gone;
+    this.#programs.processId = null;
+    this.#lock?.release();
+    this.#output?.log("ended");
+    await this.#output?.close();
+  }
+
+  #proveGone(): Promise<void> {
+    return this.#programs.proveGone((problem) => this.#linger(problem));
+  }
+
+  #linger(problem: string): void {
+    this.#output?.log(problem);
+    this.#options.onLingering(problem);
+  }
+
+  /** What is still there keeps the resource from being offline, and so from starting elsewhere. */
+  async #clear(gone: Promise<void>): Promise<void> {
+    const { type } = this.#options;
+    const context = this.#context;
+    if (!this.#begun || context === null || type.clear === undefined) return;
+    await gone;
+    for (let pauseMs = CLEAR_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, CLEAR_PAUSE_MAX_MS)) {
+      this.#programs.reopen();
+      this.#clearing = true;
+      const problem = await this.#calls
+        .run("clear", this.#pending("it was not cleared"), () => type.clear?.(context, this.#typeState) ?? null)
+        .catch(reasonOf);
+      this.#clearing = false;
+      await this.#proveGone();
+      if (problem === null) return;
+      this.#linger(problem);
+      await sleepMs(pauseMs);
+    }
+  }
+
+  /** @returns false when it has to be terminated after all */
+  async #offline(): Promise<boolean> {
+    const { type } = this.#options;
+    const context = this.#context;
+    if (context === null) return false;
+    const offline = this.#calls
+      .run("offline", this.#pending("it did not end"), () => type.offline?.(context, this.#typeState))
+      .then(
+        () => true,
+        (error: unknown) => {
+          this.#noteLimit(error);
+          this.#output?.log(`offline failed: ${reasonOf(error)}. What is left is killed`);
+          return false;
+        },
+      );
+    const aborted = new Promise<false>((resolve) =>
+      this.#abort.signal.addEventListener("abort", () => resolve(false), { once: true }),
+    );
+    return Promise.race([offline, aborted]);
+  }
+
+  #terminateNow(): Promise<unknown> {
+    const { type } = this.#options;
+    const context = this.#context;
+    this.#abort.abort();
+    if (this.#opened && context !== null && type.terminate !== undefined) {
+      this.#terminated ??= withinMs(
+        this.#calls.run("terminate", TERMINATE_LIMIT_MS, () => type.terminate?.(context, this.#typeState)),
+        TERMINATE_LIMIT_MS,
+        null,
+      ).catch((error: unknown) => this.#output?.log(`terminate failed: ${reasonOf(error)}`));
+    }
+    this.#programs.killNow();
+    return this.#terminated ?? Promise.resolve();
+  }
+
+  async #close(): Promise<void> {
+    const { type } = this.#options;
+    const context = this.#context;
+    if (!this.#opened || context === null || type.close === undefined) return;
+    await this.#calls
+      .run("close", TERMINATE_LIMIT_MS, () => type.close?.(context, this.#typeState))
+      .catch((error: unknown) => this.#output?.log(`close failed: ${reasonOf(error)}`));
+  }
+
+  #makeContext(output: RoleOutput): ResourceContext {
+    return resourceContext(this.#options, output, this.#abort.signal, {
+      resource: () => this.#resource,
+      values: () => this.#values,
+      providers: () => this.#providers,
+      spawn: (command, words, options) => this.#spawn(command, words, options),
+      mayStart: () => this.#refuseIfLate(),
+      lastOutputLine: (prefix) => output.lastLine(prefix),
+      progress: (how) => this.#progress.goesOn(how),
+      stillWaiting: (reason) => this.#progress.waits(reason),
+      fail: (reason, exceeded) => this.#fail(reason, exceeded),
+      own: (address) => this.#own(address),
+      disown: (address) => this.#disown(address),
+    });
+  }
+
+  #spawn(command: string, words: readonly string[], options: SpawnOptions): RoleProcess {
+    // An end with grace may need a program, and so may what is left after it.
+    if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
+      throw new Error("the resource is stopping and cannot start programs");
+    if (!this.#serving && !this.#clearing) this.#refuseIfLate();
+    return this.#programs.spawn(command, words, options, {
+      output: this.#output,
+      resourceName: this.#resource.name,
+      lockDescriptor: this.#lock?.descriptor ?? -1,
+    });
+  }
+
+  async #own(address: string): Promise<void> {
+    this.#throwIfEnding();
+    this.#owned.add(address);
+    await this.#options.addresses.own(address);
+    if (this.isEnding) await this.#disown(address);
+    this.#throwIfEnding();
+  }
+
+  async #disown(address: string): Promise<void> {
+    if (this.#owned.delete(address)) await this.#options.addresses.disown(address);
+  }
+
+  #fail(reason: string, exceeded: ExceededLimit | null = null): void {
+    if (this.#failureTold || this.isEnding) return;
+    this.exceeded = exceeded;
+    this.#failureTold = true;
+    if (this.#serving) this.#options.onFailure(reason);
+    else this.#failed.reject(new Error(reason));
+  }
+
+  #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
+    const { type } = this.#options;
+    const context = this.#context;
+    if (context === null || type[entry] === undefined) return Promise.resolve(true);
+    return this.#calls.run(entry, limitMs, () => type[entry]?.(context, this.#typeState) ?? true);
+  }
+
+  #refuseIfLate(): void {
+    this.#throwIfEnding();
+    const refusal = this.#options.refusal();
+    if (refusal !== null) throw new Error(refusal);
+  }
+
+  #throwIfEnding(): void {
+    if (this.isEnding || this.#abort.signal.aborted) throw new Error("it was stopped while it was starting");
+  }
+
+  #pending(what: string): CallLimit {
+    return pendingLimit(what, () => this.#number("PendingTimeout"), {
+      waits: () => (this.#serving ? null : this.#progress.text),
+      lastLine: () => this.#output?.lastLine() ?? null,
+    });
+  }
+
+  #noteLimit(error: unknown): void {
+    if (error instanceof LimitExceededError) this.exceeded = error.limit;
+  }
+
+  #number(name: (typeof resourceProperties)[number]["name"]): number {
+    return numberPropertyOf(resourceProperties, this.#resource.properties, name);
+  }
+
+  #intervals(): PollIntervals {
+    return pollIntervals(this.#options.type, this.#resource);
+  }
+}
+
+interface ContextOptions {
+  readonly monitor: MonitorOptions;
+  readonly groupName: string;
+  readonly generation: Generation;
+  readonly isHandover: boolean;
+  readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
+}
+
+/** What one life of a resource does for its type. What can change while it runs is asked for each time. */
+interface LifeOfContext {
+  readonly resource: () => ResourceRecord;
+  readonly values: () => PrivateValues;
+  readonly providers: () => readonly ProviderRecord[];
+  readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
+  readonly mayStart: () => void;
+  readonly lastOutputLine: (prefix?: string) => string | null;
+  readonly progress: (how?: string) => void;
+  readonly stillWaiting: (reason: string) => void;
+  readonly fail: (reason: string, exceeded?: ExceededLimit) => void;
+  readonly own: (address: string) => Promise<void>;
+  readonly disown: (address: string) => Promise<void>;
+}
+
+/** What a resource type sees of Muster. */
+function resourceContext(
+  { monitor, groupName, generation, isHandover, onStatus }: ContextOptions,
+  output: RoleOutput,
+  signal: AbortSignal,
+  life: LifeOfContext,
+): ResourceContext {
+  return {
+    get resource() {
+      return life.resource();
+    },
+    get values() {
+      return life.values();
+    },
+    get providers() {
+      return life.providers();
+    },
+    groupName,
+    clusterName: monitor.clusterName,
+    clusterId: monitor.clusterId,
+    nodeName: monitor.nodeName,
+    generation,
+    isHandover,
+    workingDirectory: monitor.workingDirectory,
+    signal,
+    log: (text) => output.log(text),
+    spawn: (command, words, options) => life.spawn(command, words, options ?? {}),
+    mayStart: life.mayStart,
+    lastOutputLine: life.lastOutputLine,
+    progress: life.progress,
+    stillWaiting: life.stillWaiting,
+    signalFailure: life.fail,
+    setStatus: (status) => onStatus(checkStatus(status), null),
+    ownAddress: life.own,
+    disownAddress: life.disown,
+    noteRemainder: (remedy) => {
+      const { directory, clusterId, nodeId: node } = monitor;
+      noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy);
+    },
+    signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
+  };
+}
+
+const STATUS_NAMES: readonly string[] = ["locked", "networkFailure", "osHeartbeat", "applicationReady", "busy"];
+
+/** What a module written elsewhere hands over. @throws Error naming what is wrong */
+function checkStatus(status: Omit<ReportedStatus, "embeddedFailure">): ReportedStatus {
+  for (const [name, value] of Object.entries(status)) {
+    if (!STATUS_NAMES.includes(name)) throw new Error(`setStatus: '${name}' is not one of ${STATUS_NAMES.join(", ")}`);
+    if (typeof value !== "boolean") throw new Error(`setStatus: '${name}' must be true or false`);
+  }
+  return status;
+}

@@ -1,0 +1,115 @@
+import type { Generation } from "../../model/identifiers.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import type { InstanceInfo } from "../contract.ts";
+import type { MonitorOptions } from "../options.ts";
+import type { Guard } from "../processes/guard.ts";
+import type { ResourceType, RoleProcess, SpawnOptions } from "../resource-type.ts";
+import type { RoleOutput } from "./role-output.ts";
+import { RoleTree } from "./role-tree.ts";
+
+export interface RoleProgramsOptions {
+  readonly monitor: MonitorOptions;
+  readonly type: Pick<ResourceType, "startsNoPrograms">;
+  readonly resource: ResourceRecord;
+  readonly groupName: string;
+  readonly instance: InstanceInfo | null;
+  readonly generation: Generation;
+  readonly guard: Guard;
+}
+
+/** What a start of a program needs from the life that it belongs to. */
+export interface Surrounding {
+  readonly output: RoleOutput;
+  readonly resourceName: string;
+  readonly lockDescriptor: number;
+}
+
+/** Longest time for one proof that nothing is left. */
+const END_LIMIT_MS = 5_000;
+
+/** The programs of one life of a resource: told what they belong to, and proven gone in the end. */
+export class RolePrograms {
+  readonly #options: RoleProgramsOptions;
+  #tree: RoleTree;
+  /** The process people look for; null when there is none, or no longer. */
+  processId: number | null = null;
+
+  constructor(options: RoleProgramsOptions) {
+    this.#options = options;
+    this.#tree = this.#newTree();
+  }
+
+  get isUsed(): boolean {
+    return this.#tree.isUsed;
+  }
+
+  /** @throws MusterError as {@link RoleTree.spawn} does */
+  spawn(
+    command: string,
+    words: readonly string[],
+    options: SpawnOptions,
+    { output, resourceName, lockDescriptor }: Surrounding,
+  ): RoleProcess {
+    const { monitor, type, groupName, instance, generation } = this.#options;
+    if (type.startsNoPrograms === true) throw new Error("a type with startsNoPrograms cannot start programs");
+    const child = this.#tree.spawn({
+      command,
+      words,
+      currentDirectory: options.currentDirectory ?? monitor.workingDirectory,
+      environment: {
+        ...options.environment,
+        MUSTER_CLUSTER: monitor.clusterName,
+        MUSTER_NODE: monitor.nodeName,
+        // The same names in all instances.
+        MUSTER_GROUP: withoutInstance(groupName),
+        MUSTER_RESOURCE: withoutInstance(resourceName),
+        ...(instance === null
+          ? {}
+          : { MUSTER_INSTANCE: String(instance.number), MUSTER_PRIMARY: instance.isPrimary ? "1" : "0" }),
+        MUSTER_GENERATION: String(generation),
+      },
+      isBare: options.isBare === true,
+      outputDescriptor: options.capture === true ? null : output.descriptorFor(options.user ?? null),
+      user: options.user ?? null,
+      limits: options.limits ?? {},
+      onProblem: (problem) => output.log(problem),
+      lockDescriptor,
+    });
+    if (options.main ?? this.processId === null) {
+      this.processId = child.processId;
+      output.log(
+        `started process ${child.processId}, generation ${generation}: ${[command, ...words].join(" ").slice(0, 400)}`,
+      );
+    }
+    return child;
+  }
+
+  /** Sends SIGKILL to all; nothing more is started. */
+  killNow(): void {
+    this.#tree.killNow();
+  }
+
+  /** After the end something may have to be taken away with a program. */
+  reopen(): void {
+    this.#tree = this.#newTree();
+  }
+
+  /** Resolves when nothing is left, however long that takes. @param onProblem hears what does not end */
+  async proveGone(onProblem: (problem: string) => void): Promise<void> {
+    while (this.#tree.isUsed) {
+      const { remaining } = await this.#tree.end(END_LIMIT_MS);
+      if (remaining.length === 0) return;
+      onProblem(`process ${remaining.join(", ")} does not end`);
+    }
+  }
+
+  #newTree(): RoleTree {
+    const { monitor, resource, generation, guard } = this.#options;
+    return new RoleTree({ clusterId: monitor.clusterId, resource: resource.id, generation }, guard);
+  }
+}
+
+/** The second instance of web is called web#2. */
+function withoutInstance(name: string): string {
+  return name.replace(/#.*$/, "");
+}

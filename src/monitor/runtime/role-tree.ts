@@ -1,0 +1,191 @@
+import type { ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
+import { statSync } from "node:fs";
+import { MusterError, invalid } from "../../model/errors.ts";
+import { withinMs } from "../../platform/clock.ts";
+import type { ControlGroup } from "../../platform/control-group.ts";
+import { insideGroup } from "../../platform/control-group.ts";
+import { findExecutable } from "../../platform/executables.ts";
+import { becomeOrdinary } from "../../platform/priority.ts";
+import { readFileLocksLimit, readProcess } from "../../platform/process-table.ts";
+import type { SystemUser } from "../../platform/users.ts";
+import type { Guard } from "../processes/guard.ts";
+import type { ProgramLimits } from "../processes/program-limits.ts";
+import { keepLimits } from "../processes/program-limits.ts";
+import type { EndResult } from "../processes/role-processes.ts";
+import { endRoleProcesses } from "../processes/role-processes.ts";
+import type { RoleToken } from "../processes/token.ts";
+import { MONITOR_VARIABLE, ROLE_TOKEN_VARIABLE, formatRoleToken, roleMark } from "../processes/token.ts";
+import type { ProcessExit, RoleProcess } from "../resource-type.ts";
+import { CapturedOutput } from "./captured-output.ts";
+
+export interface TreeStart {
+  readonly command: string;
+  readonly words: readonly string[];
+  readonly currentDirectory: string;
+  readonly environment: Readonly<Record<string, string>>;
+  /** Nothing of the monitor's own environment is added. */
+  readonly isBare: boolean;
+  /** null = captured. */
+  readonly outputDescriptor: number | null;
+  /** null = the user of the monitor. */
+  readonly user: SystemUser | null;
+  readonly limits: ProgramLimits;
+  /** Hears what this machine cannot limit. */
+  readonly onProblem: (problem: string) => void;
+  /** Inherited as descriptor 3, so that the process holds the role's lock; -1 = none. */
+  readonly lockDescriptor: number;
+}
+
+/** The processes of one start of a resource, and the certainty that they end. */
+export class RoleTree {
+  readonly #token: RoleToken;
+  readonly #guard: Guard;
+  readonly #processes = new Map<number, ChildProcess>();
+  readonly #exits: Promise<ProcessExit>[] = [];
+  readonly #groups: ControlGroup[] = [];
+  #used = false;
+  #closed = false;
+
+  constructor(token: RoleToken, guard: Guard) {
+    this.#token = token;
+    this.#guard = guard;
+  }
+
+  /** True when something was (about to be) started here, so that {@link RoleTree.end} has something to prove. */
+  get isUsed(): boolean {
+    return this.#used;
+  }
+
+  /**
+   * Starts a program in a session of its own.
+   *
+   * @throws MusterError MUSTER_COMMAND_NOT_FOUND, MUSTER_INVALID_ARGUMENT for a directory that is not there
+   */
+  spawn(start: TreeStart): RoleProcess {
+    if (this.#closed) throw new Error("the resource is stopping and cannot start programs");
+    const token = formatRoleToken(this.#token);
+    const environment: Record<string, string | undefined> = {
+      ...(start.isBare ? {} : process.env),
+      ...start.environment,
+      [ROLE_TOKEN_VARIABLE]: token,
+    };
+    // With it, a role would be taken for a monitor.
+    delete environment[MONITOR_VARIABLE];
+    if (!(statSync(start.currentDirectory, { throwIfNoEntry: false })?.isDirectory() ?? false)) {
+      throw invalid("CurrentDirectory", `there is no directory ${start.currentDirectory}`);
+    }
+    if (findExecutable(start.command, start.currentDirectory, environment["PATH"]) === null)
+      throw new MusterError("MUSTER_COMMAND_NOT_FOUND", { command: start.command });
+
+    const mark = canMark() ? roleMark(this.#token) : 0n;
+    if (!this.#used) this.#guard.expect(token, mark);
+    this.#used = true;
+    const { group, options, problem } = keepLimits(start.limits, this.#token, this.#groups.length);
+    if (problem !== null) start.onProblem(problem);
+    if (group !== null) this.#groups.push(group);
+    for (const directory of group?.directories ?? []) this.#guard.made(token, directory);
+    // Each of these becomes the next one, and the last one the program: the process id stays.
+    const [command = "", ...words] = [
+      ...insideGroup(group?.directories ?? []),
+      ...withLimits(mark === 0n ? options : [`--locks=${mark}:${mark}`, ...options]),
+      ...(start.user === null ? [] : asUser(start.user)),
+      start.command,
+      ...start.words,
+    ];
+    const output = start.outputDescriptor ?? "pipe";
+    const child = spawn(command, words, {
+      cwd: start.currentDirectory,
+      env: environment,
+      detached: true,
+      stdio: ["ignore", output, output, ...(start.lockDescriptor < 0 ? [] : [start.lockDescriptor])],
+    });
+    return this.#adopt(child, token, group, start.outputDescriptor === null ? new CapturedOutput(child) : null);
+  }
+
+  #adopt(child: ChildProcess, token: string, group: ControlGroup | null, captured: CapturedOutput | null): RoleProcess {
+    const processId = child.pid;
+    const exited = new Promise<ProcessExit>((resolve_) => {
+      child.once("exit", (code, signal) => {
+        if (processId !== undefined) this.#processes.delete(processId);
+        resolve_({ code, signal });
+      });
+      child.once("error", () => resolve_({ code: 127, signal: null }));
+    });
+    // The program was found; what is missing is memory, or room for another process.
+    if (processId === undefined) throw new Error("the system did not allow another process");
+    becomeOrdinary(processId);
+    this.#processes.set(processId, child);
+    this.#exits.push(exited);
+    // A program that starts many short ones (health checks): those that ended long ago need not be kept.
+    if (this.#exits.length > EXITS_KEPT) this.#exits.splice(1, 1);
+    this.#guard.add(token, { processGroup: processId, startTicks: readProcess(processId)?.startTicks ?? 0 });
+    return {
+      processId,
+      exited,
+      signalGroup: (signal) => this.#signalGroup(processId, signal),
+      lastLine: async () => captured?.lastLine() ?? null,
+      output: async () => captured?.text() ?? "",
+      reachedLimits: () => group?.reached() ?? [],
+    };
+  }
+
+  #signalGroup(processId: number, signal: NodeJS.Signals): void {
+    // While Node has not seen the exit, the number cannot belong to another process.
+    if (!this.#processes.has(processId)) return;
+    try {
+      process.kill(-processId, signal);
+    } catch {
+      // The group is empty.
+    }
+  }
+
+  /** Sends SIGKILL to all that was started here, without waiting. The first step of every sudden end. */
+  killNow(): void {
+    this.#closed = true;
+    for (const processId of this.#processes.keys()) this.#signalGroup(processId, "SIGKILL");
+  }
+
+  /** Ends everything that belongs to the role and proves it. The guard forgets it only then. */
+  async end(limitMs: number): Promise<EndResult> {
+    this.killNow();
+    // What was killed needs a moment; looking for it before costs more, and holds up what else is being ended.
+    await withinMs(Promise.all(this.#exits), EXIT_WAIT_MS, undefined);
+    const result = await endRoleProcesses({ ...this.#token, generationMax: this.#token.generation }, limitMs);
+    if (result.remaining.length > 0) return result;
+    await Promise.all(this.#groups.map((group) => group.remove()));
+    this.#guard.remove(formatRoleToken(this.#token));
+    return result;
+  }
+}
+
+/** Longest wait for killed processes to be gone before they are looked for. */
+const EXIT_WAIT_MS = 30;
+const EXITS_KEPT = 16;
+
+let marksWork: boolean | undefined;
+
+/**
+ * False when marks cannot be used: the limit can only be lowered, so inside a role of another cluster, or under a
+ * limit, there is no room for them.
+ */
+function canMark(): boolean {
+  marksWork ??= readFileLocksLimit("self") === null && findExecutable("prlimit", "/", process.env["PATH"]) !== null;
+  return marksWork;
+}
+
+/** The words before a program that limit it. @throws MusterError MUSTER_COMMAND_NOT_FOUND */
+function withLimits(options: readonly string[]): string[] {
+  return options.length === 0 ? [] : [findTool("prlimit"), ...options, "--"];
+}
+
+/** The words before a program that make it run as another user. @throws MusterError MUSTER_COMMAND_NOT_FOUND */
+function asUser({ userId, groupId }: SystemUser): string[] {
+  return [findTool("setpriv"), `--reuid=${userId}`, `--regid=${groupId}`, "--init-groups", "--"];
+}
+
+function findTool(command: string): string {
+  const path = findExecutable(command, "/", process.env["PATH"]);
+  if (path === null) throw new MusterError("MUSTER_COMMAND_NOT_FOUND", { command });
+  return path;
+}

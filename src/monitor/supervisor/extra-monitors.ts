@@ -1,0 +1,66 @@
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { NodeId } from "../../model/identifiers.ts";
+import { sleepMs } from "../../platform/clock.ts";
+import { endLeftovers, leftText } from "../processes/leftovers.ts";
+import { monitorPrefix } from "../processes/token.ts";
+
+/**
+ * The monitor processes that a node has beside its common one. Each notes itself before it starts anything, and until
+ * all it started has ended: when their service dies, the common one tells the other nodes that nothing is left, and
+ * must know of whom it speaks.
+ */
+
+interface Node {
+  /** Of the cluster. */
+  readonly directory: string;
+  readonly clusterId: string;
+  readonly nodeId: NodeId;
+}
+
+/** Time for the others to end by themselves, as they do without their service. */
+const END_LIMIT_MS = 1_000;
+const LOOK_MS = 5;
+
+/** @param token of the monitor process */
+export function noteMonitor(directory: string, token: string): void {
+  mkdirSync(join(directory, "monitors"), { recursive: true, mode: 0o700 });
+  writeFileSync(pathOf(directory, token), "");
+}
+
+/** Nothing is left of what it started. */
+export function forgetMonitor(directory: string, token: string): void {
+  rmSync(pathOf(directory, token), { force: true });
+}
+
+/** Nothing is left of the node's earlier lives. */
+export function forgetMonitors(node: Node): void {
+  for (const token of notedMonitors(node)) forgetMonitor(node.directory, token);
+}
+
+/** Resolves when nothing is left of what the others had started. @throws Error when something does not end */
+export async function othersEnded(node: Node): Promise<void> {
+  for (let waitedMs = 0; notedMonitors(node).length > 0; waitedMs += LOOK_MS) {
+    if (waitedMs < END_LIMIT_MS) {
+      await sleepMs(LOOK_MS);
+      continue;
+    }
+    const left = leftText(await endLeftovers({ ...node, node: node.nodeId }));
+    if (left !== null) throw new Error(left);
+    forgetMonitors(node);
+  }
+}
+
+function notedMonitors({ directory, clusterId, nodeId }: Node): string[] {
+  try {
+    return readdirSync(join(directory, "monitors"))
+      .map(decodeURIComponent)
+      .filter((token) => token.startsWith(monitorPrefix(clusterId, nodeId)));
+  } catch {
+    return [];
+  }
+}
+
+function pathOf(directory: string, token: string): string {
+  return join(directory, "monitors", encodeURIComponent(token));
+}

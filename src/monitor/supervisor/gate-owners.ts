@@ -1,0 +1,72 @@
+import type { AddressOwner } from "../contract.ts";
+
+/** The clustered addresses of a node: each of its monitors owns some, and the gate lets all of them pass. */
+export class GateOwners<Owner> {
+  #gate: AddressOwner | null;
+  readonly #complain: (problem: string) => void;
+  /** As each has told last. */
+  readonly #owned = new Map<Owner, readonly string[]>();
+  /** All that the present process of each may have put on an adapter. */
+  readonly #had = new Map<Owner, Set<string>>();
+  #last: Promise<unknown> = Promise.resolve();
+
+  /** @param gate null = there is none */
+  constructor(gate: AddressOwner | null, complain: (problem: string) => void) {
+    this.#gate = gate;
+    this.#complain = complain;
+  }
+
+  /** Another life of the service has another gate. */
+  continueWith(gate: AddressOwner | null): void {
+    this.#gate = gate;
+    void this.#tell().then((problem) => problem !== null && this.#complain(problem));
+  }
+
+  /** These are its addresses now. @returns what went wrong; null = they pass */
+  own(owner: Owner, addresses: readonly string[]): Promise<string | null> {
+    this.#owned.set(owner, addresses);
+    const had = this.#had.get(owner) ?? new Set();
+    for (const address of addresses) had.add(address);
+    this.#had.set(owner, had);
+    return this.#tell();
+  }
+
+  /** Nothing of it passes. Should that fail, the lease worker is gone, and the gate closes by itself. */
+  lose(owner: Owner): void {
+    this.#owned.delete(owner);
+    void this.#tell().then(
+      (problem) =>
+        problem !== null && this.#complain(`the gate still has addresses of a monitor that ended: ${problem}`),
+    );
+  }
+
+  /**
+   * What a process that died may have left on the adapters; the next one takes it away.
+   *
+   * @returns null = all that Muster put there, also in earlier lives
+   */
+  leftBy(owner: Owner, isCommon: boolean): readonly string[] | null {
+    const others = new Set([...this.#owned].filter(([other]) => other !== owner).flatMap(([, addresses]) => addresses));
+    const had = this.#had.get(owner) ?? [];
+    this.#had.delete(owner);
+    return isCommon && others.size === 0 ? null : [...had].filter((address) => !others.has(address));
+  }
+
+  /** Resolves when the gate has all that it was told. */
+  async settled(): Promise<void> {
+    await this.#last;
+  }
+
+  #tell(): Promise<string | null> {
+    const told = (async () => {
+      try {
+        await this.#gate?.own([...new Set([...this.#owned.values()].flat())].sort());
+        return null;
+      } catch (error) {
+        return `the gate cannot be changed: ${error instanceof Error ? error.message : String(error)}`;
+      }
+    })();
+    this.#last = told;
+    return told;
+  }
+}

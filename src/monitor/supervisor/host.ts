@@ -1,0 +1,360 @@
+import { existsSync, readdirSync } from "node:fs";
+import type { CallFigures } from "../../model/calls.ts";
+import { MusterError } from "../../model/errors.ts";
+import { compareOrdinalIds } from "../../model/identifiers.ts";
+import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
+import type { InventoryItem } from "../../model/inputs.ts";
+import { monotonicMs, withinMs } from "../../platform/clock.ts";
+import { sumOf } from "../call-figures.ts";
+import type { LastCalls } from "../call-journal.ts";
+import type { AddressOwner, MonitorHost, MonitorListener, MonitorOrder, MonitorReport } from "../contract.ts";
+import type { Proposal } from "../examine.ts";
+import type { MonitorOptions } from "../options.ts";
+import { endLeftovers, leftText } from "../processes/leftovers.ts";
+import { formatMonitorToken } from "../processes/token.ts";
+import { Culprits } from "./culprits.ts";
+import { forgetMonitor, forgetMonitors } from "./extra-monitors.ts";
+import { GateOwners } from "./gate-owners.ts";
+import { MonitorProcess } from "./monitor-process.ts";
+import { COMMON, monitorOf, monitorOfType } from "./placement.ts";
+import type { MonitorName } from "./placement.ts";
+
+export interface MonitorHostOptions {
+  /** The directory of the cluster; locks and output are below it. */
+  readonly directory: string;
+  readonly clusterId: string;
+  readonly clusterName: string;
+  readonly node: { readonly id: NodeId; readonly name: string };
+  readonly incarnation: number;
+  /** Where roles run that name no directory: the one Muster was started in. */
+  readonly workingDirectory: string;
+  /** Directory with modules of users' resource types. */
+  readonly resourceTypeDirectory?: string;
+  /** The gate; without it (the embedded engine) only loopback addresses are served. */
+  readonly addresses?: AddressOwner;
+  /** How the others are told that nothing is left when the service dies; handed on as it is. */
+  readonly release?: unknown;
+  /** A monitor that does not answer for this long is ended; default 3000. */
+  readonly hangTimeoutMs?: number;
+  /** A monitor beside the common one is ended when it was found without resources twice, this far apart. */
+  readonly idleMs?: number;
+  /** It is killed when the thread that started it ends; otherwise it ends by itself, unless it hangs. */
+  readonly diesWithParent?: boolean;
+}
+
+interface Placed {
+  readonly name: MonitorName;
+  /** The newest order to start it. */
+  readonly effect: EffectId;
+}
+
+/** Ready for whatever needs a monitor of its own next. */
+const SPARE: MonitorName = "spare";
+const GONE: MonitorName = "gone";
+/** What took the last one has the processor first. */
+const NEXT_SPARE_MS = 10_000;
+const EXAMINE_LIMIT_MS = 2_000;
+const IDLE_MS = 30_000;
+
+/**
+ * The service's side of the Resource Monitors of a node: one for all that comes with Muster, and others for what could
+ * take it along (placement.ts). To the service they are one.
+ */
+export class ProcessMonitorHost implements MonitorHost {
+  readonly #options: MonitorHostOptions;
+  readonly #gate: GateOwners<MonitorProcess>;
+  readonly #monitors = new Map<MonitorName, MonitorProcess>();
+  /** Where resources are that are, or were, not in the common one. */
+  readonly #placed = new Map<ResourceId, Placed>();
+  readonly #levels = new Map<ResourceId, InventoryItem>();
+  readonly #culprits = new Culprits();
+  /** Of the present processes, as they have told last. */
+  readonly #figures = new Map<MonitorProcess, readonly CallFigures[]>();
+  #formerFigures: readonly CallFigures[] = [];
+  readonly #idle = new Set<MonitorName>();
+  readonly #examinations = new Map<number, (problem: string | null) => void>();
+  #examinationNumber = 0;
+  #listener: MonitorListener | null = null;
+  #permitMs: number | null = null;
+  #processNumber = 0;
+  #idleTimer: NodeJS.Timeout | null = null;
+  #stopping = false;
+
+  constructor(options: MonitorHostOptions) {
+    this.#options = options;
+    this.#gate = new GateOwners(options.addresses ?? null, (problem) => this.#complain(problem));
+  }
+
+  /** @throws MusterError when leftovers would not end, or no monitor could be started */
+  async start(listener: MonitorListener): Promise<void> {
+    this.#listener = listener;
+    const left = await this.#endAllLeft();
+    if (left !== null)
+      throw new MusterError("MUSTER_INTERNAL", {
+        problem: `an earlier run of node ${this.#options.node.name} left something: ${left}`,
+      });
+    const problem = await this.#add(COMMON).start();
+    if (problem !== null)
+      throw new MusterError("MUSTER_INTERNAL", { problem: `the resource monitor cannot be started: ${problem}` });
+    this.#keepSpare();
+    this.#idleTimer = setInterval(() => this.#endIdle(), this.#options.idleMs ?? IDLE_MS).unref();
+  }
+
+  send(order: MonitorOrder): void {
+    switch (order.kind) {
+      case "permit":
+        // A permit is only worth something when it is new: the newest is given to the next monitor.
+        this.#permitMs = order.replaces === true ? order.untilMs : Math.max(this.#permitMs ?? 0, order.untilMs);
+        for (const monitor of this.#monitors.values()) monitor.deliver(order);
+        return;
+      case "online":
+        if (!this.#stopping) this.#place(order).enqueue(order);
+        return;
+      case "offline":
+      case "terminate":
+      case "providers":
+        return this.#monitorOf(order.resource).enqueue(order);
+      case "update":
+        return this.#monitorOf(order.resource.id).enqueue(order);
+      default:
+        for (const monitor of this.#monitors.values()) monitor.deliver(order);
+    }
+  }
+
+  continueFor(listener: MonitorListener, addresses: AddressOwner | null): void {
+    this.#listener = listener;
+    this.#gate.continueWith(addresses);
+  }
+
+  inventory(): readonly InventoryItem[] {
+    return [...this.#levels.values()];
+  }
+
+  processIds(): readonly number[] {
+    return [...this.#monitors].flatMap(([name, { processId }]) => (name === SPARE ? [] : (processId ?? [])));
+  }
+
+  callFigures(): readonly CallFigures[] {
+    return sumOf([this.#formerFigures, ...this.#figures.values()]);
+  }
+
+  async examine(proposal: Proposal): Promise<string | null> {
+    if (this.#stopping) return null;
+    const number = ++this.#examinationNumber;
+    const answer = new Promise<string | null>((resolve) => this.#examinations.set(number, resolve));
+    this.#monitorNamed(monitorOfType(proposal.type)).enqueue({ kind: "examine", number, proposal });
+    // A monitor that dies, or is not there, has found nothing.
+    const problem = await withinMs(answer, EXAMINE_LIMIT_MS, null);
+    this.#examinations.delete(number);
+    return problem;
+  }
+
+  async stop(options: { readonly graceful: boolean; readonly reason: string }): Promise<void> {
+    this.#stopping = true;
+    if (this.#idleTimer !== null) clearInterval(this.#idleTimer);
+    const common = this.#monitors.get(COMMON);
+    const others = Promise.all(
+      [...this.#monitors.values()].filter((monitor) => monitor !== common).map((monitor) => monitor.stop(options)),
+    );
+    // The last word is the common one's: that nothing of this node is left.
+    await common?.stop(options, others);
+    await others;
+    this.#monitors.clear();
+    await this.#gate.settled();
+    // Nothing should be left; this proves it, and covers a monitor that died on the way.
+    if ((await this.#endAllLeft()) === null) this.#levels.clear();
+  }
+
+  // ---- which monitor -----------------------------------------------------------
+
+  /** A resource that runs stays where it is; its properties count from its next start on. */
+  #place({ resource, effect }: Extract<MonitorOrder, { kind: "online" }>): MonitorProcess {
+    const placed = this.#placed.get(resource.id);
+    const state = this.#levels.get(resource.id)?.state ?? "offline";
+    const isHere = state !== "offline" && state !== "failed";
+    // An order that was overtaken is known as that only where the later one went.
+    const isLate = placed !== undefined && compareOrdinalIds(effect, placed.effect) < 0;
+    const name = isHere || isLate ? (placed?.name ?? COMMON) : monitorOf(resource);
+    if (!isLate && (placed !== undefined || name !== COMMON)) this.#placed.set(resource.id, { name, effect });
+    return this.#monitorNamed(name);
+  }
+
+  #monitorOf(resource: ResourceId): MonitorProcess {
+    return this.#monitors.get(this.#placed.get(resource)?.name ?? COMMON) ?? this.#monitorNamed(COMMON);
+  }
+
+  #monitorNamed(name: MonitorName): MonitorProcess {
+    const known = this.#monitors.get(name) ?? this.#takeSpare(name);
+    if (known !== undefined) return known;
+    const monitor = this.#add(name);
+    void monitor.start().then((problem) => {
+      if (problem !== null) this.#notStarted(name, monitor, problem);
+    });
+    return monitor;
+  }
+
+  #add(name: MonitorName): MonitorProcess {
+    // The spare one gets another name when it is needed.
+    const nameNow = (): MonitorName => [...this.#monitors].find(([, one]) => one === monitor)?.[0] ?? GONE;
+    const monitor: MonitorProcess = new MonitorProcess({
+      next: () => this.#optionsOf(name, monitor),
+      hangTimeoutMs: this.#options.hangTimeoutMs,
+      diesWithParent: this.#options.diesWithParent === true,
+      permitMs: () => this.#permitMs,
+      onReport: (report) => this.#onReport(nameNow(), monitor, report),
+      onLost: () => {
+        this.#gate.lose(monitor);
+        this.#formerFigures = sumOf([this.#formerFigures, this.#figures.get(monitor) ?? []]);
+        this.#figures.delete(monitor);
+      },
+      endLeft: (token) => this.#endLeftOf(nameNow(), token),
+      onDied: (reason, calls) => this.#onDied(nameNow(), reason, calls),
+      complain: (problem) => this.#complain(problem),
+    });
+    this.#monitors.set(name, monitor);
+    return monitor;
+  }
+
+  /** Where there are modules of users, a monitor waits for them, so that clients of a failover do not. */
+  #keepSpare(): void {
+    const directory = this.#options.resourceTypeDirectory;
+    if (this.#stopping || this.#monitors.has(SPARE) || directory === undefined) return;
+    if (!existsSync(directory) || readdirSync(directory).length === 0) return;
+    const spare = this.#add(SPARE);
+    void spare.start().then((problem) => {
+      if (problem === null) return;
+      for (const [name, monitor] of this.#monitors) if (monitor === spare) this.#notStarted(name, spare, problem);
+    });
+  }
+
+  #takeSpare(name: MonitorName): MonitorProcess | undefined {
+    const spare = this.#monitors.get(SPARE);
+    if (spare === undefined) return undefined;
+    this.#monitors.delete(SPARE);
+    this.#monitors.set(name, spare);
+    setTimeout(() => this.#keepSpare(), NEXT_SPARE_MS).unref();
+    return spare;
+  }
+
+  #optionsOf(name: MonitorName, monitor: MonitorProcess): Omit<MonitorOptions, "hasJournal"> {
+    const { node, directory, clusterId, clusterName, incarnation, workingDirectory, ...rest } = this.#options;
+    const isCommon = name === COMMON;
+    return {
+      directory,
+      clusterId,
+      clusterName,
+      nodeId: node.id,
+      nodeName: node.name,
+      incarnation,
+      token: formatMonitorToken(clusterId, node.id, incarnation, ++this.#processNumber),
+      workingDirectory,
+      // Modules of users may do anything when they are loaded.
+      resourceTypeDirectory: isCommon ? null : (rest.resourceTypeDirectory ?? null),
+      isCommon,
+      isGated: rest.addresses !== undefined,
+      staleAddresses: this.#gate.leftBy(monitor, isCommon),
+      release: isCommon ? (rest.release ?? null) : null,
+    };
+  }
+
+  /** Its resources cannot start on this node now. */
+  #notStarted(name: MonitorName, monitor: MonitorProcess, problem: string): void {
+    this.#complain(`a resource monitor cannot be started: ${problem}`);
+    this.#monitors.delete(name);
+    for (const order of monitor.giveUp())
+      if (order.kind === "online")
+        this.#listener?.onReport({
+          kind: "state",
+          resource: order.resource.id,
+          generation: order.generation,
+          effect: order.effect,
+          state: "failed",
+          reason: `its resource monitor cannot be started: ${problem}`,
+          processId: null,
+        });
+  }
+
+  /** Those beside the common one cost memory: one that has nothing to do goes. */
+  #endIdle(): void {
+    const running = [...this.#levels.values()].filter(({ state }) => state !== "offline");
+    const used = new Set(running.map(({ resource }) => this.#placed.get(resource)?.name ?? COMMON));
+    for (const [name, monitor] of this.#monitors) {
+      if (name === COMMON || name === SPARE || used.has(name) || monitor.isAwaited) this.#idle.delete(name);
+      else if (!this.#idle.has(name)) this.#idle.add(name);
+      else {
+        this.#idle.delete(name);
+        this.#monitors.delete(name);
+        void monitor.stop({ graceful: true, reason: "it has nothing to do" });
+      }
+    }
+    // What is said of them next is the common one's to answer.
+    for (const [resource, { name }] of this.#placed) if (!this.#monitors.has(name)) this.#placed.delete(resource);
+  }
+
+  // ---- what they say -----------------------------------------------------------
+
+  #onReport(name: MonitorName, monitor: MonitorProcess, report: MonitorReport): void {
+    if (report.kind === "addresses") {
+      // What belongs to a monitor that is gone must not be owned after its end was told.
+      if (!monitor.isSound) return;
+      void this.#gate
+        .own(monitor, report.owned)
+        .then((problem) => monitor.deliver({ kind: "addressesOwned", number: report.number, problem }));
+      return;
+    }
+    if (report.kind === "calls") this.#figures.set(monitor, report.figures);
+    if (report.kind === "examined") this.#examinations.get(report.number)?.(report.problem);
+    if (report.kind === "state") {
+      // It was started elsewhere since: what its former monitor says is out of date.
+      if ((this.#placed.get(report.resource)?.name ?? COMMON) !== name) return;
+      const { resource, generation, state, effect, processId, status, permitEnded } = report;
+      if (state === "offline" && permitEnded !== true) this.#levels.delete(resource);
+      else
+        this.#levels.set(resource, {
+          resource,
+          generation,
+          state,
+          effect,
+          processId,
+          ...(status === undefined ? {} : { status }),
+          ...(permitEnded === undefined ? {} : { permitEnded }),
+        });
+    }
+    this.#listener?.onReport(report);
+  }
+
+  #onDied(name: MonitorName, reason: string, calls: LastCalls): void {
+    const lost = [...this.#levels.values()].filter(
+      (item) => (this.#placed.get(item.resource)?.name ?? COMMON) === name,
+    );
+    for (const { resource } of lost) this.#levels.delete(resource);
+    const blamed = name.startsWith("resource ") ? [] : this.#culprits.find(calls, monotonicMs());
+    this.#listener?.onDied(reason, { lost, blamed });
+  }
+
+  // ---- what they leave ---------------------------------------------------------
+
+  async #endLeftOf(name: MonitorName, token: string): Promise<string | null> {
+    const { directory, clusterId, node } = this.#options;
+    const runs = (resource: ResourceId): boolean => (this.#placed.get(resource)?.name ?? COMMON) === name;
+    const left = leftText(await endLeftovers({ directory, clusterId, node: node.id, monitor: { token, runs } }));
+    if (left === null) forgetMonitor(directory, token);
+    return left;
+  }
+
+  async #endAllLeft(): Promise<string | null> {
+    const { directory, clusterId, node } = this.#options;
+    const left = leftText(await endLeftovers({ directory, clusterId, node: node.id }));
+    if (left === null) forgetMonitors({ directory, clusterId, nodeId: node.id });
+    return left;
+  }
+
+  #complain(problem: string): void {
+    console.error(`muster: ${this.#options.node.name}: ${problem}`);
+  }
+}
+
+/** A monitor host that runs real processes. */
+export function createMonitorHost(options: MonitorHostOptions): MonitorHost {
+  return new ProcessMonitorHost(options);
+}

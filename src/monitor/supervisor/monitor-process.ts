@@ -1,0 +1,334 @@
+import type { ChildProcess } from "node:child_process";
+import { fork } from "node:child_process";
+import { Chore } from "../../platform/chores.ts";
+import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
+import { MONITOR_NODE_OPTIONS } from "../../platform/lean-process.ts";
+import { programPath } from "../../platform/programs.ts";
+import { closeJournal, openJournal } from "../call-journal.ts";
+import type { LastCalls } from "../call-journal.ts";
+import type { MonitorOrder, MonitorReport } from "../contract.ts";
+import { describeMonitorExit } from "../exit-codes.ts";
+import type { MonitorOptions } from "../options.ts";
+import { MONITOR_VARIABLE } from "../processes/token.ts";
+
+export interface MonitorProcessOptions {
+  /** What the next process is started with. Its token is its own. */
+  readonly next: () => Omit<MonitorOptions, "hasJournal">;
+  readonly hangTimeoutMs: number | undefined;
+  readonly diesWithParent: boolean;
+  /** Until when it may run something; null = nobody has said it yet. */
+  readonly permitMs: () => number | null;
+  readonly onReport: (report: MonitorReport) => void;
+  /** It ended, or is about to be killed: nothing of it may be served any more. */
+  readonly onLost: () => void;
+  /** Ends what a process left. @returns what does not end; null = it is proven that nothing is left */
+  readonly endLeft: (token: string) => Promise<string | null>;
+  /** It died or hung; nothing of it is left, and a new process is started. */
+  readonly onDied: (reason: string, calls: LastCalls) => void;
+  readonly complain: (problem: string) => void;
+}
+
+const HANG_TIMEOUT_MS = 3_000;
+const PING_MS = 500;
+/** A monitor must say "ready" within this time; loading users' modules is in it. */
+const READY_LIMIT_MS = 15_000;
+/** Failed starts in a row after which `start` gives up. After a first success there is no such limit. */
+const FIRST_STARTS_MAX = 3;
+const BACKOFF_FIRST_MS = 50;
+const BACKOFF_MAX_MS = 5_000;
+/** A monitor that lived this long was not a failed start: the back-off begins again. */
+const STEADY_MS = 30_000;
+/** Orders that wait for a monitor: several for each resource that a cluster may have. */
+const ORDERS_MAX = 65_536;
+/** Orders in its channel at one time; the others wait here. */
+const CHANNEL_ORDERS_MAX = 1_024;
+/** Longer than a graceful end may take by its own limits: StopTimeout is at most an hour. */
+const STOP_GRACEFUL_LIMIT_MS = 3_700_000;
+const STOP_LIMIT_MS = 10_000;
+
+/**
+ * One Resource Monitor, seen from the service: keeps its process running, notices when it dies or hangs, and has proven
+ * that its resources are gone before it says so.
+ */
+export class MonitorProcess {
+  readonly #options: MonitorProcessOptions;
+  #process: ChildProcess | null = null;
+  #token = "";
+  #journal: number | null = null;
+  #ready = false;
+  #waiting: MonitorOrder[] = [];
+  #inChannel = 0;
+  #silentMs = 0;
+  #pingedMs = 0;
+  #pingNumber = 0;
+  /** Since the last look. */
+  #wasAsked = false;
+  #pinging: Chore | null = null;
+  #startedMs = 0;
+  #backoffMs = BACKOFF_FIRST_MS;
+  #deathReason: string | null = null;
+  #onEnded: (() => void) | null = null;
+  #stopping = false;
+  #recovery: Promise<unknown> = Promise.resolve();
+
+  constructor(options: MonitorProcessOptions) {
+    this.#options = options;
+  }
+
+  /** null = there is none at the moment. */
+  get processId(): number | null {
+    return this.#process?.pid ?? null;
+  }
+
+  /** True when it runs and was not told to die: what it says of itself counts. */
+  get isSound(): boolean {
+    return this.#process !== null && !hasExited(this.#process) && this.#deathReason === null;
+  }
+
+  /** True when it has orders that it has not begun yet. */
+  get isAwaited(): boolean {
+    return !this.#ready || this.#waiting.length + this.#inChannel > 0;
+  }
+
+  /** @returns null when it is ready, else why it cannot be started */
+  start(): Promise<string | null> {
+    const starting = this.#start();
+    this.#recovery = starting;
+    return starting;
+  }
+
+  async #start(): Promise<string | null> {
+    for (let attempt = 1; ; attempt++) {
+      const problem = await this.#launch();
+      if (problem === null || this.#stopping || attempt >= FIRST_STARTS_MAX) return problem;
+      await sleepMs(BACKOFF_FIRST_MS * attempt);
+    }
+  }
+
+  /** Carried out in turn, by the next process if this one dies before. */
+  enqueue(order: MonitorOrder): void {
+    // The core gives it again with the next view: then no report has answered it.
+    if (!this.#stopping && this.#waiting.length < ORDERS_MAX) this.#waiting.push(order);
+    this.#pump();
+  }
+
+  /** What waits for a process that cannot be started; it is given up. */
+  giveUp(): readonly MonitorOrder[] {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    return waiting;
+  }
+
+  /** Only of use to the process that there is now. */
+  deliver(order: MonitorOrder): void {
+    if (!this.#ready) return;
+    this.#send(order);
+    // It is woken anyway.
+    if (order.kind === "permit" && !this.#wasAsked) this.#ask();
+  }
+
+  /**
+   * Ends all its resources, then the process. Resolves when it is gone.
+   *
+   * @param before what the end of the process has to wait for
+   */
+  async stop(
+    options: { readonly graceful: boolean; readonly reason: string },
+    before: Promise<unknown> = Promise.resolve(),
+  ): Promise<void> {
+    this.#stopping = true;
+    this.#waiting = [];
+    await this.#recovery;
+    const monitor = this.#process;
+    if (monitor !== null && !hasExited(monitor)) {
+      const exited = exitOf(monitor);
+      if (this.#ready) {
+        const ended = new Promise<void>((resolve) => (this.#onEnded = resolve));
+        this.#send({ kind: "endAll", ...options });
+        await withinMs(
+          Promise.race([ended, exited]),
+          options.graceful ? STOP_GRACEFUL_LIMIT_MS : STOP_LIMIT_MS,
+          undefined,
+        );
+      }
+      await before;
+      if (monitor.connected) monitor.disconnect();
+      await withinMs(exited, STOP_LIMIT_MS, undefined);
+      if (!hasExited(monitor)) monitor.kill("SIGKILL");
+      await exited;
+    }
+    this.#pinging?.stop();
+    this.#process = null;
+    this.#ready = false;
+    this.#closeJournal();
+    this.#options.onLost();
+  }
+
+  /** Starts a process. @returns null when it is ready, else what was wrong (it is gone then) */
+  async #launch(): Promise<string | null> {
+    this.#journal = openJournal();
+    const options: MonitorOptions = { ...this.#options.next(), hasJournal: this.#journal !== null };
+    const monitor = launch(options, this.#journal, this.#options.diesWithParent);
+    this.#process = monitor;
+    this.#token = options.token;
+    this.#deathReason = null;
+    this.#inChannel = 0;
+    this.#startedMs = monotonicMs();
+    const ready = new Promise<null>((resolve) => {
+      monitor.on("message", (report: MonitorReport) => {
+        // Whatever it says, it does not hang: with hundreds of orders at once, the pings wait behind them.
+        this.#silentMs = 0;
+        if (report.kind === "ready") {
+          this.#becomeReady(monitor);
+          resolve(null);
+        } else if (report.kind === "ended") this.#onEnded?.();
+        else this.#options.onReport(report);
+      });
+    });
+    const exited = exitOf(monitor).then((text) => `the monitor ${text}`);
+    monitor.on("error", () => undefined);
+    const problem = await withinMs(
+      Promise.race([ready, exited]),
+      READY_LIMIT_MS,
+      `the monitor was not ready within ${READY_LIMIT_MS} ms`,
+    );
+    if (problem !== null) {
+      monitor.kill("SIGKILL");
+      await exited;
+      this.#process = null;
+      this.#closeJournal();
+    }
+    return problem;
+  }
+
+  #becomeReady(monitor: ChildProcess): void {
+    this.#ready = true;
+    void exitOf(monitor).then((text) => this.#onExit(monitor, text));
+    this.#silentMs = 0;
+    this.#pingedMs = monotonicMs();
+    this.#pinging = new Chore(PING_MS, () => this.#ping());
+    const untilMs = this.#options.permitMs();
+    if (untilMs !== null) this.#send({ kind: "permit", untilMs });
+    this.#pump();
+  }
+
+  #pump(): void {
+    while (
+      this.#ready &&
+      this.#waiting.length > 0 &&
+      this.#inChannel < CHANNEL_ORDERS_MAX &&
+      this.#process?.connected === true
+    )
+      this.#send(this.#waiting.shift()!);
+  }
+
+  /** What a monitor that is gone does not get is lost: its end is told, and then all is looked at again. */
+  #send(order: MonitorOrder): void {
+    const monitor = this.#process;
+    if (monitor === null || !monitor.connected) return;
+    this.#inChannel++;
+    monitor.send(order, () => {
+      if (monitor !== this.#process) return;
+      this.#inChannel--;
+      this.#pump();
+    });
+  }
+
+  #ping(): void {
+    const monitor = this.#process;
+    if (monitor === null) return;
+    const nowMs = monotonicMs();
+    // Only time in which this process itself was running counts: after a stop it must not blame the monitor.
+    this.#silentMs += Math.min(nowMs - this.#pingedMs, 2 * PING_MS);
+    this.#pingedMs = nowMs;
+    if (this.#silentMs > (this.#options.hangTimeoutMs ?? HANG_TIMEOUT_MS))
+      this.#end(monitor, `hung: no answer for ${Math.round(this.#silentMs)} ms`);
+    else if (!this.#wasAsked) this.#ask();
+    this.#wasAsked = false;
+  }
+
+  #ask(): void {
+    this.#wasAsked = true;
+    if (this.#process?.connected === true)
+      this.#process.send({ kind: "ping", number: ++this.#pingNumber }, () => undefined);
+  }
+
+  #end(monitor: ChildProcess, reason: string): void {
+    this.#deathReason ??= reason;
+    monitor.kill("SIGKILL");
+    // Not when it is gone: a process that waits for a broken disk may stay for long.
+    this.#options.onLost();
+  }
+
+  #onExit(monitor: ChildProcess, text: string): void {
+    this.#pinging?.stop();
+    if (monitor !== this.#process) return;
+    this.#ready = false;
+    this.#process = null;
+    this.#options.onLost();
+    if (this.#stopping) return;
+    const isKilledByOthers = this.#deathReason === null && monitor.signalCode === "SIGKILL";
+    this.#recovery = this.#recover(this.#deathReason ?? text, isKilledByOthers);
+  }
+
+  /** Ends what the monitor left, says so, and starts the next one; tries until it works or this is stopped. */
+  async #recover(reason: string, isKilledByOthers: boolean): Promise<void> {
+    if (monotonicMs() - this.#startedMs > STEADY_MS) this.#backoffMs = BACKOFF_FIRST_MS;
+    const noted = this.#closeJournal();
+    // No call did that.
+    const calls = isKilledByOthers ? { ...noted, open: [] } : noted;
+    for (;;) {
+      const left = await this.#options.endLeft(this.#token);
+      if (left === null) break;
+      this.#options.complain(`waiting for what the last resource monitor left: ${left}`);
+      if (this.#stopping) return;
+      await this.#backOff();
+    }
+    this.#options.onDied(reason, calls);
+    while (!this.#stopping) {
+      await this.#backOff();
+      if (this.#stopping) return;
+      const problem = await this.#launch();
+      if (problem === null) return;
+      this.#options.complain(problem);
+    }
+  }
+
+  async #backOff(): Promise<void> {
+    await sleepMs(this.#backoffMs);
+    this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MAX_MS);
+  }
+
+  #closeJournal(): LastCalls {
+    const calls = closeJournal(this.#journal);
+    this.#journal = null;
+    return calls;
+  }
+}
+
+function launch(options: MonitorOptions, journal: number | null, diesWithParent: boolean): ChildProcess {
+  const preloads = process.execArgv.filter((one, at, all) => one.startsWith("--import") || all[at - 1] === "--import");
+  const handedOn = [...MONITOR_NODE_OPTIONS, ...preloads];
+  return fork(programPath("monitor"), [JSON.stringify(options)], {
+    execPath: diesWithParent ? "setpriv" : process.execPath,
+    // Its own session: what a terminal sends to the service's group does not reach it.
+    detached: true,
+    // Debugging and test options of the service are its own; what it preloads is for its monitor too.
+    execArgv: diesWithParent ? ["--pdeathsig", "KILL", "--", process.execPath, ...handedOn] : handedOn,
+    stdio: ["ignore", "ignore", "inherit", "ipc", ...(journal === null ? [] : [journal])],
+    env: { ...process.env, [MONITOR_VARIABLE]: options.token },
+  });
+}
+
+function hasExited(child: ChildProcess): boolean {
+  return child.exitCode !== null || child.signalCode !== null;
+}
+
+/** The end of a monitor process, in words. */
+function exitOf(child: ChildProcess): Promise<string> {
+  if (hasExited(child)) return Promise.resolve(describeMonitorExit(child.exitCode, child.signalCode));
+  return new Promise((resolve) => {
+    child.once("exit", (code, signal) => resolve(describeMonitorExit(code, signal)));
+    child.once("error", (error) => resolve(`could not be started: ${error.message}`));
+  });
+}

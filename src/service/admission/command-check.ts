@@ -1,0 +1,251 @@
+import {
+  describeNodes,
+  describeResources,
+  describeResourceTypes,
+  holderText,
+  resourceWithAddress,
+} from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { wholeTypeName } from "../../model/agents.ts";
+import { checkTarget } from "../../model/alerts.ts";
+import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
+import { MusterError } from "../../model/errors.ts";
+import { requireProperties, validateProperties } from "../../model/properties.ts";
+import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
+import { ResourceStatus } from "../../model/states.ts";
+import type { Surroundings } from "../../monitor/resource-type.ts";
+import { builtInTypes } from "../../resources/index.ts";
+import { agentType } from "../../resources/ocf/index.ts";
+import { readApiCertificate } from "../../security/api-certificate.ts";
+import { endpointOf } from "../../witness/s3.ts";
+import type { BucketAddress } from "../../witness/s3.ts";
+import type { ClusterConfiguration } from "../directory/cluster-files.ts";
+import { bucketOf, CONNECTABLE, proveWitness } from "../engines/witnesses.ts";
+import { checkFenceAgent } from "../fencing/fence-agent.ts";
+import { checkNewAddresses, checkUnlink } from "./link-check.ts";
+
+type Check<Of extends Verb> = (state: ClusterState, command: CommandOf<Of>, surroundings: Surroundings) => void;
+
+/** What the service that is asked can see and the core cannot. */
+const checks: { readonly [Of in Verb]?: Check<Of> } = {
+  "quorum.set": (_state, { witness }, { isGated }) => {
+    if (witness !== null) checkWitness(witness, !isGated);
+  },
+  "cluster.set": (_state, { properties = {} }) => checkCertificate(String(properties[API_CERTIFICATE] ?? "")),
+  "alert.create": (_state, { to }) => void checkTarget(to),
+  "alert.set": (_state, { to }) => void (to === undefined || checkTarget(to)),
+  "network.unlink": checkUnlink,
+  "node.set": (state, command) => {
+    checkNewAddresses(state, command);
+    checkFencing(state, command.node, command.properties ?? {});
+  },
+  "resource.create": (state, { type, privateProperties = {} }, surroundings) =>
+    checkValues(state, type, {}, privateProperties, surroundings, null),
+  "resource.set": checkChange,
+  "group.offline": refuseLockedRole,
+  "group.restart": refuseLockedRole,
+  "resource.offline": refuseLockedResource,
+  "resource.restart": refuseLockedResource,
+};
+
+function checkCertificate(text: string): void {
+  if (text === "") return;
+  try {
+    readApiCertificate(text);
+  } catch (error) {
+    throw new MusterError(
+      "MUSTER_INVALID_ARGUMENT",
+      { field: API_CERTIFICATE, problem: (error as Error).message },
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * What a table of properties cannot say, a built-in type's own `validate` can: whether an address is a loopback
+ * address, whether a command line has its quotes. Asked before a command is sent, so that nobody has to bring a
+ * resource online to learn it. Users' types are asked by their monitor: a service runs no code it did not come with.
+ *
+ * @throws MusterError of the type
+ */
+export function checkCommand<Of extends Verb>(
+  state: ClusterState,
+  command: CommandOf<Of>,
+  surroundings: Surroundings,
+): void {
+  const check = checks[command.verb as Of] as Check<Of> | undefined;
+  check?.(state, command, surroundings);
+}
+
+/**
+ * Checks the values of resources in the steps of "what if?", such as an address in use. Readers may ask that, so no
+ * secret is opened and no fence agent is run.
+ */
+export function checkOfSteps({ host }: ClusterConfiguration): (state: ClusterState, command: Command) => void {
+  return (state, command) => {
+    if (command.verb === "resource.create" || command.verb === "resource.set")
+      checkCommand(state, command, { isGated: host !== undefined });
+  };
+}
+
+function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {
+  if (command.privateProperties === undefined) return;
+  const wanted = String(command.resource).toLowerCase();
+  const resource = describeResources(state).find(
+    (known) => known.id === command.resource || known.name.toLowerCase() === wanted,
+  );
+  if (resource !== undefined)
+    checkValues(state, resource.type, resource.privateProperties, command.privateProperties, surroundings, resource.id);
+}
+
+/** What is changed together with what stays. */
+function checkFencing(state: ClusterState, node: string, change: PropertyBag): void {
+  if (change["FenceAgent"] === undefined && change["FenceParameters"] === undefined) return;
+  const before = describeNodes(state).find(({ name }) => name.toLowerCase() === String(node).toLowerCase())?.properties;
+  const { FenceAgent: name, FenceParameters: parameters } = { ...before, ...change };
+  checkFenceAgent({ name: String(name ?? ""), parameters: Array.isArray(parameters) ? parameters.map(String) : [] });
+}
+
+interface MayInsist {
+  readonly ignoreLocked?: boolean;
+}
+
+function refuseLockedRole(state: ClusterState, { group, ignoreLocked }: MayInsist & { readonly group: string }): void {
+  if (ignoreLocked !== true) refuseLocked(state, group, null);
+}
+
+function refuseLockedResource(
+  state: ClusterState,
+  { resource, ignoreLocked }: MayInsist & { readonly resource: string },
+): void {
+  if (ignoreLocked !== true) refuseLocked(state, null, resource);
+}
+
+/** A witness that nobody can ask would be a vote that is always missing. */
+function checkWitness(
+  { kind, properties }: NonNullable<Extract<Command, { readonly verb: "quorum.set" }>["witness"]>,
+  isEmbedded: boolean,
+): void {
+  if (isEmbedded)
+    throw new MusterError("MUSTER_NO_WITNESS_CLIENT", {
+      kind: String(kind),
+      reason: "it runs on one machine, with the embedded engine, and its nodes alone decide",
+    });
+  if (!CONNECTABLE.includes(kind))
+    throw new MusterError("MUSTER_NO_WITNESS_CLIENT", {
+      kind: String(kind),
+      reason: `this release asks ${CONNECTABLE.join(" and ")} only`,
+    });
+  if (kind === "cloud") checkBucket(bucketOf(properties ?? {}));
+  if (kind !== "daemon") return;
+  const fingerprint = String(properties?.["Fingerprint"] ?? "").replaceAll(":", "");
+  if (!/^[0-9a-fA-F]{64}$/.test(fingerprint))
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "Fingerprint",
+      problem: "the SHA-256 fingerprint that the witness daemon prints when it starts is needed: 64 hexadecimal digits",
+    });
+  if (!/^.+:\d+$/.test(String(properties?.["Address"] ?? "")))
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "Address", problem: "it is written HOST:PORT" });
+}
+
+function checkBucket({ endpoint, bucket, account, key }: BucketAddress): void {
+  const refuse = (field: string, problem: string): MusterError =>
+    new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem });
+  try {
+    endpointOf(endpoint);
+  } catch (error) {
+    throw refuse("EndpointInfo", (error as Error).message);
+  }
+  if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket))
+    throw refuse("ContainerName", "the name of a bucket: 3 to 63 small letters, digits, - and .");
+  if (account === "" || key === "")
+    throw refuse(account === "" ? "AccountName" : "PrimaryKey", "the store signs nobody in without it");
+}
+
+/**
+ * The core cannot refuse it: what is locked is run-time state, and what a role shall be is written before that is
+ * looked at. There a locked resource goes on until it is not locked any more; here whoever asks is told at once.
+ */
+function refuseLocked(state: ClusterState, group: string | null, resource: string | null): void {
+  const same = (name: string, wanted: string | null): boolean =>
+    wanted !== null && name.toLowerCase() === String(wanted).toLowerCase();
+  const locked = describeResources(state).find(
+    (one) =>
+      (Number(one.properties["StatusInformation"]) & ResourceStatus.LockedMode) !== 0 &&
+      (same(one.group, group) || same(one.name, resource)),
+  );
+  if (locked !== undefined) throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });
+}
+
+function checkValues(
+  state: ClusterState,
+  typeName: string,
+  before: PropertyBag,
+  change: PropertyBag,
+  surroundings: Surroundings,
+  self: string | null,
+): void {
+  const wanted = wholeTypeName(String(typeName)).toLowerCase();
+  const known = describeResourceTypes(state).find((one) => one.name.toLowerCase() === wanted);
+  const type =
+    known?.builtIn === true ? builtInTypes.find(({ name }) => name === known.name) : known && agentType(known);
+  if (type?.validate === undefined) return;
+  try {
+    // What is there already may be of properties that nobody may write.
+    validateProperties(type.privateProperties, change, type.name);
+    requireProperties(type.privateProperties, { ...before, ...change }, type.name);
+  } catch {
+    // The core says the same, after it has looked at the rest of the command.
+    return;
+  }
+  const values = {
+    ...Object.fromEntries(type.privateProperties.map((property) => [property.name, property.default])),
+    ...before,
+    ...change,
+  };
+  type.validate(values, surroundings);
+  refuseSameValue(state, type.name, values, self);
+  refuseSameAddress(state, type.name, before, values, self);
+}
+
+/** The core refuses it where nodes are machines. Where they share one, old logs may hold it: so here. */
+function refuseSameAddress(
+  state: ClusterState,
+  type: string,
+  before: PropertyBag,
+  values: PropertyBag,
+  self: string | null,
+): void {
+  const address = clientAddressOf({ type, privateProperties: values });
+  if (address === null || address === clientAddressOf({ type, privateProperties: before })) return;
+  const holder = resourceWithAddress(state, address, self);
+  if (holder !== null)
+    throw new MusterError("MUSTER_ADDRESS_IN_USE", { field: "Address", address, holder: holderText(state, holder) });
+}
+
+/** Some values belong to one resource of the cluster, such as a name in DNS. */
+function refuseSameValue(state: ClusterState, typeName: string, values: PropertyBag, self: string | null): void {
+  const type = builtInResourceTypes.find((known) => known.name === typeName);
+  const name = type === undefined ? null : uniqueValueOf(type, values);
+  if (type === undefined || name === null) return;
+  const isTaken = describeResources(state).some(
+    (one) => one.type === type.name && one.id !== self && uniqueValueOf(type, one.privateProperties) === name,
+  );
+  if (isTaken) throw new MusterError("MUSTER_NAME_IN_USE", { field: type.unique?.[0]?.[0] ?? "name", name });
+}
+
+type ProvedVerb = { [Of in Verb]: (typeof commands)[Of] extends { readonly isProved: true } ? Of : never }[Verb];
+
+/** How the commands are tried out that are declared so; the compiler asks for all of them. */
+const proofs: { readonly [Of in ProvedVerb]: (command: CommandOf<Of>, clusterId: string) => Promise<void> } = {
+  "quorum.set": proveWitness,
+};
+
+/** null = it needs no proof. @throws MusterError what was found, when the promise is awaited */
+export function proofOf(command: Command, clusterId: string): Promise<void> | null {
+  return command.verb in proofs
+    ? proofs[command.verb as ProvedVerb](command as CommandOf<ProvedVerb>, clusterId)
+    : null;
+}

@@ -1,0 +1,127 @@
+import {
+  agentTypeOf,
+  describeNodes,
+  describeResources,
+  describeResourceTypes,
+  keptProperties,
+  whyNowhere,
+} from "../../core/index.ts";
+import type { ClusterState, Finding } from "../../core/index.ts";
+import { wholeTypeName } from "../../model/agents.ts";
+import { MusterError } from "../../model/errors.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { ResourceTypeRecord } from "../../model/objects.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import type { MonitorHost } from "../../monitor/contract.ts";
+
+/** What a node is asked about a resource before it is made or changed. */
+export interface Examination {
+  readonly type: string;
+  /** Of an OCF agent: what monitors make the type from. */
+  readonly record?: ResourceTypeRecord;
+  /** Its private properties; null = there is none yet. */
+  readonly before: PropertyBag | null;
+  readonly after: PropertyBag;
+}
+
+export interface Proposed extends Examination {
+  readonly name: string;
+  /** Names of its possible owners. */
+  readonly nodes: readonly string[];
+  /** Those among them that another resource of its role keeps it from, with the reason. */
+  readonly excluded: ReadonlyMap<string, string>;
+}
+
+type AskNode = (node: string, examination: Examination) => Promise<Finding | null>;
+
+/** The answer of this node. */
+export async function examineHere(
+  monitor: Pick<MonitorHost, "examine">,
+  { before, after, ...about }: Examination,
+): Promise<Finding> {
+  const problem = await monitor.examine({ ...about, privateProperties: after });
+  if (problem === null || before === null) return { before: null, after: problem };
+  return { before: await monitor.examine({ ...about, privateProperties: before }), after: problem };
+}
+
+/**
+ * A resource that no node could run is refused when it is made, and so is a change that leads there.
+ *
+ * @throws MusterError MUSTER_RUNS_NOWHERE
+ */
+export async function refuseNowhere({ name, nodes, excluded, ...examination }: Proposed, ask: AskNode): Promise<void> {
+  const findings = new Map<string, Finding>();
+  const find = async (node: string): Promise<Finding | null> => {
+    const reason = excluded.get(node);
+    if (reason === undefined) return ask(node, examination);
+    return { before: examination.before === null ? null : reason, after: reason };
+  };
+  await Promise.all(
+    nodes.map(async (node) => {
+      const finding = await find(node);
+      if (finding !== null) findings.set(node, finding);
+    }),
+  );
+  const reasons = whyNowhere(nodes, findings);
+  if (reasons !== null) throw new MusterError("MUSTER_RUNS_NOWHERE", { name, reasons });
+}
+
+/** What the nodes are to be asked; null = the command is not about that, or it is forced. */
+export function proposedBy(state: ClusterState, command: Command): Proposed | null {
+  if (command.verb === "resource.create" && command.force !== true) {
+    const type = describeResourceTypes(state).find((known) => isCalled(known.name, wholeTypeName(command.type)));
+    if (type === undefined) return null;
+    return {
+      name: command.name,
+      ...typeOf(state, type.name),
+      nodes: nodesOf(state, command.possibleOwners ?? null),
+      excluded: excludedBy(state, command.group, null),
+      before: null,
+      after: command.privateProperties ?? {},
+    };
+  }
+  if (command.verb !== "resource.set" || command.force === true) return null;
+  if (command.privateProperties === undefined && command.possibleOwners === undefined) return null;
+  const resource = describeResources(state).find(
+    ({ id, name }) => id === command.resource || isCalled(name, command.resource),
+  );
+  if (resource === undefined) return null;
+  const { id, name, type, group } = resource;
+  const { kept } = keptProperties(state, command);
+  const hasNewOwners = command.possibleOwners !== undefined;
+  return {
+    name,
+    ...typeOf(state, type),
+    nodes: nodesOf(state, hasNewOwners ? command.possibleOwners : resource.possibleOwners),
+    excluded: excludedBy(state, group, id),
+    // With other nodes it is another question, whatever was so before.
+    before: hasNewOwners ? null : kept,
+    after: { ...kept, ...command.privateProperties },
+  };
+}
+
+function typeOf(state: ClusterState, type: string): Pick<Examination, "type" | "record"> {
+  const record = agentTypeOf(state, type);
+  return record === undefined ? { type } : { type, record };
+}
+
+/** A role only runs on nodes that may run all its resources. @param self the resource that is asked about */
+function excludedBy(state: ClusterState, role: string, self: string | null): Map<string, string> {
+  const others = describeResources(state).filter(({ id, group }) => id !== self && isCalled(group, role));
+  return new Map(
+    describeNodes(state).flatMap(({ name }) => {
+      const other = others.find(({ possibleOwners }) => possibleOwners?.includes(name) === false);
+      return other === undefined ? [] : [[name, `it is not a possible owner of '${other.name}'`]];
+    }),
+  );
+}
+
+function nodesOf(state: ClusterState, names: readonly string[] | null): string[] {
+  return describeNodes(state)
+    .filter((node) => names === null || names.some((name) => isCalled(node.name, name) || String(node.id) === name))
+    .map(({ name }) => name);
+}
+
+function isCalled(name: string, wanted: string): boolean {
+  return name.toLowerCase() === String(wanted).toLowerCase();
+}

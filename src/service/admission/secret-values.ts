@@ -1,0 +1,102 @@
+import { findAlert, keptProperties } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { changeTarget } from "../../model/alerts.ts";
+import { invalid } from "../../model/errors.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
+import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
+import { HIDDEN, isSealed, mapSecrets, mapSecretsOf } from "../../model/secrets.ts";
+import type { MonitorOrder } from "../../monitor/contract.ts";
+import type { Secrets } from "../../security/secrets.ts";
+import type { Examination } from "./examination.ts";
+
+/** Where secrets become what the log keeps, and become themselves again. */
+
+/**
+ * A command as it was meant: what people are shown of a secret stands for the one that is there, and what a backup says
+ * of it for itself.
+ *
+ * @throws MusterError MUSTER_INVALID_ARGUMENT for a secret that is not known here
+ */
+export function openCommand(state: ClusterState, secrets: Secrets, command: Command): Command {
+  const { table, kept } = keptProperties(state, command);
+  const known = new Map<string, string>();
+  mapSecrets(table, kept, (text, name) => (known.set(name, text), text));
+  return mapSecretsOf(command, table, (text, name) => {
+    const meant = text === HIDDEN ? known.get(name) : text;
+    if (meant === undefined) throw invalid(name, `${HIDDEN} stands for the one that is there, and there is none`);
+    const opened = secrets.read(meant);
+    if (isSealed(opened)) throw invalid(name, "another cluster encrypted it; give its value");
+    return opened;
+  });
+}
+
+export function sealCommand(state: ClusterState, secrets: Secrets, command: Command): Command {
+  return mapSecretsOf(command, keptProperties(state, command).table, (text) => secrets.seal(text));
+}
+
+/**
+ * Whether a command would only set secrets that are the same already: a file may have them as they are. For nobody who
+ * may not set them, because it tells whether a guess is right.
+ */
+export function setsWhatIsKept(state: ClusterState, secrets: Secrets, command: Command): boolean {
+  const { kept } = keptProperties(state, command);
+  const isKept = (bag: PropertyBag = {}): boolean =>
+    Object.entries(bag).every(([name, value]) => JSON.stringify(kept[name]) === JSON.stringify(value));
+  const sealed = sealCommand(state, secrets, command);
+  const hasOnly = (...fields: string[]): boolean =>
+    Object.keys(sealed).every((one) => ["verb", ...fields].includes(one));
+  switch (sealed.verb) {
+    case "cluster.set":
+      return hasOnly("properties") && isKept(sealed.properties);
+    case "resource.set":
+      return hasOnly("resource", "privateProperties") && isKept(sealed.privateProperties);
+    case "quorum.set":
+      return sealed.witness != null && Object.keys(kept).length > 0 && isKept(sealed.witness.properties);
+    case "alert.set":
+      return hasOnly("alert", "to") && sealed.to === findAlert(state, sealed.alert).to;
+    default:
+      return false;
+  }
+}
+
+/** For people who read what was asked. */
+export function hideSecretsOf(state: ClusterState, command: Command): Command {
+  return mapSecretsOf(command, keptProperties(state, command).table, () => HIDDEN);
+}
+
+/** As it is kept, encrypted; "" = there is none but the cluster's own. */
+export function keptCertificate(state: ClusterState): string {
+  return String(keptProperties(state, { verb: "cluster.set" }).kept[API_CERTIFICATE] ?? "");
+}
+
+/** Where an alert goes. */
+export function openTarget(secrets: Secrets, to: string): string {
+  return changeTarget(to, (text) => secrets.read(text));
+}
+
+/** The monitor and the programs that it starts get secrets as they are. */
+export function openOrder(state: ClusterState, secrets: Secrets, order: MonitorOrder): MonitorOrder {
+  if (order.kind !== "online" && order.kind !== "update") return order;
+  return { ...order, resource: openResource(state, secrets, order.resource) };
+}
+
+function openResource(state: ClusterState, secrets: Secrets, resource: ResourceRecord): ResourceRecord {
+  const { table } = keptProperties(state, { verb: "resource.set", resource: resource.id });
+  return { ...resource, privateProperties: openProperties(table, secrets, resource.privateProperties) };
+}
+
+export function openExamination(state: ClusterState, secrets: Secrets, examination: Examination): Examination {
+  const { type, before, after } = examination;
+  const { table } = keptProperties(state, { verb: "resource.create", name: "", group: "", type });
+  return {
+    ...examination,
+    before: before === null ? null : openProperties(table, secrets, before),
+    after: openProperties(table, secrets, after),
+  };
+}
+
+function openProperties(table: PropertyTable, secrets: Secrets, bag: PropertyBag): PropertyBag {
+  return mapSecrets(table, bag, (text) => secrets.read(text));
+}

@@ -1,0 +1,99 @@
+import { spawn } from "node:child_process";
+import { request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
+import { isWebAddress } from "../../model/alerts.ts";
+import { parseCommandLine } from "../../model/command-line.ts";
+import { authorities } from "../../platform/authorities.ts";
+import { environmentOf } from "./message.ts";
+import type { AlertMessage } from "./message.ts";
+
+const ANSWER_LIMIT_MS = 10_000;
+const PROGRAM_LIMIT_MS = 30_000;
+
+/**
+ * Sends one message.
+ *
+ * @param to a web address, or a command line
+ * @param indication the same for a management tool, in CIM-XML
+ * @returns null = it has arrived; otherwise why not, as the end of a sentence, without what may be secret in `to`
+ */
+export async function deliver(to: string, message: AlertMessage, indication?: string): Promise<string | null> {
+  if (!isWebAddress(to)) return run(to, message);
+  return indication === undefined
+    ? post(new URL(to), JSON.stringify(message), { "content-type": "application/json" })
+    : post(new URL(to), indication, EXPORT);
+}
+
+/** A listener of CIM-XML wants to know what comes (DSP0200). */
+const EXPORT = {
+  "content-type": 'application/xml; charset="utf-8"',
+  CIMExport: "MethodRequest",
+  CIMExportMethod: "ExportIndication",
+};
+
+/** Only the status counts: what the server says may repeat the address. */
+function post(url: URL, body: string, headers: Readonly<Record<string, string>>): Promise<string | null> {
+  const options = {
+    method: "POST",
+    headers: { ...headers, "content-length": Buffer.byteLength(body), "user-agent": "muster" },
+    agent: false as const,
+    signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
+  };
+  return new Promise((resolve) => {
+    const call =
+      url.protocol === "https:" ? httpsRequest(url, { ...options, ca: authorities() }) : httpRequest(url, options);
+    call.on("response", (response) => {
+      const { statusCode: status = 0 } = response;
+      response.on("error", () => undefined);
+      response.destroy();
+      resolve(status >= 200 && status < 300 ? null : `${url.host} answered with status ${status}`);
+    });
+    call.on("error", (error: NodeJS.ErrnoException) =>
+      resolve(
+        error.name === "AbortError" || error.name === "TimeoutError"
+          ? `${url.host} did not answer within ${ANSWER_LIMIT_MS / 1_000} s`
+          : `${url.host} cannot be reached: ${error.code ?? error.message}`,
+      ),
+    );
+    call.end(body);
+  });
+}
+
+/** What it prints is nobody's: it may repeat its arguments. */
+function run(line: string, message: AlertMessage): Promise<string | null> {
+  const [name = "", ...words] = parseCommandLine(line);
+  return new Promise((resolve) => {
+    const program = spawn(name, words, {
+      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8", ...environmentOf(message) },
+      cwd: "/",
+      stdio: ["pipe", "ignore", "ignore"],
+      // With what it starts itself: it is ended as a whole.
+      detached: true,
+    });
+    let isLate = false;
+    const timer = setTimeout(() => {
+      isLate = true;
+      endSession(program.pid);
+    }, PROGRAM_LIMIT_MS);
+    const end = (problem: string | null): void => {
+      clearTimeout(timer);
+      resolve(isLate ? `${name} did not end within ${PROGRAM_LIMIT_MS / 1_000} s` : problem);
+    };
+    program.on("error", (error: NodeJS.ErrnoException) =>
+      end(error.code === "ENOENT" ? `${name} is not there` : `${name} cannot be started: ${error.code}`),
+    );
+    program.on("exit", (code, signal) =>
+      end(code === 0 ? null : `${name} ended with ${code === null ? signal : `exit code ${code}`}`),
+    );
+    program.stdin.on("error", () => undefined);
+    program.stdin.end(`${JSON.stringify(message)}\n`);
+  });
+}
+
+function endSession(leader: number | undefined): void {
+  try {
+    if (leader !== undefined) process.kill(-leader, "SIGKILL");
+  } catch {
+    // It has just ended.
+  }
+}

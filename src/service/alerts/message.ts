@@ -1,0 +1,52 @@
+import type { ClusterEvent } from "../../model/events.ts";
+
+/** What is sent of an event, as JSON. It is documented in docs/user-guide.md, "Be told". */
+export interface AlertMessage {
+  /** For people: chat services show it as it is. */
+  readonly text: string;
+  readonly cluster: string;
+  readonly level: ClusterEvent["level"];
+  /** What happened, in a sentence. */
+  readonly event: string;
+  /** The command that helps; null = nothing has to be done. */
+  readonly next: string | null;
+  /** The node, role and resource that it is about. */
+  readonly node: string | null;
+  readonly role: string | null;
+  readonly resource: string | null;
+  /** When it happened, in ISO 8601. */
+  readonly time: string;
+  readonly code: number;
+  /** The same event has the same one, should it ever come twice. */
+  readonly id: string;
+  /** The node that sends this. */
+  readonly sentBy: string;
+}
+
+export function messageOf(event: ClusterEvent, cluster: string, sentBy: string): AlertMessage {
+  const { id, code, level, text, next, node, group, resource, wallTimeMs } = event;
+  return {
+    text: `${cluster}, ${level}: ${text}${next === null ? "" : `\nNext: ${next}`}`,
+    cluster,
+    level,
+    event: text,
+    next,
+    node,
+    role: group,
+    resource,
+    time: new Date(wallTimeMs).toISOString(),
+    code,
+    id,
+    sentBy,
+  };
+}
+
+/** For programs that read no JSON: MUSTER_EVENT, MUSTER_LEVEL and so on. */
+export function environmentOf(message: AlertMessage): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(message).map(([name, value]) => [
+      `MUSTER_${name.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`,
+      value === null ? "" : String(value),
+    ]),
+  );
+}

@@ -1,0 +1,230 @@
+import type { CallFigures } from "../../model/calls.ts";
+import type { ResourceId } from "../../model/identifiers.ts";
+import type { InventoryItem } from "../../model/inputs.ts";
+import type {
+  AddressOwner,
+  MonitorHost,
+  MonitorListener,
+  MonitorOrder,
+  MonitorReport,
+} from "../../monitor/contract.ts";
+import type { Proposal } from "../../monitor/examine.ts";
+import { withinMs } from "../../platform/clock.ts";
+import { FileFollower } from "./file-follower.ts";
+import type { ResourceFiles } from "./resource-files.ts";
+
+type OnlineOrder = Extract<MonitorOrder, { readonly kind: "online" }>;
+type StateReport = Extract<MonitorReport, { readonly kind: "state" }>;
+
+/** What a life of the service does for the files of its resources. */
+export interface FilesOfLife {
+  readonly files: Pick<ResourceFiles, "take" | "save">;
+  readonly nodeName: string;
+  /**
+   * Until when an order may still be begun that was held up here; null = the cluster wants something else by now, or
+   * will order it again.
+   */
+  readonly mayStartUntilMs: (order: OnlineOrder) => number | null;
+}
+
+/** A disk or a node that does not answer is a failure of the start: another node may do better. */
+const TAKE_LIMIT_MS = 60_000;
+const TELL_AFTER_MS = 1_000;
+/** Of what a resource wrote while it stopped. */
+const LAST_SAVE_LIMIT_MS = 5_000;
+
+/**
+ * The monitor of a node, with the files that follow its resources: they are put here before the resource starts, saved
+ * when they change, and saved once more when it has stopped. The monitor itself knows nothing of them.
+ */
+export class MonitorWithFiles implements MonitorHost {
+  readonly #monitor: MonitorHost;
+  #life: FilesOfLife;
+  #listener: MonitorListener | null = null;
+  /** Orders whose files are on their way; of several for one resource the newest counts. */
+  readonly #starting = new Map<ResourceId, OnlineOrder>();
+  /** What is under way for a resource: the next start waits for it. */
+  readonly #taking = new Map<ResourceId, Promise<void>>();
+  readonly #followed = new Map<ResourceId, FileFollower>();
+  /** What resources were started with, or changed to since. */
+  readonly #orders = new Map<ResourceId, OnlineOrder>();
+
+  constructor(monitor: MonitorHost, life: FilesOfLife) {
+    this.#monitor = monitor;
+    this.#life = life;
+  }
+
+  /** Another life of the service goes on with what runs. */
+  continueWith(life: FilesOfLife): this {
+    this.#life = life;
+    for (const [id, follower] of this.#followed) this.#follow(id, follower.generation);
+    return this;
+  }
+
+  start(listener: MonitorListener): Promise<void> {
+    return this.#monitor.start(this.#listen(listener));
+  }
+
+  continueFor(listener: MonitorListener, addresses: AddressOwner | null): void {
+    this.#monitor.continueFor(this.#listen(listener), addresses);
+  }
+
+  inventory(): readonly InventoryItem[] {
+    return this.#monitor.inventory();
+  }
+
+  processIds(): readonly number[] {
+    return this.#monitor.processIds();
+  }
+
+  callFigures(): readonly CallFigures[] {
+    return this.#monitor.callFigures();
+  }
+
+  examine(proposal: Proposal): Promise<string | null> {
+    return this.#monitor.examine(proposal);
+  }
+
+  stop(options: { readonly graceful: boolean; readonly reason: string }): Promise<void> {
+    this.#starting.clear();
+    this.#endAll();
+    return this.#monitor.stop(options);
+  }
+
+  send(order: MonitorOrder): void {
+    switch (order.kind) {
+      case "online":
+        return this.#start(order);
+      case "offline":
+      case "terminate":
+        // What has not begun does not begin any more; the monitor answers that nothing runs.
+        this.#starting.delete(order.resource);
+        break;
+      case "update": {
+        const before = this.#orders.get(order.resource.id);
+        if (before !== undefined) this.#orders.set(order.resource.id, { ...before, resource: order.resource });
+        this.#amend(order.resource.id, { resource: order.resource });
+        const running = this.#monitor.inventory().find(({ resource }) => resource === order.resource.id);
+        if (running?.state === "online") this.#follow(order.resource.id, running.generation);
+        break;
+      }
+      case "providers":
+        this.#amend(order.resource, { providers: order.providers });
+        break;
+      default:
+    }
+    this.#monitor.send(order);
+  }
+
+  /** The monitor does not know yet what is about to start: it learns the news with the order. */
+  #amend(id: ResourceId, news: Partial<Pick<OnlineOrder, "resource" | "providers">>): void {
+    const order = this.#starting.get(id);
+    if (order !== undefined) this.#starting.set(id, { ...order, ...news });
+  }
+
+  // ---- before the start ----------------------------------------------------
+
+  #start(order: OnlineOrder): void {
+    const { id, checkpoints } = order.resource;
+    this.#orders.set(id, order);
+    if (checkpoints === undefined) {
+      this.#starting.delete(id);
+      return this.#monitor.send(order);
+    }
+    this.#starting.set(id, order);
+    const before = this.#taking.get(id) ?? Promise.resolve();
+    const now = before.then(() => this.#take(order));
+    this.#taking.set(id, now);
+    void now.finally(() => {
+      if (this.#taking.get(id) === now) this.#taking.delete(id);
+    });
+  }
+
+  async #take(order: OnlineOrder): Promise<void> {
+    const { resource, generation } = order;
+    const isNewest = (): boolean => this.#starting.get(resource.id)?.effect === order.effect;
+    if (!isNewest()) return;
+    const where = `its files are being put on ${this.#life.nodeName}`;
+    const timer = setTimeout(() => {
+      if (isNewest()) this.#say(order, "onlinePending", "", where);
+    }, TELL_AFTER_MS);
+    try {
+      const isOurs = await withinMs(this.#life.files.take(resource, generation), TAKE_LIMIT_MS, null);
+      if (isOurs === null) throw new Error(`that took longer than ${TAKE_LIMIT_MS / 1_000} s`);
+      if (!isNewest()) return;
+      const untilMs = isOurs ? this.#life.mayStartUntilMs(order) : null;
+      const newest = this.#starting.get(resource.id)!;
+      this.#starting.delete(resource.id);
+      if (untilMs !== null) this.#monitor.send({ ...newest, startBeforeMs: Math.max(untilMs, order.startBeforeMs) });
+    } catch (error) {
+      if (!isNewest()) return;
+      this.#starting.delete(resource.id);
+      const problem = (error as Error).message;
+      this.#say(order, "failed", `its files could not be put on ${this.#life.nodeName}: ${problem}`);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #say(
+    { resource, generation, effect }: OnlineOrder,
+    state: StateReport["state"],
+    reason: string,
+    waits?: string,
+  ): void {
+    this.#listener?.onReport({
+      kind: "state",
+      resource: resource.id,
+      generation,
+      effect,
+      state,
+      reason,
+      processId: null,
+      ...(waits === undefined ? {} : { waits }),
+    });
+  }
+
+  // ---- while it runs, and after --------------------------------------------
+
+  #listen(listener: MonitorListener): MonitorListener {
+    this.#listener = listener;
+    return {
+      onReport: (report) => {
+        if (report.kind !== "state") return listener.onReport(report);
+        const { resource, generation, state } = report;
+        if (state === "online" && this.#followed.get(resource)?.generation !== generation)
+          this.#follow(resource, generation);
+        const follower = state === "offline" || state === "failed" ? this.#followed.get(resource) : undefined;
+        if (follower === undefined) return listener.onReport(report);
+        this.#followed.delete(resource);
+        const last = follower.finish(LAST_SAVE_LIMIT_MS);
+        // Who waits for a planned stop gets the newest files; after a failure nobody waits.
+        if (state === "offline" && report.effect !== null && report.permitEnded !== true)
+          void last.then(() => listener.onReport(report));
+        else listener.onReport(report);
+      },
+      onDied: (reason, loss) => {
+        for (const { resource } of loss.lost) this.#end(resource);
+        listener.onDied(reason, loss);
+      },
+    };
+  }
+
+  #follow(id: ResourceId, generation: number): void {
+    const resource = this.#orders.get(id)?.resource;
+    const before = this.#followed.get(id);
+    if (resource?.checkpoints === undefined) return this.#end(id);
+    if (before?.generation === generation && before.files === this.#life.files) return before.update(resource);
+    before?.close();
+    this.#followed.set(id, new FileFollower(resource, generation, this.#life.files));
+  }
+
+  #end(id: ResourceId): void {
+    this.#followed.get(id)?.close();
+    this.#followed.delete(id);
+  }
+
+  #endAll(): void {
+    for (const id of this.#followed.keys()) this.#end(id);
+  }
+}

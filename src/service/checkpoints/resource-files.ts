@@ -1,0 +1,204 @@
+import type { FileSet } from "../../checkpoints/files.ts";
+import { CannotFollow, readFiles, statOf } from "../../checkpoints/read.ts";
+import type { Sealing } from "../../checkpoints/sealing.ts";
+import type { CheckpointStore, KnownFiles } from "../../checkpoints/store.ts";
+import { writeFiles } from "../../checkpoints/write.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { CHECKPOINT_KEPT_MAX, isWithin } from "../../model/checkpoints.ts";
+import type { ErrorBody } from "../../model/errors.ts";
+import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
+import type { CommandOf } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { quoteWord } from "../../model/quote.ts";
+
+/** Contents of the files of one resource, as nodes speak of them. */
+export interface Contents {
+  readonly resource: ResourceId;
+  readonly digest: string;
+}
+
+export interface ResourceFilesOptions {
+  readonly self: { readonly id: NodeId; readonly name: string };
+  readonly store: CheckpointStore;
+  readonly sealing: Sealing;
+  readonly state: () => ClusterState;
+  /** Sends it through the log. Resolves when it was stepped here. @returns the refusal */
+  readonly record: (command: CommandOf<"checkpoint.record">) => Promise<ErrorBody | null>;
+  /** The other nodes in the view. */
+  readonly others: () => readonly NodeId[];
+  /** Encrypted contents, base64; null = it does not have them, or does not answer. */
+  readonly askFor: (node: NodeId, contents: Contents) => Promise<string | null>;
+  /** Has a node fetch them from this one. */
+  readonly askToKeep: (node: NodeId, contents: Contents) => Promise<boolean>;
+  /** The directory of the cluster: nothing in it follows a resource. */
+  readonly directory: string;
+  /** All nodes are on this machine and have the same files: what is there is always the newest. */
+  readonly isShared: boolean;
+}
+
+/** "over" = another node has the resource by now, or no files follow it any more. */
+export type Saved = "saved" | "same" | "failed" | "over";
+
+const LOOK_EVERY_MS = 5_000;
+
+/**
+ * The files that follow resources, as one node has them. Their contents do not go through the log, which everybody
+ * keeps in memory: the log says which contents are the newest, and they lie encrypted on the disks of all nodes.
+ */
+export class ResourceFiles {
+  readonly #options: ResourceFilesOptions;
+  #lookedAtMs = 0;
+  #isLooking = false;
+
+  constructor(options: ResourceFilesOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Makes the files of this machine the newest before the resource starts here. From now on nothing counts that a
+   * former owner says of them.
+   *
+   * @returns false when a later owner has them already @throws Error why they cannot be had
+   */
+  async take({ id, name, checkpoints = [] }: ResourceRecord, generation: Generation): Promise<boolean> {
+    const { self, store, sealing, state, record, isShared } = this.#options;
+    const row = (): ReturnType<ClusterState["tables"]["checkpoints"]["get"]> => state().tables.checkpoints.get(id);
+    const claim = { verb: "checkpoint.record", resource: id, node: self.id, generation } as const;
+    if (row()?.generation !== generation) {
+      const refusal = await record(claim);
+      if (refusal !== null) return refusal.code !== "MUSTER_CHECKPOINT_OUTDATED";
+    }
+    const { saved = null, holder = null } = row() ?? {};
+    if (saved === null || isShared) return true;
+    const known = store.known(id);
+    // What was changed here since it ran here is what it shall start with.
+    if (holder === self.id && known !== undefined && (await isAllThere(checkpoints))) return true;
+    const files = await this.#find({ resource: id, digest: saved.digest }, saved.node);
+    if (files === null) {
+      const by = state().tables.nodes.get(String(saved.node))?.name ?? `node ${saved.node}`;
+      throw new Error(
+        `no node that is here has the files that ${by} saved last. Start ${by}. To go on with the files as they are ` +
+          `here, run: muster resource set ${quoteWord(name)} --checkpoints none`,
+      );
+    }
+    const isKnown = (path: string, digest: string): boolean => known?.[path] === digest;
+    const kept = await writeFiles(files, {
+      paths: checkpoints,
+      isKnown: (file) => isKnown(file.path, sealing.digestOfContent(file)),
+      now: () => new Date(),
+    });
+    await store.remember(id, this.#digests(files));
+    const refusal = await record({ ...claim, restored: { kept: kept.slice(0, CHECKPOINT_KEPT_MAX) } });
+    return refusal?.code !== "MUSTER_CHECKPOINT_OUTDATED";
+  }
+
+  /** Saves the files of a resource that this node has, if they have changed. @returns them as well, to be watched */
+  async save(
+    { id, checkpoints = [] }: ResourceRecord,
+    generation: Generation,
+  ): Promise<{ readonly what: Saved; readonly files: FileSet | null }> {
+    const { self, store, sealing, state, record, directory } = this.#options;
+    const say = { verb: "checkpoint.record", resource: id, node: self.id, generation } as const;
+    let files: FileSet | null = null;
+    try {
+      const own = checkpoints.find((path) => isWithin(path, directory) || isWithin(directory, path));
+      if (own !== undefined) throw new CannotFollow(`${own} belongs to Muster itself.`);
+      files = await readFiles(checkpoints);
+      const digest = sealing.digest(files);
+      const before = state().tables.checkpoints.get(id);
+      if (before?.saved?.digest === digest && before.holder === self.id && before.problem === null)
+        return { what: "same", files };
+      const sealed = await sealing.seal(files, digest);
+      await store.write(id, digest, sealed);
+      await this.#spread({ resource: id, digest });
+      const refusal = await record({
+        ...say,
+        saved: { digest, files: files.files.length, bytes: sealed.length },
+      });
+      if (refusal?.code === "MUSTER_LIMIT") throw new CannotFollow(`${refusal.message} ${refusal.next}`);
+      if (refusal !== null) return { what: "over", files };
+      await store.remember(id, this.#digests(files));
+      return { what: "saved", files };
+    } catch (error) {
+      const problem = error instanceof CannotFollow ? error.message : `On ${self.name}: ${(error as Error).message}.`;
+      if (state().tables.checkpoints.get(id)?.problem === problem) return { what: "failed", files };
+      return { what: (await record({ ...say, problem })) === null ? "failed" : "over", files };
+    }
+  }
+
+  #digests({ files }: FileSet): KnownFiles {
+    return Object.fromEntries(files.map((file) => [file.path, this.#options.sealing.digestOfContent(file)]));
+  }
+
+  /**
+   * What only one node has is lost with it: a second one must have them before they count. Nobody waits for the others,
+   * one of which may just be failing; they go on, or fetch them when they see that they need them.
+   */
+  async #spread(contents: Contents): Promise<void> {
+    const { self, others, askToKeep } = this.#options;
+    const there = others();
+    if (there.length === 0) return;
+    const keeping = there.map(async (node) => {
+      if (!(await askToKeep(node, contents))) throw new Error("it does not have them");
+    });
+    await Promise.any(keeping).catch(() => {
+      throw new CannotFollow(`Only ${self.name} has them: no other node could take them.`);
+    });
+  }
+
+  /** From the disk of this node, or of another: of who saved them first. */
+  async #find(contents: Contents, savedBy: NodeId): Promise<FileSet | null> {
+    const { store, sealing, others, askFor } = this.#options;
+    const own = await store.read(contents.resource, contents.digest);
+    const found = own === null ? null : await sealing.open(own, contents.digest);
+    if (found !== null) return found;
+    for (const node of others().toSorted((one, other) => Number(other === savedBy) - Number(one === savedBy))) {
+      const text = await askFor(node, contents);
+      const files = text === null ? null : await sealing.open(Buffer.from(text, "base64"), contents.digest);
+      if (files !== null) return files;
+    }
+    return null;
+  }
+
+  /** Another node asks for contents. */
+  async give({ resource, digest }: Contents): Promise<string | null> {
+    return (await this.#options.store.read(String(resource), String(digest)))?.toString("base64") ?? null;
+  }
+
+  /** Fetches contents from another node, and keeps them. @returns whether this node has them */
+  async keep(contents: Contents, from: NodeId): Promise<boolean> {
+    const { store, askFor } = this.#options;
+    if ((await store.read(contents.resource, contents.digest)) !== null) return true;
+    const text = await askFor(from, contents);
+    if (text === null) return false;
+    await store.write(contents.resource, contents.digest, Buffer.from(text, "base64"));
+    return true;
+  }
+
+  /** To be called now and then while there is a view: fetches what this node lacks, and forgets what nobody needs. */
+  tick(nowMs: number): void {
+    if (this.#isLooking || nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
+    this.#lookedAtMs = nowMs;
+    this.#isLooking = true;
+    this.#look()
+      .catch(() => undefined)
+      .finally(() => (this.#isLooking = false));
+  }
+
+  async #look(): Promise<void> {
+    const { store, state, others } = this.#options;
+    const { checkpoints } = state().tables;
+    const needed = new Map(
+      checkpoints.keys().flatMap((id) => {
+        const { saved = null } = checkpoints.get(id) ?? {};
+        return saved === null ? [] : [[id, saved.digest] as const];
+      }),
+    );
+    for (const resource of await store.tidy(needed))
+      for (const node of others()) if (await this.keep({ resource, digest: needed.get(resource)! }, node)) break;
+  }
+}
+
+async function isAllThere(paths: readonly string[]): Promise<boolean> {
+  return (await Promise.all(paths.map(statOf))).every((found) => found !== null);
+}

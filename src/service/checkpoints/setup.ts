@@ -1,0 +1,93 @@
+import { Sealing } from "../../checkpoints/sealing.ts";
+import { CheckpointStore } from "../../checkpoints/store.ts";
+import type { Engine } from "../../engine/contract.ts";
+import type { ErrorBody } from "../../model/errors.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { CommandOutcome } from "../../node/environment.ts";
+import type { ClusterNode } from "../../node/node.ts";
+import { sleepMs, withinMs } from "../../platform/clock.ts";
+import { clusterPaths, readKey } from "../directory/cluster-files.ts";
+import type { ClusterConfiguration } from "../directory/cluster-files.ts";
+import { askNode } from "../peers/rpc.ts";
+import type { FilesOfLife } from "./monitor-with-files.ts";
+import { ResourceFiles } from "./resource-files.ts";
+
+/** What of a life is needed; its parts are there when they are asked for. */
+interface LifeOfFiles {
+  readonly member: Member;
+  readonly node: ClusterNode;
+  readonly engine: Engine;
+  readonly over: boolean;
+}
+
+const COMMAND_LIMIT_MS = 10_000;
+const BUSY_PAUSE_MS = 250;
+
+/** The files that follow resources, for one life of the service. */
+export function createResourceFiles(
+  directory: string,
+  { clusterId, host }: Pick<ClusterConfiguration, "clusterId" | "host">,
+  self: { readonly id: NodeId; readonly name: string },
+  life: LifeOfFiles,
+): ResourceFiles {
+  const others = (): readonly Member[] => {
+    const { status } = life.node.replica;
+    return status.phase === "active" ? status.members.filter(({ node }) => node !== self.id) : [];
+  };
+  const ask = async <Answer>(node: NodeId, what: "files" | "keepFiles", about: unknown): Promise<Answer | null> => {
+    const member = others().find((one) => one.node === node);
+    return member === undefined ? null : askNode<Answer>(life.engine, member, what, about);
+  };
+  return new ResourceFiles({
+    self,
+    store: new CheckpointStore(clusterPaths.checkpoints(directory, self.name)),
+    sealing: new Sealing(readKey(directory), clusterId),
+    directory,
+    isShared: host === undefined,
+    state: () => life.node.machine.state,
+    others: () => others().map(({ node }) => node),
+    record: (command) => commit(life, command),
+    askFor: (node, contents) => ask<string>(node, "files", contents),
+    askToKeep: async (node, contents) =>
+      (await ask<boolean>(node, "keepFiles", { ...contents, from: self.id })) === true,
+  });
+}
+
+export function filesOfLife(files: ResourceFiles, nodeName: string, life: LifeOfFiles): FilesOfLife {
+  return {
+    files,
+    nodeName,
+    // The state is as new as the last command of the files. An order that it still waits for is as good as one that it
+    // gives now.
+    mayStartUntilMs: ({ resource, generation, effect }) => {
+      const { node, member, over } = life;
+      const { groupRuntime, resourceRuntime } = node.machine.state.tables;
+      const group = groupRuntime.get(resource.group);
+      const isWanted =
+        !over &&
+        node.replica.status.phase === "active" &&
+        group?.owner === member.node &&
+        group.generation === generation &&
+        resourceRuntime.get(resource.id)?.pendingEffect === effect;
+      return isWanted ? node.permitUntilMs : null;
+    },
+  };
+}
+
+/** Sends a command until it is known what became of it: what it says stays true. */
+async function commit(life: LifeOfFiles, command: Command): Promise<ErrorBody | null> {
+  while (!life.over) {
+    let ticket = 0;
+    try {
+      const sent = new Promise<CommandOutcome>((resolve) => (ticket = life.node.command(command, resolve)));
+      const outcome = await withinMs(sent, COMMAND_LIMIT_MS, null);
+      if (outcome !== null) return outcome.error;
+      life.node.forget(ticket);
+    } catch {
+      // Too many are under way.
+      await sleepMs(BUSY_PAUSE_MS);
+    }
+  }
+  throw new Error("the service has left the cluster");
+}

@@ -1,0 +1,51 @@
+import type { LeaseHost } from "../../lease/thread/host.ts";
+import type { NodeFinding } from "../../model/findings.ts";
+import { detectionTimeMs } from "../../model/heartbeat.ts";
+import { clusterProperties } from "../../model/properties.ts";
+
+const DELAY_MS = 250;
+const LEASE_PER_TOKEN = 1.5;
+
+/** What keeps the lease from being renewed in time, now or on the next busy day. @param nodes how many there are */
+export function leaseFindings(
+  name: string,
+  lease: Pick<LeaseHost, "late" | "realTimeProblem">,
+  isEngineRealTime: boolean | null,
+  nodes: number,
+  nowMs: number,
+): NodeFinding[] {
+  const findings: NodeFinding[] = [];
+  const worst = lease.late.worst(nowMs);
+  if (worst !== null)
+    findings.push({
+      code: "lease",
+      text:
+        `The lease of ${name} is renewed late again and again, and has ${worst.leftMs > 0 ? "nearly " : ""}run out. ` +
+        `While it has run out, clients do not reach the roles of ${name}. The machine or its network is overloaded. ` +
+        "If that cannot be changed, have failures detected later.",
+      command: detectLater(worst.leaseMs / LEASE_PER_TOKEN, nodes),
+    });
+  const problem = realTimeProblem(lease.realTimeProblem, isEngineRealTime);
+  if (problem !== null)
+    findings.push({
+      code: "realTime",
+      text: `When the machine of ${name} is busy, its roles may pause or move: ${problem}.`,
+      command: `muster node show ${name}`,
+    });
+  return findings;
+}
+
+/** As a clause; null = all that needs it has it. @param isEngineRealTime null = not known */
+function realTimeProblem(ofLease: string | null, isEngineRealTime: boolean | null): string | null {
+  const refused = [...(isEngineRealTime === false ? ["corosync"] : []), ...(ofLease === null ? [] : ["its lease"])];
+  return refused.length === 0 ? null : `the system refused real-time priority to ${refused.join(" and ")}`;
+}
+
+/** The command that doubles the time after which a silent node is missed; it shows first what that means. */
+function detectLater(tokenMs: number, nodes: number): string | null {
+  const { maximum = 0 } = clusterProperties.find((property) => property.name === "SameSubnetThreshold")!;
+  const threshold = Math.ceil((2 * detectionTimeMs(tokenMs, nodes)) / DELAY_MS);
+  return threshold > maximum
+    ? "muster cluster show"
+    : `muster cluster set SameSubnetDelay=${DELAY_MS} SameSubnetThreshold=${threshold} --dry-run`;
+}

@@ -1,0 +1,70 @@
+import { checkLoss, lossesOf, risksOf } from "../../core/index.ts";
+import type { ClusterState, LossOutcome } from "../../core/index.ts";
+import type { Risks } from "../../model/health.ts";
+
+/** After the last change it waits this long: what follows from a change mostly comes at once. */
+const QUIET_MS = 500;
+/** Losses that take no time are checked together; whatever takes longer is followed by a pause nine times as long. */
+const SLICE_MS = 2;
+const PAUSES = 9;
+
+interface Round {
+  readonly state: ClusterState;
+  readonly revision: number;
+  readonly losses: ReturnType<typeof lossesOf>;
+  /** Of the first losses, as many as were checked. */
+  readonly outcomes: LossOutcome[];
+  risks: Risks | null;
+}
+
+/**
+ * Keeps ready what a single loss would do to the cluster. It is worked out when something has changed that decisions
+ * depend on, piece by piece between the other work of the service, and never for whoever asks.
+ */
+export class LossWatch {
+  readonly #state: () => ClusterState | null;
+  readonly #log: (line: string) => void;
+  #round: Round | null = null;
+  #nextMs = 0;
+
+  /** @param state null = this node is in no active view */
+  constructor(state: () => ClusterState | null, log: (line: string) => void) {
+    this.#state = state;
+    this.#log = log;
+  }
+
+  /** null = not known for the cluster as it is now. */
+  get risks(): Risks | null {
+    const state = this.#state();
+    return state !== null && this.#isOf(state) ? this.#round!.risks : null;
+  }
+
+  /** To be called often. @param clock monotonic, ms */
+  tick(clock: () => number): void {
+    const state = this.#state();
+    const nowMs = clock();
+    if (state === null) return void (this.#round = null);
+    if (!this.#isOf(state)) {
+      this.#round = { state, revision: state.revision, losses: lossesOf(state), outcomes: [], risks: null };
+      this.#nextMs = nowMs + QUIET_MS;
+    }
+    const round = this.#round!;
+    if (round.risks !== null || nowMs < this.#nextMs) return;
+    try {
+      for (const loss of round.losses.slice(round.outcomes.length)) {
+        round.outcomes.push(checkLoss(state, loss));
+        if (clock() - nowMs >= SLICE_MS) break;
+      }
+      if (round.outcomes.length === round.losses.length) round.risks = risksOf(state, round.outcomes);
+      this.#nextMs = nowMs + (1 + PAUSES) * (clock() - nowMs);
+    } catch (error) {
+      // A forecast that fails ends no node. It stays unknown until something changes.
+      this.#log(`what the next loss would do could not be worked out: ${String(error)}`);
+      this.#nextMs = Number.POSITIVE_INFINITY;
+    }
+  }
+
+  #isOf(state: ClusterState): boolean {
+    return this.#round !== null && this.#round.state === state && this.#round.revision === state.revision;
+  }
+}

@@ -1,0 +1,146 @@
+import type { Engine } from "../../engine/contract.ts";
+import type { NodeFinding } from "../../model/findings.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { ClusterNode } from "../../node/node.ts";
+import type { EngineSource } from "../engines/engines.ts";
+import { ClockDifference } from "./clock-difference.ts";
+
+export interface PeerWatchOptions {
+  readonly self: NodeId;
+  /** Those in the view; none while there is none. */
+  readonly members: () => readonly Member[];
+  readonly nameOf: (node: NodeId) => string;
+  /** Whether heartbeats of the node come. */
+  readonly hears: (node: NodeId) => boolean;
+  /** To all other members, as updates of the database go; may be lost. */
+  readonly send: (datagram: Uint8Array) => void;
+  readonly ports: { readonly heartbeats: number; readonly datagrams: number };
+}
+
+/** Of the node whose life this is. */
+export function watchPeers(
+  { node: self, engines }: { readonly node: { readonly id: NodeId }; readonly engines: Pick<EngineSource, "hears"> },
+  life: { readonly node: ClusterNode; readonly engine: Pick<Engine, "datagram"> },
+  ports: PeerWatchOptions["ports"],
+): PeerWatch {
+  return new PeerWatch({
+    self: self.id,
+    members: () => {
+      const { status } = life.node.replica;
+      return status.phase === "active" ? status.members : [];
+    },
+    nameOf: (id) => life.node.machine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
+    hears: (id) => engines.hears?.(id) ?? true,
+    send: (datagram) => life.engine.datagram?.(datagram),
+    ports,
+  });
+}
+
+/** The first byte of such a datagram: those of the log are text, and connections have 1. */
+export const GREETING_MARK = 2;
+const GREETING_BYTES = 9;
+const GREET_MS = 4_000;
+/** Three greetings, or more than fifty heartbeats. */
+const SILENT_MS = 14_000;
+/** After a pause of its own a node has to listen first. */
+const PAUSED_MS = 2_000;
+
+/**
+ * Whether what members of one view send each other past corosync arrives. A firewall with a port closed does no harm at
+ * once: changes are slower, and a partial cut is noticed too late. Nobody would look for it before.
+ */
+export class PeerWatch {
+  readonly #options: PeerWatchOptions;
+  readonly #heartbeats = new Arrivals();
+  readonly #datagrams = new Arrivals();
+  readonly #clock = new ClockDifference();
+  #tickedAtMs = Number.NEGATIVE_INFINITY;
+  #greetAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: PeerWatchOptions) {
+    this.#options = options;
+  }
+
+  /** To be called often. @param wallMs this machine's wall clock */
+  tick(nowMs: number, wallMs: number): void {
+    const { self, members, hears, send } = this.#options;
+    const others = members()
+      .map(({ node }) => node)
+      .filter((node) => node !== self);
+    const wasPaused = nowMs - this.#tickedAtMs > PAUSED_MS;
+    this.#tickedAtMs = nowMs;
+    for (const arrivals of [this.#heartbeats, this.#datagrams]) arrivals.follow(wasPaused ? [] : others, nowMs);
+    this.#clock.follow(others);
+    for (const node of others) if (hears(node)) this.#heartbeats.heard(node, nowMs);
+    if (others.length === 0 || nowMs < this.#greetAtMs) return;
+    this.#greetAtMs = nowMs + GREET_MS;
+    const greeting = Buffer.alloc(GREETING_BYTES);
+    greeting.writeUInt8(GREETING_MARK);
+    greeting.writeDoubleBE(wallMs, 1);
+    send(greeting);
+  }
+
+  greeted(from: NodeId, datagram: Uint8Array, nowMs: number, wallMs: number): void {
+    if (datagram.length !== GREETING_BYTES || from === this.#options.self) return;
+    this.#datagrams.heard(from, nowMs);
+    const theirMs = new DataView(datagram.buffer, datagram.byteOffset).getFloat64(1);
+    if (Number.isFinite(theirMs)) this.#clock.learn(from, theirMs, wallMs);
+  }
+
+  found(nowMs: number): NodeFinding[] {
+    const { self, nameOf, ports } = this.#options;
+    const name = nameOf(self);
+    const closed = (code: "heartbeats" | "datagrams", from: readonly NodeId[], harm: string): NodeFinding[] => {
+      if (from.length === 0) return [];
+      const what = code === "heartbeats" ? "Heartbeats" : "Datagrams";
+      const text =
+        `${what} of ${from.map(nameOf).join(", ")} do not reach ${name}, although the nodes work together. ` +
+        `Open UDP port ${ports[code]} between them. Until then, ${harm}.`;
+      return [{ code, text, command: "muster interface list" }];
+    };
+    return [
+      ...closed("heartbeats", this.#heartbeats.missing(nowMs), "partial failures of the network go unnoticed"),
+      ...closed("datagrams", this.#datagrams.missing(nowMs), "changes take longer"),
+      ...this.#clockFinding(name),
+    ];
+  }
+
+  #clockFinding(name: string): NodeFinding[] {
+    const behindMs = this.#clock.behindMs();
+    if (behindMs === null) return [];
+    const { self, members, nameOf } = this.#options;
+    const others = members().filter(({ node }) => node !== self);
+    const seconds = `${Math.round(Math.abs(behindMs) / 1_000)} s ${behindMs > 0 ? "behind" : "ahead of"}`;
+    const [other] = others;
+    // Of two clocks nobody knows which one is wrong: one node speaks for both.
+    if (others.length === 1 && other!.node < self) return [];
+    const whose = others.length === 1 ? `that of ${nameOf(other!.node)}` : "those of the other nodes";
+    const text = `The clock of ${name} is ${seconds} ${whose}. Check its time synchronisation: timedatectl`;
+    return [{ code: "clock", text, command: null }];
+  }
+}
+
+/** From whom something came lately, of those that have been here for long enough. */
+class Arrivals {
+  readonly #lastMs = new Map<NodeId, number>();
+
+  /** Who has just come has time to be heard. */
+  follow(nodes: readonly NodeId[], nowMs: number): void {
+    for (const node of this.#lastMs.keys()) if (!nodes.includes(node)) this.#lastMs.delete(node);
+    for (const node of nodes) if (!this.#lastMs.has(node)) this.#lastMs.set(node, nowMs);
+  }
+
+  heard(node: NodeId, nowMs: number): void {
+    if (this.#lastMs.has(node)) this.#lastMs.set(node, nowMs);
+  }
+
+  /** Those who fell silent together are named together, although they are not heard in the same moment. */
+  missing(nowMs: number): readonly NodeId[] {
+    const silent = [...this.#lastMs].map(([node, lastMs]) => ({ node, forMs: nowMs - lastMs }));
+    if (!silent.some(({ forMs }) => forMs > SILENT_MS)) return [];
+    return silent
+      .filter(({ forMs }) => forMs > SILENT_MS - GREET_MS)
+      .map(({ node }) => node)
+      .sort((left, right) => left - right);
+  }
+}

@@ -1,0 +1,150 @@
+import type { ClusterState } from "../../core/index.ts";
+import type { LeaseHost } from "../../lease/thread/host.ts";
+import { parseAddress } from "../../model/addresses.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import type { AddressOwner } from "../../monitor/contract.ts";
+import { machineAdapters } from "../../network/adapters.ts";
+import type { AdapterReader } from "../../network/adapters.ts";
+import type { AddressTable } from "../../network/addresses.ts";
+import type { ConnectionWatch } from "../../network/connections/watch.ts";
+import type { KeptAdapters } from "../../network/kept-adapters.ts";
+import { machineNeighbours } from "../../network/neighbour-table.ts";
+import { OutsideWatch } from "../../network/outside-watch.ts";
+import { describedAdapters, inwardAdapters } from "../../network/outward-adapters.ts";
+import { isOfRole, machineAddresses } from "../../network/own-addresses.ts";
+
+/**
+ * Which addresses the gate of this machine is for: those of all roles, but none that is the machine's own. Shutting
+ * that one would cut the machine off, and it could not even hear that the role was deleted.
+ */
+export class GatedAddresses {
+  /** Where the other nodes reach this one. */
+  readonly #links: () => readonly string[];
+  readonly #log: (line: string) => void;
+  #table: AddressTable | null = null;
+  #kept: KeptAdapters | null = null;
+  #lease: Pick<LeaseHost, "setClustered"> | null = null;
+  #ofRoles: readonly string[] = [];
+  /** What the present gate was told last; null = nothing yet, and it waits for the state of its life. */
+  #told: string | null = null;
+
+  constructor(links: () => readonly string[], log: (line: string) => void) {
+    this.#links = links;
+    this.#log = log;
+  }
+
+  readonly #outside = new OutsideWatch({
+    neighboursOf: machineNeighbours,
+    ask: async (adapter, neighbours, limitMs) => {
+      const own = machineAdapters.adapters().find((one) => one.adapter === adapter)?.hardwareAddress;
+      // The kernel's doors are loaded when they are needed.
+      const { isAnyThere } = await import("../../network/neighbours.ts");
+      return own !== undefined && isAnyThere(adapter, own, neighbours, limitMs);
+    },
+  });
+
+  /** Without the addresses of roles: they come and go with them and say nothing of the machine. */
+  readonly adapters: AdapterReader = {
+    ...machineAdapters,
+    withoutCarrier: () => this.#table?.withoutCarrier ?? new Map(),
+    glance: () => this.#kept?.read() ?? machineAdapters.adapters(),
+    isAnswered: (adapter, by) => this.#outside.isAnswered(adapter, by),
+    adapters: () => {
+      const gated = this.#gated();
+      const isRoles = (address: string): boolean => {
+        const found = this.#table?.find(address) ?? null;
+        return gated.includes(address) || (found !== null && isOfRole(found));
+      };
+      const inward = inwardAdapters(describedAdapters());
+      // An administrator who named one for the cluster knows better.
+      const isLink = (text: string): boolean => this.#links().includes(text.split("/")[0]!);
+      return machineAdapters.adapters().map((one) => ({
+        ...one,
+        addresses: one.addresses.filter((text) => !isRoles(text.split("/")[0]!)),
+        isLocal: !one.loopback && inward.includes(one.adapter) && !one.addresses.some(isLink),
+      }));
+    },
+  };
+
+  async open(): Promise<void> {
+    try {
+      // The kernel's doors are loaded where there is a gate alone.
+      const { AddressTable } = await import("../../network/addresses.ts");
+      this.#table = await AddressTable.open();
+      this.#table.subscribe(() => {
+        if (this.#told !== null) this.#tell();
+      });
+      const { KeptAdapters } = await import("../../network/kept-adapters.ts");
+      this.#kept = new KeptAdapters();
+    } catch (error) {
+      this.#log(`the addresses of this machine cannot be watched: ${String(error)}`);
+    }
+  }
+
+  close(): void {
+    this.#table?.close();
+    this.#table = null;
+    this.#kept?.forget();
+    this.#kept = null;
+  }
+
+  /** What a new gate is made with. */
+  initial(): { readonly clustered: readonly string[]; readonly exempt: readonly string[] } {
+    return { clustered: this.#gated(), exempt: this.#own() };
+  }
+
+  /** The gate of this lease is followed from now on. */
+  attach(lease: Pick<LeaseHost, "setClustered">): void {
+    this.#lease = lease;
+    this.#told = null;
+  }
+
+  follow({ tables: { resources } }: ClusterState): void {
+    const addresses = resources.keys().flatMap((key) => {
+      const address = parseAddress(clientAddressOf(resources.get(key)!) ?? "")?.toString();
+      return address === undefined || address.startsWith("127.") ? [] : [address];
+    });
+    this.#ofRoles = [...new Set(addresses)].sort();
+    this.#tell();
+  }
+
+  /** Whether an address of a role is still on this machine. */
+  isAnyLeft(): boolean {
+    const gated = this.#gated();
+    return this.#table === null || this.#table.addresses().some((one) => isOfRole(one) || gated.includes(one.address));
+  }
+
+  #own(): readonly string[] {
+    return [...this.#links(), ...machineAddresses(this.#table?.addresses() ?? [])];
+  }
+
+  #gated(): readonly string[] {
+    const own = this.#own();
+    return this.#ofRoles.filter((address) => !own.includes(address));
+  }
+
+  #tell(): void {
+    const gated = this.#gated();
+    const text = gated.join();
+    if (text === this.#told) return;
+    this.#told = text;
+    this.#lease?.setClustered(gated).catch((error: unknown) => {
+      // The next change of a resource tries again.
+      this.#told = null;
+      this.#log(`the gate did not take the addresses: ${String(error)}`);
+    });
+  }
+}
+
+/** What the addresses of a role are told to while it is online here: the gate lets them pass. */
+export function addressesOf(life: {
+  readonly connections: Pick<ConnectionWatch, "own">;
+  readonly lease: LeaseHost | null;
+}): AddressOwner {
+  return {
+    own: (addresses) => {
+      life.connections.own(addresses);
+      return life.lease!.ownAddresses(addresses);
+    },
+  };
+}

@@ -1,0 +1,414 @@
+import { readFileSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { knownWeights } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import type { Engine } from "../../engine/contract.ts";
+import type { LinkState } from "../../engine/corosync/cmap.ts";
+import { corosyncConfiguration } from "../../engine/corosync/configuration.ts";
+import type { KnownVotes } from "../../engine/corosync/connectivity.ts";
+import { CorosyncDaemon } from "../../engine/corosync/daemon.ts";
+import { createCorosyncEngine } from "../../engine/corosync/engine.ts";
+import type { CorosyncEngine, Refusal } from "../../engine/corosync/engine.ts";
+import { ConfigurationFollower } from "../../engine/corosync/follower.ts";
+import { Heartbeat } from "../../engine/corosync/heartbeat.ts";
+import { LeaseLengths } from "../../lease/rules/lengths.ts";
+import { leaseParameters } from "../../lease/rules/parameters.ts";
+import type { LeaseParameters } from "../../lease/rules/parameters.ts";
+import { LeaseHost } from "../../lease/thread/host.ts";
+import type { LeaseListener } from "../../lease/thread/host.ts";
+import type { ReleaseOptions } from "../../lease/thread/release.ts";
+import type { LogStatus, TokenTimes } from "../../log/types.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { WitnessRecord } from "../../model/objects.ts";
+import { PROTOCOL_VERSION } from "../../model/version.ts";
+import type { WeightsInForce } from "../../model/votes.ts";
+import type { AdapterReader } from "../../network/adapters.ts";
+import { gateTable } from "../../network/gate-rules.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import { isRealTime } from "../../platform/real-time.ts";
+import type { Witness } from "../../quorum/witness.ts";
+import { fingerprintOfKey } from "../../security/certificates.ts";
+import { clusterPaths, readKey, readMembers, writeMembers } from "../directory/cluster-files.ts";
+import type { ClusterConfiguration, HostSettings, KnownMembers } from "../directory/cluster-files.ts";
+import { membersOf } from "../peers/members.ts";
+import { EngineLinks, withSameLinks } from "./engine-links.ts";
+import { COMMON_TIMES } from "./engines.ts";
+import type { EngineSource, LogTimes } from "./engines.ts";
+import { GatedAddresses } from "./gated-addresses.ts";
+import { leasePortOf, LeaseWays } from "./lease-channels.ts";
+import { witnessConnections } from "./witnesses.ts";
+
+/** docs/safety.md, rule 3: members silent for T are left out. */
+const SILENCE_MS = 250;
+const LOOP_MS = 50;
+/** corosync tells of a link seconds after it uses it: until then who is a member is heard, on whatever link. */
+const LINKS_SETTLE_MS = 10_000;
+/** Those with a view answer the first heartbeat at once; who is busy may take a while. */
+const FIRST_WORD_MS = 300;
+/** While links change, it is looked this often whether the old ones can go. */
+const STEP_MS = 500;
+const STAND_RETRY_MS = 5_000;
+/**
+ * Others say several times a second that they do not know this machine; who has not for so long has changed its mind.
+ */
+const UNKNOWN_MS = 5_000;
+/** Above everything that is not as pressing; below corosync's own. */
+const REAL_TIME_PRIORITY = 10;
+
+/**
+ * The engine of nodes that are machines: corosync, configured and supervised here, for as long as the service runs. It
+ * outlasts the lives of the service, and follows the nodes of the configuration.
+ */
+export class HostEngines implements EngineSource {
+  readonly times: LogTimes;
+  readonly loopMs = LOOP_MS;
+  readonly ports: NonNullable<EngineSource["ports"]>;
+  readonly connectWitness: (record: WitnessRecord) => Witness | null;
+  /** By the token of the profile: for weights that carry none. */
+  readonly #lease: LeaseParameters;
+  readonly #addresses: GatedAddresses;
+  readonly #links: EngineLinks;
+  readonly #leaseWays: LeaseWays;
+  readonly #directory: string;
+  readonly #configuration: ClusterConfiguration;
+  readonly #host: HostSettings;
+  readonly #log: (line: string) => void;
+  readonly #heartbeat: Heartbeat;
+  readonly #follower: ConfigurationFollower;
+  #daemon: CorosyncDaemon;
+  #aside: string | null = null;
+  /** Who said last that this machine is no node. */
+  #unknown: { readonly by: NodeId; readonly successor: string | null; readonly atMs: number } = {
+    by: 0,
+    successor: null,
+    atMs: Number.NEGATIVE_INFINITY,
+  };
+  #hasView = false;
+  #votes: KnownVotes = { version: 0, votes: [] };
+  #changing: Promise<void> = Promise.resolve();
+  #isStopped = false;
+  #members: KnownMembers;
+  /** As the state of the cluster has it; null = not known yet, or out of date. */
+  #wanted: KnownMembers | null = null;
+  #step: NodeJS.Timeout | null = null;
+  #engine: CorosyncEngine | null = null;
+  readonly #memberSince = new Map<NodeId, { readonly incarnation: number; readonly sinceMs: number }>();
+
+  constructor(directory: string, configuration: ClusterConfiguration, host: HostSettings, log: (line: string) => void) {
+    this.#directory = directory;
+    this.#configuration = configuration;
+    this.#host = host;
+    this.#log = log;
+    this.ports = { heartbeats: host.apiPort, datagrams: host.transferPort };
+    this.#members = readMembers(directory, configuration);
+    this.#links = new EngineLinks(
+      host.id,
+      () => this.#members.nodes,
+      () => this.links(),
+    );
+    this.#leaseWays = new LeaseWays(configuration.clusterId, readKey(directory), leasePortOf(host), this.#links);
+    this.#addresses = new GatedAddresses(() => this.#links.own(), log);
+    this.#lease = leaseParameters({ tokenMs: host.tokenMs });
+    const lengths = new LeaseLengths(this.#lease);
+    this.times = {
+      ...COMMON_TIMES,
+      silenceMs: SILENCE_MS,
+      profileTokenMs: host.tokenMs,
+      ...tokenTimes(lengths, []),
+      timesUnder: (weights) => tokenTimes(lengths, weights),
+    };
+    this.connectWitness = witnessConnections(configuration.clusterId, readKey(directory));
+    this.#daemon = this.#makeDaemon();
+    this.#follower = new ConfigurationFollower({ apply: (text) => this.#daemon.apply(text), onNotice: log });
+    this.#heartbeat = new Heartbeat({
+      self: host.id,
+      machine: fingerprintOfKey(readFileSync(clusterPaths.certificate(directory), "utf8")),
+      key: readKey(directory),
+      port: host.apiPort,
+      nodes: () => this.#members.nodes,
+      nodeList: () => JSON.stringify(this.#members),
+      onNodeList: (text) => this.#takeNodeList(text),
+      votes: () => this.#votes,
+      hasView: () => this.#hasView,
+      nowMs: monotonicMs,
+      onAside: (reason) => this.#standAside(reason),
+      onNotice: log,
+      onUnknown: (by, successor) => this.#noteUnknown(by, successor),
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#addresses.open();
+    this.#heartbeat.start();
+    // Others may have joined while this node was down: a corosync that does not know them takes them from everybody
+    // else.
+    if (this.#members.nodes.length > 1) await pause(FIRST_WORD_MS);
+    // It runs when it runs: a node without its engine waits, and says so.
+    if (!this.#isStopped && this.#aside === null) this.#daemon.start();
+  }
+
+  /** Why there is no engine at the moment; null = there is, or it is on its way. */
+  get problem(): string | null {
+    if (this.#aside !== null || monotonicMs() - this.#unknown.atMs > UNKNOWN_MS) return this.#aside;
+    const { by, successor } = this.#unknown;
+    const name = this.#members.nodes.find((node) => node.id === by)?.name ?? `node ${by}`;
+    return (
+      `according to ${name}, this machine was evicted from the cluster` +
+      `${successor === null ? "" : `, and ${successor} has its place`}. To let it join again: ` +
+      "muster node reset --force, then muster node join TOKEN with a new token"
+    );
+  }
+
+  /** As the cluster has it, while this node has no view and cannot know. */
+  #takeNodeList(text: string): void {
+    if (this.#hasView || text === JSON.stringify(this.#members)) return;
+    this.#wanted = null;
+    this.#log("the cluster's nodes have changed while this machine was away: the new list is used");
+    this.#useMembers(JSON.parse(text) as KnownMembers);
+  }
+
+  #noteUnknown(by: NodeId, successor: string | null): void {
+    const wasKnown = this.problem !== null;
+    this.#unknown = { by, successor, atMs: monotonicMs() };
+    if (!wasKnown) this.#log(this.problem!);
+  }
+
+  #makeDaemon(): CorosyncDaemon {
+    const place = clusterPaths.corosync(this.#directory);
+    return new CorosyncDaemon({
+      node: this.#host.id,
+      configurationFile: join(place, "corosync.conf"),
+      configuration: this.#text(),
+      key: readFileSync(clusterPaths.engineKey(this.#directory)),
+      mode: "supervise",
+      onState: ({ state, reason }) => this.#log(`corosync is ${state}: ${reason}`),
+      onNotice: this.#log,
+    });
+  }
+
+  /**
+   * Without its corosync this node is alone: its lease runs out, its roles go on elsewhere, and the others have peace.
+   */
+  #standAside(reason: string | null): void {
+    this.#aside = reason;
+    this.#log(reason === null ? "all nodes reach each other again: this node returns" : `withdraws: ${reason}`);
+    // One after the other: the links may change their mind meanwhile.
+    this.#changing = this.#changing
+      .then(async () => {
+        if (this.#isStopped) return;
+        this.#follower.stop();
+        await this.#daemon.stop();
+        if (this.#aside !== null) return;
+        this.#daemon = this.#makeDaemon();
+        this.#daemon.start();
+      })
+      .catch((error: unknown) => {
+        // A full disk, say. As long as it stands aside without need the others go on.
+        this.#log(`corosync could not be started again: ${error instanceof Error ? error.message : String(error)}`);
+        setTimeout(() => this.#standAside(this.#aside), STAND_RETRY_MS).unref();
+      });
+  }
+
+  create(self: Member): Engine {
+    this.#hasView = false;
+    this.#memberSince.clear();
+    const text = (path: string): string => readFileSync(path, "utf8");
+    this.#engine = createCorosyncEngine({
+      clusterId: this.#configuration.clusterId,
+      self,
+      protocolVersion: PROTOCOL_VERSION,
+      transfer: {
+        certificate: text(clusterPaths.certificate(this.#directory)),
+        key: text(clusterPaths.certificateKey(this.#directory)),
+        authority: text(clusterPaths.authority(this.#directory)),
+        port: this.#host.transferPort,
+        listenAddresses: this.#links.own(),
+        peerOf: (id) => this.#members.nodes.find((node) => node.id === id) ?? null,
+      },
+      datagrams: {
+        key: readKey(this.#directory),
+        port: this.#host.transferPort,
+        addressesOf: (id) => this.#links.addressesOf(id),
+        onHeard: (id) => this.#heartbeat.onDatagram(id),
+      },
+      linkNames: () => this.#links.names(),
+      onNotice: this.#log,
+      onLinks: () => this.#leaseWays.follow(),
+    });
+    return this.#engine;
+  }
+
+  /** Through the links of corosync. */
+  heardThrough(addresses: readonly string[]): readonly NodeId[] | null {
+    const nowMs = monotonicMs();
+    const fresh = [...this.#memberSince]
+      .filter(([, { sinceMs }]) => nowMs - sinceMs < LINKS_SETTLE_MS)
+      .map(([id]) => id);
+    const connected = this.#engine === null ? null : this.#links.connectedThrough(addresses);
+    return connected === null ? null : [...new Set([...connected, ...fresh])];
+  }
+
+  hears(node: NodeId): boolean {
+    return this.#heartbeat.hears(node);
+  }
+
+  links(): readonly LinkState[] {
+    return this.#engine?.links() ?? [];
+  }
+
+  get isRealTime(): boolean | null {
+    const { pid, state } = this.#daemon;
+    return pid === null || state.state !== "running" ? null : isRealTime(pid);
+  }
+
+  get configurationProblem(): string | null {
+    return this.#follower.problem;
+  }
+
+  refused(): readonly Refusal[] {
+    return this.#engine?.refused() ?? [];
+  }
+
+  releaseOf(self: Member): ReleaseOptions {
+    const { clusterId } = this.#configuration;
+    return {
+      clusterId,
+      self,
+      table: gateTable(clusterId),
+      channel: this.#leaseWays.group,
+    };
+  }
+
+  createLease(self: Member, listener: LeaseListener): LeaseHost {
+    const lease = new LeaseHost({
+      parameters: this.#lease,
+      ...this.#addresses.initial(),
+      ...this.releaseOf(self),
+      channel: this.#leaseWays.channelOf(self),
+      realTimePriority: REAL_TIME_PRIORITY,
+      onRepaired: (problem) =>
+        this.#log(`another program changed the gate's tables, and Muster restored them: ${problem}`),
+      ...listener,
+    });
+    this.#addresses.attach(lease);
+    this.#leaseWays.attach(lease);
+    return lease;
+  }
+
+  onStatus(status: LogStatus): void {
+    this.#hasView = status.phase === "active";
+    // After a cut the links take a moment to work again.
+    if (status.phase === "waiting") this.#memberSince.clear();
+  }
+
+  /**
+   * Follows the configuration. Who was taken out of it stays known as long as it is a member: its roles have to leave
+   * first.
+   */
+  onState(state: ClusterState, members: readonly Member[]): void {
+    this.#noteMembers(members);
+    const { version, votes, tokenMs = this.#host.tokenMs } = knownWeights(state);
+    this.#votes = { version, votes: votes.map((vote) => [vote.node, vote.votes]) };
+    const configured = membersOf(state);
+    const leaving = withSameLinks(
+      this.#members.nodes.filter(
+        (node) => !configured.some(({ id }) => id === node.id) && members.some((member) => member.node === node.id),
+      ),
+      configured[0],
+    );
+    this.#wanted = { tokenMs, nodes: [...configured, ...leaving].sort((left, right) => left.id - right.id) };
+    this.#followWanted();
+  }
+
+  /** In steps when links change, so that one always works. */
+  #followWanted(): void {
+    if (this.#wanted === null || this.#isStopped) return;
+    const { tokenMs, nodes: wanted } = this.#wanted;
+    const nodes = this.#links.next(wanted, [...this.#memberSince.keys()], monotonicMs());
+    this.#step ??= nodes === wanted ? null : setTimeout(() => this.#nextStep(), STEP_MS).unref();
+    if (tokenMs === this.#members.tokenMs && JSON.stringify(nodes) === JSON.stringify(this.#members.nodes)) return;
+    if (tokenMs !== this.#members.tokenMs)
+      this.#log(`corosync's token is now ${tokenMs} ms (before: ${this.#members.tokenMs} ms)`);
+    this.#useMembers({ tokenMs, nodes });
+  }
+
+  #nextStep(): void {
+    this.#step = null;
+    this.#followWanted();
+  }
+
+  #useMembers(members: KnownMembers): void {
+    this.#members = members;
+    this.#engine?.listenOn(this.#links.own());
+    this.#leaseWays.follow();
+    try {
+      writeMembers(this.#directory, this.#members);
+    } catch (error) {
+      this.#log(`the list of nodes could not be written: ${String(error)}`);
+    }
+    // The next corosync starts with it.
+    if (this.#aside !== null) return;
+    this.#follower.follow(this.#text());
+  }
+
+  #noteMembers(members: readonly Member[]): void {
+    for (const id of this.#memberSince.keys())
+      if (!members.some((member) => member.node === id)) this.#memberSince.delete(id);
+    for (const { node, incarnation } of members)
+      if (this.#memberSince.get(node)?.incarnation !== incarnation)
+        this.#memberSince.set(node, { incarnation, sinceMs: monotonicMs() });
+  }
+
+  get adapters(): AdapterReader {
+    return this.#addresses.adapters;
+  }
+
+  followAddresses(state: ClusterState): void {
+    this.#addresses.follow(state);
+  }
+
+  isAddressLeft(): boolean {
+    return this.#addresses.isAnyLeft();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    if (this.#step !== null) clearTimeout(this.#step);
+    this.#heartbeat.stop();
+    this.#follower.stop();
+    await this.#changing;
+    await this.#daemon.stop();
+    this.#addresses.close();
+  }
+
+  #text(): string {
+    const place = clusterPaths.corosync(this.#directory);
+    return corosyncConfiguration({
+      clusterName: this.#configuration.clusterName,
+      clusterId: this.#configuration.clusterId,
+      nodes: this.#members.nodes,
+      machine: { id: this.#host.id, hostName: hostname() },
+      tokenMs: this.#members.tokenMs,
+      keyFile: join(place, "authkey"),
+      stateDirectory: place,
+      logFile: join(place, "corosync.log"),
+    });
+  }
+}
+
+/** So many ticks are sent in the time after which a silent member is missed. */
+const TICKS_IN_DETECTION = 4;
+
+/** What the log goes by follows from the lengths of the lease. */
+function tokenTimes(lengths: LeaseLengths, weights: WeightsInForce): TokenTimes {
+  const { detectionMs, holdMs, permitHoldMs } = lengths.waiting(weights);
+  return {
+    tickMs: Math.floor(lengths.sending(weights).detectionMs / TICKS_IN_DETECTION),
+    detectionMs,
+    holdMs,
+    permitHoldMs,
+    permitMs: lengths.acting(weights).permitMs,
+  };
+}

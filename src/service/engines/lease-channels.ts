@@ -1,0 +1,60 @@
+import type { ModuleDescription, NodeAddresses } from "../../lease/thread/channel.ts";
+import type { LeaseHost } from "../../lease/thread/host.ts";
+import type { Member } from "../../model/identifiers.ts";
+import { programUrl } from "../../platform/programs.ts";
+import type { HostSettings } from "../directory/cluster-files.ts";
+import type { EngineLinks } from "./engine-links.ts";
+
+/** UDP; beside the ports that the nodes have chosen, so that nobody has to choose one more. */
+export function leasePortOf({ apiPort, transferPort }: Pick<HostSettings, "apiPort" | "transferPort">): number {
+  return Math.max(apiPort, transferPort) + 1;
+}
+
+/** How the lease of each life reaches the other nodes, followed while links come and go. */
+export class LeaseWays {
+  readonly #clusterId: string;
+  readonly #key: Uint8Array;
+  readonly #port: number;
+  readonly #links: EngineLinks;
+  #lease: Pick<LeaseHost, "reach"> | null = null;
+  #told = "";
+
+  /** @param key of the cluster */
+  constructor(clusterId: string, key: Uint8Array, port: number, links: EngineLinks) {
+    this.#clusterId = clusterId;
+    this.#key = key;
+    this.#port = port;
+    this.#links = links;
+  }
+
+  /** For what has only to be said to everybody. */
+  get group(): ModuleDescription {
+    return {
+      kind: "corosync",
+      group: `muster-lease-${this.#clusterId}`,
+      module: programUrl("leaseChannel").href,
+    };
+  }
+
+  channelOf(self: Member): ModuleDescription {
+    const addresses = this.#links.working();
+    return {
+      ...this.group,
+      datagrams: { clusterId: this.#clusterId, self, key: this.#key, port: this.#port, addresses },
+    };
+  }
+
+  attach(lease: Pick<LeaseHost, "reach">): void {
+    this.#lease = lease;
+    this.#told = "";
+  }
+
+  /** To be called when nodes or links may have changed. */
+  follow(): void {
+    const addresses: NodeAddresses = this.#links.working();
+    const text = JSON.stringify(addresses);
+    if (text === this.#told) return;
+    this.#told = text;
+    this.#lease?.reach(addresses);
+  }
+}

@@ -1,0 +1,95 @@
+import { changesOf, isWatched } from "../../core/index.ts";
+import type { ClusterState, Touched } from "../../core/index.ts";
+import type { ClusterChange, ObjectChange } from "../../model/changes.ts";
+import { compareOrdinalIds } from "../../model/identifiers.ts";
+
+/** Before the first entry. */
+const NOTHING = "0.0";
+/** Changes that are kept for those who come back; older ones have to be read again. */
+const KEPT_MAX = 10_000;
+
+type Listener = (change: ClusterChange) => void;
+
+/** What each entry of the log has changed, in order; kept for a while, so that nobody misses any. */
+export class ChangeLog {
+  readonly #listeners = new Set<Listener>();
+  #state: ClusterState | null = null;
+  #touched: Touched[] = [];
+  #kept: ClusterChange[] = [];
+  #keptCount = 0;
+  /** What came until then is not known here. */
+  #knownAfter = NOTHING;
+  #newest = NOTHING;
+  /** The states that were told last: many changes of resources leave the state of their role as it was. */
+  readonly #states = new Map<string, string | null>();
+
+  /**
+   * @param at the place of the entry
+   * @param replayed it was handled before: what ran then is not known
+   */
+  onEntry(at: { readonly epoch: number; readonly index: number }, state: ClusterState, replayed: boolean): void {
+    const touched = this.#touched;
+    if (touched.length > 0) this.#touched = [];
+    if (replayed) return;
+    const id = `${at.epoch}.${at.index}`;
+    this.#newest = id;
+    if (state !== this.#state) return this.#begin(id, state);
+    if (touched.length === 0) return;
+    const changes = changesOf(state, touched).filter((change) => this.#isNew(change));
+    if (changes.length > 0) this.#tell({ id, changes, readAgain: false });
+  }
+
+  /** With the state of another node comes what this one has not seen happen. */
+  #begin(id: string, state: ClusterState): void {
+    if (this.#state !== null) this.#state.observer = null;
+    this.#state = state;
+    state.observer = (table, key, before, after) => {
+      if (isWatched(table)) this.#touched.push({ table, key, before, after });
+    };
+    this.#states.clear();
+    this.#kept = [];
+    this.#keptCount = 0;
+    this.#knownAfter = id;
+    for (const listener of this.#listeners) listener({ id, changes: [], readAgain: true });
+  }
+
+  #isNew({ object, id, what, value }: ObjectChange): boolean {
+    const key = `${object} ${id}`;
+    if (what === "deleted") this.#states.delete(key);
+    if (what !== "state" || value === null) return true;
+    if (this.#states.get(key) === value) return false;
+    this.#states.set(key, value);
+    return true;
+  }
+
+  #tell(change: ClusterChange): void {
+    this.#kept.push(change);
+    this.#keptCount += change.changes.length;
+    while (this.#keptCount > KEPT_MAX) {
+      const { id, changes } = this.#kept.shift()!;
+      this.#knownAfter = id;
+      this.#keptCount -= changes.length;
+    }
+    for (const listener of this.#listeners) listener(change);
+  }
+
+  /** The entry that this node has handled last. */
+  get newest(): string {
+    return this.#newest;
+  }
+
+  /** What came after an entry; first of all that some is missing, when it is. */
+  since(id: string): readonly ClusterChange[] {
+    // Most ask for the last few of thousands.
+    const later = this.#kept.slice(this.#kept.findLastIndex((change) => compareOrdinalIds(change.id, id) <= 0) + 1);
+    return compareOrdinalIds(id, this.#knownAfter) >= 0
+      ? later
+      : [{ id: this.#knownAfter, changes: [], readAgain: true }, ...later];
+  }
+
+  /** @returns how to end it */
+  listen(listener: Listener): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+}

@@ -1,0 +1,188 @@
+import { events as newest } from "../../core/index.ts";
+import type { ClusterState, StepResult } from "../../core/index.ts";
+import type { HistoryStore } from "../../history/contract.ts";
+import { mergeEvents, ownEventId, selectEvents } from "../../history/events.ts";
+import type { EventPlace, EventQuery } from "../../history/events.ts";
+import { EventCatalogue, isOwnEvent } from "../../model/events.ts";
+import type { ClusterEvent, OwnEventName } from "../../model/events.ts";
+import { compareOrdinalIds } from "../../model/identifiers.ts";
+import type { NodeAnswered, OtherNodes } from "../peers/rpc.ts";
+import { EventFigures } from "./event-figures.ts";
+import { RepeatedChanges } from "./repeated-changes.ts";
+
+/** Events that were asked for. */
+export interface EventPage {
+  /** Oldest first. */
+  readonly events: readonly ClusterEvent[];
+  /** Nodes that did not answer: what only they know is not among them. */
+  readonly missing: readonly string[];
+}
+
+/** Events of a page begin or end at one that is named by its id. */
+export type EventRequest = Omit<EventQuery, "after" | "before" | "id"> & {
+  readonly after?: string | undefined;
+  readonly before?: string | undefined;
+};
+
+export interface EventLogOptions {
+  readonly store: Pick<HistoryStore, "recordEvents" | "events">;
+  /** This node; its number is known when it first runs. */
+  readonly self: () => { readonly id: number; readonly name: string };
+  /** null = between two lives of the service. */
+  readonly state: () => ClusterState | null;
+  readonly questions: OtherNodes;
+  /** Of the cluster, or of this node alone; nobody else is asked for it. */
+  readonly onEvent?: (event: ClusterEvent) => void;
+}
+
+/** A node that has just joined has much to do. */
+const ASK_AFTER_MS = 1_000;
+const ASK_TRIES = 10;
+const OWN_EVENTS_MAX = 100;
+
+/**
+ * What happened, as this node and the others remember it. An event that followed from an entry of the log is the same
+ * on all nodes; beside, each node writes down what happened to itself alone, such as the loss of the majority.
+ */
+export class EventLog {
+  readonly #options: EventLogOptions;
+  readonly figures = new EventFigures();
+  readonly repeated = new RepeatedChanges((text) => this.own("Asked", text));
+  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  #state: ClusterState | null = null;
+  /** The newest of the log that listeners were told. */
+  #lastId = "";
+  #lastOwnMs = 0;
+  /** Since when anybody listens, and what others wrote down for themselves and was told since. */
+  #listenedSinceMs = 0;
+  readonly #toldOfOthers = new Set<string>();
+
+  constructor(options: EventLogOptions) {
+    this.#options = options;
+  }
+
+  /** @param replayed it was handled before, by this node or by others: what followed is known from then */
+  onEntry({ events }: StepResult, state: ClusterState, replayed: boolean): void {
+    if (replayed) return;
+    const isNew = state !== this.#state;
+    this.#state = state;
+    // With the state of another node come the events that this one has missed.
+    const happened = isNew ? newest(state) : events;
+    if (happened.length > 0) this.#options.store.recordEvents(happened);
+    for (const event of happened)
+      if (compareOrdinalIds(event.id, this.#lastId) > 0) {
+        this.#lastId = event.id;
+        this.#happened(event);
+      }
+    if (happened.some(({ code }) => code === EventCatalogue.ViewActive.code)) this.#askSoon();
+  }
+
+  /** A node that comes back brings what it wrote down while it was alone. Who is too busy to answer is asked again. */
+  #askSoon(triesLeft = ASK_TRIES): void {
+    if (this.#listeners.size === 0) return;
+    setTimeout(() => {
+      const query: EventQuery = { isOwn: true, sinceMs: this.#listenedSinceMs, limit: OWN_EVENTS_MAX };
+      void this.#askOthers(query).then((others) => {
+        for (const event of others.flatMap(({ answer }) => answer ?? [])) {
+          if (this.#toldOfOthers.has(event.id)) continue;
+          this.#toldOfOthers.add(event.id);
+          this.#tell(event);
+        }
+        if (triesLeft > 1 && others.some(({ answer }) => answer === null)) this.#askSoon(triesLeft - 1);
+      });
+    }, ASK_AFTER_MS).unref();
+  }
+
+  /** What happened to this node alone. */
+  own(name: OwnEventName, text: string, fields: OwnFields = {}): void {
+    const { next = null, group = null, atMs = Date.now(), lasted } = fields;
+    const { code, level } = EventCatalogue[name];
+    const { id, name: self } = this.#options.self();
+    this.#lastOwnMs = Math.max(atMs, this.#lastOwnMs + 1);
+    const event: ClusterEvent = {
+      id: ownEventId(id, this.#lastOwnMs),
+      code,
+      level,
+      cause: null,
+      wallTimeMs: this.#lastOwnMs,
+      clusterTimeMs: 0,
+      node: fields.node ?? self,
+      group,
+      resource: null,
+      text,
+      next,
+      ...(lasted === undefined ? {} : { lasted }),
+    };
+    this.#options.store.recordEvents([event]);
+    this.#happened(event);
+  }
+
+  #happened(event: ClusterEvent): void {
+    this.figures.onEvent(event, isOwnEvent(event.id) ? null : this.#state);
+    this.#options.onEvent?.(event);
+    this.#tell(event);
+  }
+
+  #tell(event: ClusterEvent): void {
+    for (const listener of this.#listeners) listener(event);
+  }
+
+  /** Called for each event as it happens. @returns how to end it */
+  listen(listener: (event: ClusterEvent) => void): () => void {
+    if (this.#listeners.size === 0) {
+      this.#listenedSinceMs = Date.now();
+      this.#toldOfOthers.clear();
+    }
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** What this node alone remembers; without a usable file, the newest ones of the cluster. */
+  async known(query: EventQuery): Promise<readonly ClusterEvent[]> {
+    try {
+      return await this.#options.store.events(query);
+    } catch {
+      const state = this.#options.state();
+      return state === null ? [] : selectEvents(newest(state), query);
+    }
+  }
+
+  /** What all nodes remember together. */
+  async list({ after, before, ...rest }: EventRequest): Promise<EventPage> {
+    const query: EventQuery = {
+      ...rest,
+      ...(after === undefined ? {} : { after: await this.#placeOf(after) }),
+      ...(before === undefined ? {} : { before: await this.#placeOf(before) }),
+    };
+    const [own, others] = await Promise.all([this.known(query), this.#askOthers(query)]);
+    const answered = others.flatMap(({ answer }) => (answer === null ? [] : [answer]));
+    return {
+      events: mergeEvents([own, ...answered], query),
+      missing: others.filter(({ answer }) => answer === null).map(({ node }) => node),
+    };
+  }
+
+  #askOthers(query: EventQuery): Promise<readonly NodeAnswered<readonly ClusterEvent[]>[]> {
+    return this.#options.questions.askOthers("events", query);
+  }
+
+  /** A node's own event bears its time in its id; that of the log is looked up. */
+  async #placeOf(id: string): Promise<EventPlace> {
+    if (isOwnEvent(id)) return { id, wallTimeMs: Number(id.split(".")[2]) };
+    const query: EventQuery = { id, limit: 1 };
+    const [own] = await this.known(query);
+    if (own !== undefined) return own;
+    const [found] = (await this.#askOthers(query)).flatMap(({ answer }) => answer ?? []);
+    return found ?? { id, wallTimeMs: 0 };
+  }
+}
+
+interface OwnFields {
+  readonly next?: string | null;
+  /** The name of the role that it is about. */
+  readonly group?: string | null;
+  readonly atMs?: number;
+  readonly lasted?: ClusterEvent["lasted"];
+  /** The node that it is about; absent = this one. */
+  readonly node?: string;
+}

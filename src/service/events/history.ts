@@ -1,0 +1,219 @@
+import {
+  describeCluster,
+  describeNodes,
+  describeRoles,
+  explainNode,
+  explainQuorum,
+  explainResource,
+  explainRole,
+} from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { LINES_MAX } from "../../history/contract.ts";
+import type { HistoryQuery, HistoryStore } from "../../history/contract.ts";
+import { HistoryRecorder } from "../../history/recorder.ts";
+import { replay } from "../../history/replay.ts";
+import { createHistory } from "../../history/store.ts";
+import { mergeFailovers } from "../../history/waterfall.ts";
+import type { FailoverQuery } from "../../history/waterfall.ts";
+import { payloadOf } from "../../log/codec.ts";
+import type { LogEntry } from "../../log/types.ts";
+import { MusterError } from "../../model/errors.ts";
+import type { ErrorBody } from "../../model/errors.ts";
+import { EventCatalogue } from "../../model/events.ts";
+import type { Failover } from "../../model/failovers.ts";
+import type { HistoryEntry, HistoryLine, PastExplanation, PastView } from "../../model/history.ts";
+import { compareOrdinalIds } from "../../model/identifiers.ts";
+import type { CoreInput } from "../../model/inputs.ts";
+import { HIDDEN, hideSealed, mapSecretsOf } from "../../model/secrets.ts";
+import type { Handled } from "../../node/core-machine.ts";
+import { EventLog } from "./event-log.ts";
+import type { EventLogOptions } from "./event-log.ts";
+import { OwnEvents } from "./own-events.ts";
+
+/** The kinds of things that have a name, in the order in which a name is looked for. */
+const KINDS = { role: explainRole, resource: explainResource, node: explainNode } as const;
+
+export interface PastRequest {
+  readonly atMs: number;
+  /** What is to be explained: a name, or "quorum". */
+  readonly about: string | null;
+  readonly of: keyof typeof KINDS | null;
+}
+
+/** Changes of owner that were asked for. */
+export interface FailoverPage {
+  /** Oldest first. */
+  readonly failovers: readonly Failover[];
+  /** Nodes that did not answer: what only they know is not among them. */
+  readonly missing: readonly string[];
+}
+
+export interface ServiceHistoryOptions extends Omit<EventLogOptions, "store"> {
+  readonly path: string;
+  readonly log: (line: string) => void;
+}
+
+/** Starts of a node that are looked through for the first one after a moment. */
+const STARTS_MAX = 1_000;
+
+/** What the service of a node remembers, over all its lives, and what the others remember with it. */
+export class ServiceHistory {
+  readonly #options: ServiceHistoryOptions;
+  readonly #store: HistoryStore;
+  readonly #recorder: HistoryRecorder;
+  readonly events: EventLog;
+  /** Of this node alone. */
+  readonly own: OwnEvents;
+
+  constructor(options: ServiceHistoryOptions) {
+    const { path, log } = options;
+    this.#options = options;
+    this.#store = createHistory({ path, onFailure: (problem) => log(`the history is no longer kept: ${problem}`) });
+    this.#recorder = new HistoryRecorder(this.#store);
+    this.events = new EventLog({ ...options, store: this.#store });
+    this.own = new OwnEvents(this.events, () => options.self().name);
+  }
+
+  open(): Promise<void> {
+    return this.#store.open();
+  }
+
+  /** @param replayed it was handled before, by this node or by others */
+  onEntry(entry: LogEntry, { input, result }: Handled, state: ClusterState, replayed: boolean): void {
+    const { epoch, index, clusterTimeMs, wallTimeMs, body } = entry;
+    const stamp = { epoch, index, clusterTimeMs, wallTimeMs };
+    this.#recorder.onEntry(stamp, { input, payload: payloadOf(body) }, result, state);
+    this.events.onEntry(result, state, replayed);
+  }
+
+  list(query: Omit<HistoryQuery, "limit"> & { readonly limit: number }): Promise<readonly HistoryLine[]> {
+    return this.#store.list({ ...query, limit: Math.min(query.limit, LINES_MAX) });
+  }
+
+  /** Changes of owner, as all nodes remember them together. */
+  async failovers(query: FailoverQuery): Promise<FailoverPage> {
+    const [own, others] = await Promise.all([
+      this.failoversHere(query),
+      this.#options.questions.askOthers<readonly Failover[]>("failovers", query),
+    ]);
+    return {
+      failovers: mergeFailovers(
+        [own, ...others.flatMap(({ answer }) => (answer === null ? [] : [answer]))],
+        query.limit,
+      ),
+      missing: others.filter(({ answer }) => answer === null).map(({ node }) => node),
+    };
+  }
+
+  /** What this node alone remembers; without a usable file nothing. */
+  failoversHere(query: FailoverQuery): Promise<readonly Failover[]> {
+    return this.#store.failovers(query).catch(() => []);
+  }
+
+  /** @throws MusterError MUSTER_HISTORY_NOT_FOUND */
+  async find(id: string): Promise<HistoryEntry> {
+    const entry = await this.#store.find(id);
+    if (entry === null) throw new MusterError("MUSTER_HISTORY_NOT_FOUND", { field: "id", id });
+    return { ...entry, input: inputWithoutSecrets(entry.input) };
+  }
+
+  /** The last entry that this node had handled then; null = it remembers nothing of that time. */
+  lastEntry(atMs: number): Promise<string | null> {
+    return this.#store.lastEntry(atMs).catch(() => null);
+  }
+
+  /**
+   * The cluster at a moment of the past, from the node that knew most then: this one may have been away.
+   *
+   * @throws MusterError MUSTER_HISTORY_BEFORE, and what `why` throws for an unknown name
+   */
+  async at(request: PastRequest): Promise<PastView> {
+    const { questions } = this.#options;
+    let best = { node: this.#options.self().name, entry: await this.lastEntry(request.atMs) };
+    for (const { node, answer } of await questions.askOthers<string>("lastEntry", request.atMs))
+      if (answer !== null && (best.entry === null || compareOrdinalIds(answer, best.entry) > 0))
+        best = { node, entry: answer };
+    const isHere = best.node === this.#options.self().name;
+    const there = isHere ? null : await questions.ask<PastView | ErrorBody>(best.node, "past", request);
+    const answer = there ?? (await this.pastHere(request));
+    if ("code" in answer) throw MusterError.fromBody(answer);
+    return answer;
+  }
+
+  /** What this node alone remembers of a moment, or why it cannot tell: it is answered to other nodes as well. */
+  async pastHere(request: PastRequest): Promise<PastView | ErrorBody> {
+    try {
+      return await this.#past(request);
+    } catch (error) {
+      return MusterError.from(error).toBody();
+    }
+  }
+
+  async #past({ atMs, about, of }: PastRequest): Promise<PastView> {
+    const from = await this.#store.replayable(atMs);
+    const state = from === null ? null : replay(from);
+    const cluster = state === null ? null : describeCluster(state);
+    if (state === null || cluster === null || cluster.wallTimeMs === 0)
+      throw new MusterError("MUSTER_HISTORY_BEFORE", { field: "at", time: new Date(atMs).toISOString() });
+    // "How long" is asked at that moment, not now.
+    state.lookedAtMs = cluster.clusterTimeMs + Math.max(0, atMs - cluster.wallTimeMs);
+    return {
+      atMs,
+      node: this.#options.self().name,
+      noMajoritySinceMs: await this.#noMajoritySince(atMs),
+      restartedMs: await this.#restartedAfter(atMs),
+      entryMs: cluster.wallTimeMs,
+      cluster: describeCluster(state),
+      nodes: describeNodes(state),
+      groups: describeRoles(state),
+      why: about === null ? null : explain(state, about, of),
+    };
+  }
+
+  async #noMajoritySince(atMs: number): Promise<number | null> {
+    const last = async (code: number, node?: string): Promise<number> =>
+      (await this.events.known({ code, node, untilMs: atMs + 1, limit: 1 }))[0]?.wallTimeMs ?? 0;
+    const lostMs = await last(EventCatalogue.QuorumLost.code, this.#options.self().name);
+    return lostMs > (await last(EventCatalogue.ViewActive.code)) ? lostMs : null;
+  }
+
+  /** A machine that loses power writes nothing down: all that is known is when it was back. */
+  async #restartedAfter(atMs: number): Promise<number | null> {
+    const query = { code: EventCatalogue.ServiceStarted.code, node: this.#options.self().name, sinceMs: atMs + 1 };
+    const startedMs = (await this.events.known({ ...query, limit: STARTS_MAX }))[0]?.wallTimeMs;
+    const isQuiet = startedMs !== undefined && (await this.lastEntry(atMs)) === (await this.lastEntry(startedMs - 1));
+    return isQuiet ? startedMs : null;
+  }
+
+  close(): Promise<void> {
+    this.events.repeated.flush();
+    return this.#store.close();
+  }
+}
+
+/** @throws MusterError MUSTER_…_NOT_FOUND */
+function explain(state: ClusterState, name: string, of: PastRequest["of"]): PastExplanation {
+  if (of !== null) return KINDS[of](state, name);
+  if (name.toLowerCase() === "quorum") return explainQuorum(state);
+  let first: unknown = null;
+  for (const explainKind of Object.values(KINDS)) {
+    try {
+      return explainKind(state, name);
+    } catch (error) {
+      if (!MusterError.from(error).code.endsWith("_NOT_FOUND")) throw error;
+      first ??= error;
+    }
+  }
+  throw first;
+}
+
+/**
+ * What is secret in a command is kept as it came in: the past is played again with it. It is not for those who read.
+ */
+export function inputWithoutSecrets(text: string): string {
+  if (text === "") return text;
+  const input = JSON.parse(text) as CoreInput;
+  if (input.kind !== "command") return text;
+  // Former releases kept that of a witness as it was.
+  return hideSealed(JSON.stringify({ ...input, command: mapSecretsOf(input.command, [], () => HIDDEN) }));
+}

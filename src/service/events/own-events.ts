@@ -1,0 +1,113 @@
+import type { ClusterState } from "../../core/index.ts";
+import type { LogStatus } from "../../log/types.ts";
+import { EventCatalogue } from "../../model/events.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { EventLog } from "./event-log.ts";
+import type { SilenceWatch } from "./silence-watch.ts";
+
+/** A view that is forming waits for a moment, too: that is no loss of the majority. */
+const LOST_AFTER_MS = 2_000;
+/** Machines that were switched on together are not ready together. */
+const MISSED_AFTER_MS = 30_000;
+
+/** The part of a life that hears the others. */
+interface Listening {
+  readonly silence: SilenceWatch;
+  readonly node: { readonly machine: { readonly state: ClusterState } };
+}
+
+interface Status {
+  readonly phase: string;
+  /** Why it is not active. */
+  readonly reason?: string;
+}
+
+/**
+ * Has a node write down what happens to it alone. No log has it: without a majority there is none, and that is when
+ * people will want to know what this node did.
+ */
+export class OwnEvents {
+  readonly #events: Pick<EventLog, "own" | "known">;
+  readonly #nameOf: () => string;
+  #wasActive = false;
+  #waiting: NodeJS.Timeout | null = null;
+  #hasTold = false;
+  #lastLeft = "";
+  #isStopping = false;
+
+  constructor(events: Pick<EventLog, "own" | "known">, nameOf: () => string) {
+    this.#events = events;
+    this.#nameOf = nameOf;
+  }
+
+  get #name(): string {
+    return this.#nameOf();
+  }
+
+  async started(): Promise<void> {
+    const codes = [EventCatalogue.ServiceStarted.code, EventCatalogue.ServiceStopped.code];
+    const last = await Promise.all(codes.map((code) => this.#events.known({ code, node: this.#name, limit: 1 })));
+    const [startedMs = 0, stoppedMs = 0] = last.map(([event]) => event?.wallTimeMs ?? 0);
+    const crashed = startedMs > stoppedMs ? " Before that it had ended without being stopped." : "";
+    this.#events.own("ServiceStarted", `The service of ${this.#name} was started.${crashed}`);
+  }
+
+  stopping(reason: string): void {
+    this.#isStopping = true;
+    this.#forget();
+    this.#events.own("ServiceStopped", `The service of ${this.#name} is stopped: ${reason.replace(/\.$/, "")}.`);
+  }
+
+  /** For how long the nodes that are missing in a new view had been silent. */
+  missed({ silence, node }: Listening, status: LogStatus, nameOf: (id: NodeId) => string): void {
+    const { nodeRuntime } = node.machine.state.tables;
+    for (const { node: id, atMs, silentMs } of silence.onStatus(status, (one) => isLeaving(nodeRuntime, one))) {
+      const text = `Nothing had come from ${nameOf(id)} for ${silentMs} ms when ${this.#name} missed it.`;
+      const lasted = { fromMs: atMs - silentMs, untilMs: atMs };
+      // It bears the time at which it is written down: who follows events would miss what lies in the past.
+      this.#events.own("NodeSilent", text, { node: nameOf(id), lasted });
+    }
+  }
+
+  /** @param running the roles that this node runs now */
+  onStatus({ phase, reason = "" }: Status, running: () => readonly string[]): void {
+    if (this.#isStopping) return;
+    if (phase === "active") {
+      this.#wasActive = true;
+      this.#lastLeft = "";
+      this.#forget();
+    } else if (phase === "waiting") this.#waits(reason, running());
+    else if (phase === "left" && reason !== this.#lastLeft) {
+      this.#lastLeft = reason;
+      this.#events.own("ServiceLeft", `${this.#name} is not in the cluster: ${reason.replace(/\.$/, "")}.`);
+    }
+  }
+
+  #waits(reason: string, running: readonly string[]): void {
+    if (this.#waiting !== null || this.#hasTold) return;
+    const atMs = Date.now();
+    const ends = running.length === 0 ? "" : ` It ends: ${running.join(", ")}.`;
+    this.#waiting = setTimeout(
+      () => {
+        this.#hasTold = true;
+        this.#events.own("QuorumLost", `${this.#name} can run no roles: ${reason}.${ends}`, {
+          next: "muster why quorum",
+          atMs,
+        });
+      },
+      this.#wasActive ? LOST_AFTER_MS : MISSED_AFTER_MS,
+    );
+    this.#waiting.unref();
+  }
+
+  #forget(): void {
+    if (this.#waiting !== null) clearTimeout(this.#waiting);
+    this.#waiting = null;
+    this.#hasTold = false;
+  }
+}
+
+/** Its service has said that it stops: nobody will miss it. */
+function isLeaving(nodes: ClusterState["tables"]["nodeRuntime"], id: NodeId): boolean {
+  return nodes.get(String(id))?.leaving === true;
+}

@@ -1,0 +1,132 @@
+import { spawn } from "node:child_process";
+import { MusterError } from "../../model/errors.ts";
+
+/** One program of Debian's fence-agents, and what it is called with: NAME=VALUE each. */
+export interface FenceAgent {
+  readonly name: string;
+  readonly parameters: readonly string[];
+}
+
+export type FenceAction = "status" | "off" | "on";
+
+const DIRECTORY = "/usr/sbin";
+/** An agent of another name could be any program. */
+const NAME = /^fence_[a-z0-9_]+$/;
+const LIMITS_MS = { metadata: 10_000, status: 20_000, off: 60_000, on: 60_000 } as const;
+const OUTPUT_CHARACTERS_MAX = 256 * 1024;
+const PROBLEM_CHARACTERS_MAX = 300;
+/** What the action "status" ends with (fence-agents: FenceAgentAPI). */
+const ON = 0;
+const OFF = 2;
+
+/** @throws MusterError naming the field: no agent can be called so */
+export function checkFenceAgent({ name, parameters }: FenceAgent): void {
+  const refuse = (field: string, problem: string): MusterError =>
+    new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem });
+  if (name !== "" && !NAME.test(name))
+    throw refuse("FenceAgent", "it must be the name of a program of fence-agents, such as fence_ipmilan");
+  for (const parameter of parameters) {
+    const [key = ""] = parameter.split("=", 1);
+    if (!/^[a-z0-9_-]+=[^\n]*$/i.test(parameter))
+      throw refuse("FenceParameters", `"${key}" must be written NAME=VALUE`);
+    if (key === "action") throw refuse("FenceParameters", "Muster itself sets the action");
+    // Every node and every copy of the database would have it.
+    if (/passw(or)?d$/i.test(key))
+      throw refuse(
+        "FenceParameters",
+        `"${key}" would be readable in the whole cluster. Use ${key}_script=FILE, a program on each node`,
+      );
+  }
+}
+
+/** Whether the machine is on, by the agent's own words. @throws Error when it gave no answer in time, with why */
+export async function isMachineOn(agent: FenceAgent): Promise<boolean> {
+  const { code, problem } = await run(agent, "status");
+  if (code === ON) return true;
+  if (code === OFF) return false;
+  throw new Error(problem);
+}
+
+/** @throws Error when the agent did not confirm it in time, with why */
+export async function switchMachine(agent: FenceAgent, action: "off" | "on"): Promise<void> {
+  const { code, problem } = await run(agent, action);
+  if (code !== 0) throw new Error(problem);
+}
+
+/** Compares the parameters with those that the agent itself lists. @throws Error naming what it does not know */
+export async function checkMetadata(agent: FenceAgent): Promise<void> {
+  const { code, problem, output } = await run(agent, "metadata");
+  if (code !== 0) throw new Error(problem);
+  const known = namesOf(output, "parameter");
+  const wrong = agent.parameters.map((text) => text.split("=", 1)[0]!).find((name) => !known.includes(name));
+  if (wrong !== undefined) throw new Error(`it has no parameter "${wrong}". To see them: ${agent.name} -o metadata`);
+  const actions = namesOf(output, "action");
+  const missing = (["status", "off", "on"] as const).find((action) => !actions.includes(action));
+  if (missing !== undefined) throw new Error(`it cannot do "${missing}"`);
+}
+
+function namesOf(metadata: string, element: "parameter" | "action"): readonly string[] {
+  return [...metadata.matchAll(new RegExp(`<${element}\\s[^>]*?\\bname="([^"]*)"`, "g"))].map((found) => found[1]!);
+}
+
+interface Outcome {
+  readonly code: number | null;
+  readonly output: string;
+  readonly problem: string;
+}
+
+/** Parameters go over its input, where other users of the machine do not see them. */
+function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): Promise<Outcome> {
+  return new Promise((resolve) => {
+    const limitMs = LIMITS_MS[action];
+    const agent = spawn(`${DIRECTORY}/${name}`, [], {
+      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8" },
+      cwd: "/",
+      // With what it starts itself: it is ended as a whole.
+      detached: true,
+    });
+    let output = "";
+    let complaint = "";
+    let isLate = false;
+    agent.stdout.setEncoding("utf8").on("data", (text: string) => {
+      if (output.length < OUTPUT_CHARACTERS_MAX) output += text;
+    });
+    agent.stderr.setEncoding("utf8").on("data", (text: string) => {
+      if (complaint.length < PROBLEM_CHARACTERS_MAX) complaint += text;
+    });
+    const timer = setTimeout(() => {
+      isLate = true;
+      endSession(agent.pid);
+    }, limitMs);
+    const end = (code: number | null, problem: string): void => {
+      clearTimeout(timer);
+      resolve({
+        code: isLate ? null : code,
+        output,
+        problem: isLate ? `no answer within ${limitMs / 1_000} s` : problem,
+      });
+    };
+    agent.on("error", (error: NodeJS.ErrnoException) =>
+      end(
+        null,
+        error.code === "ENOENT" ? "it is not installed here. To install it: apt install fence-agents" : error.message,
+      ),
+    );
+    agent.on("close", (code) => end(code, lastLine(complaint) ?? `it ended with code ${code}`));
+    agent.stdin.on("error", () => undefined);
+    agent.stdin.end([...parameters, `action=${action}`, ""].join("\n"));
+  });
+}
+
+function endSession(leader: number | undefined): void {
+  try {
+    if (leader !== undefined) process.kill(-leader, "SIGKILL");
+  } catch {
+    // It has just ended.
+  }
+}
+
+function lastLine(text: string): string | null {
+  const line = text.trim().split("\n").at(-1)?.trim() ?? "";
+  return line === "" ? null : line.slice(0, PROBLEM_CHARACTERS_MAX);
+}

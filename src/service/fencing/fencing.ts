@@ -1,0 +1,207 @@
+import { events, nodeList, nodeNumber, nodeText, steppedMembers } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import type { LogStatus } from "../../log/types.ts";
+import { EventCatalogue } from "../../model/events.ts";
+import { finding } from "../../model/findings.ts";
+import type { NodeFinding } from "../../model/findings.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import { UNSET } from "../../model/states.ts";
+import { fenceStep } from "../../node/fencing.ts";
+import type { FenceStep } from "../../node/fencing.ts";
+import { checkMetadata, isMachineOn, switchMachine } from "./fence-agent.ts";
+import type { FenceAgent } from "./fence-agent.ts";
+
+export interface FencingOptions {
+  readonly self: NodeId;
+  readonly state: () => ClusterState;
+  readonly status: () => LogStatus;
+  /** Whether the node says something, in a view or not. */
+  readonly hears: (node: NodeId) => boolean;
+  /** The machine is off, and with it everything that ran in this life. */
+  readonly onOff: (member: Member) => void;
+  readonly log: (line: string) => void;
+  readonly nowMs: () => number;
+}
+
+/** What is remembered of the agent of one node. */
+interface Watched {
+  readonly id: NodeId;
+  readonly name: string;
+  readonly agent: FenceAgent;
+  isTrusted: boolean;
+  /** What the agent is doing; null = nothing. */
+  asking: Promise<void> | null;
+  askedMs: number;
+  problem: string | null;
+  member: Member | null;
+  lost: { readonly member: Member; readonly sinceMs: number } | null;
+}
+
+const CHECK_FIRST_MS = 60_000;
+/** Not all nodes ask the same management board in one moment. */
+const APART_MS = 1_000;
+
+/**
+ * Asks the fence agents of the other nodes (docs/user-guide.md, "What replaces STONITH here"): while a node is here,
+ * whether its agent speaks of it. When it was lost, whether it is off, and it is reset when it stays away.
+ */
+export class Fencing {
+  readonly #options: FencingOptions;
+  readonly #nodes = new Map<NodeId, Watched>();
+  #ordererSinceMs: number | null = null;
+
+  constructor(options: FencingOptions) {
+    this.#options = options;
+  }
+
+  /** Whole sentences for people. */
+  problems(): readonly string[] {
+    return [...this.#nodes.values()].flatMap(({ name, agent, problem }) =>
+      problem === null ? [] : [`The fence agent of ${name} (${agent.name}) does not protect the cluster: ${problem}.`],
+    );
+  }
+
+  findings(): NodeFinding[] {
+    return finding("fencing", this.problems().join(" "));
+  }
+
+  /** When no agent is asked. */
+  async settled(): Promise<void> {
+    await Promise.all([...this.#nodes.values()].map(({ asking }) => asking));
+  }
+
+  /** To be called often. */
+  tick(nowMs: number): void {
+    const status = this.#options.status();
+    if (status.phase !== "active") return;
+    const isOrderer = status.orderer === this.#options.self;
+    this.#ordererSinceMs = isOrderer ? (this.#ordererSinceMs ?? nowMs) : null;
+    const state = this.#options.state();
+    const members = steppedMembers(state);
+    for (const id of state.nodeIds()) {
+      const known = id === this.#options.self ? null : this.#follow(state, id, nowMs);
+      if (known === null || known.asking !== null) continue;
+      this.#notice(known, members.find(({ node }) => node === id) ?? null, nowMs);
+      const step = this.#step(known, state, nowMs);
+      if (step !== "nothing") known.asking = this.#carryOut(known, step);
+    }
+    for (const id of this.#nodes.keys()) if (!state.tables.nodes.has(String(id))) this.#nodes.delete(id);
+  }
+
+  /** null = the node has no agent. Other parameters begin without trust. */
+  #follow(state: ClusterState, id: NodeId, nowMs: number): Watched | null {
+    const name = nodeText(state, id, "FenceAgent");
+    const parameters = nodeList(state, id, "FenceParameters");
+    const known = this.#nodes.get(id);
+    if (name === "") {
+      this.#nodes.delete(id);
+      return null;
+    }
+    if (known !== undefined && known.agent.name === name && known.agent.parameters.join("\n") === parameters.join("\n"))
+      return known;
+    const made: Watched = {
+      id,
+      name: state.tables.nodes.get(String(id))?.name ?? String(id),
+      agent: { name, parameters },
+      isTrusted: false,
+      asking: null,
+      askedMs: nowMs - CHECK_FIRST_MS + this.#options.self * APART_MS,
+      problem: null,
+      member: null,
+      lost: null,
+    };
+    this.#nodes.set(id, made);
+    return made;
+  }
+
+  /** A node that is here, was lost, or left in good order. */
+  #notice(known: Watched, member: Member | null, nowMs: number): void {
+    if (member !== null) {
+      known.member = member;
+      known.lost = null;
+    } else if (known.member !== null) {
+      if (this.#hasFailed(known.name)) known.lost = { member: known.member, sinceMs: nowMs };
+      known.member = null;
+      // Now every moment counts.
+      known.askedMs = Number.NEGATIVE_INFINITY;
+    }
+  }
+
+  #hasFailed(node: string): boolean {
+    const { NodeDown, NodeLeft } = EventCatalogue;
+    const last = events(this.#options.state()).findLast(
+      (event) => event.node === node && (event.code === NodeDown.code || event.code === NodeLeft.code),
+    );
+    return last?.code === NodeDown.code;
+  }
+
+  #step(known: Watched, state: ClusterState, nowMs: number): FenceStep {
+    const { id, lost, isTrusted, askedMs } = known;
+    const { holds } = state.tables;
+    const delay = nodeNumber(state, id, "FenceDelay");
+    const ordererSinceMs = this.#ordererSinceMs;
+    return fenceStep(
+      {
+        isMember: known.member !== null,
+        isTrusted,
+        // Another orderer may have just reset it: the delay begins again.
+        lost: lost === null ? null : { ...lost, sinceMs: Math.max(lost.sinceMs, ordererSinceMs ?? 0) },
+        isHeard: this.#options.hears(id),
+        isHeld: lost !== null && holds.has(`${id}.${lost.member.incarnation}`),
+        isOrderer: ordererSinceMs !== null,
+        askedMs,
+        delayMs: delay === UNSET ? null : delay * 1_000,
+      },
+      nowMs,
+    );
+  }
+
+  async #carryOut(known: Watched, step: Exclude<FenceStep, "nothing">): Promise<void> {
+    const before = known.problem;
+    try {
+      known.problem = null;
+      if (step === "check") await this.#check(known);
+      else await this.#end(known, step === "reset");
+    } catch (error) {
+      known.problem = error instanceof Error ? error.message : String(error);
+    } finally {
+      known.asking = null;
+      known.askedMs = this.#options.nowMs();
+    }
+    if (known.problem !== null && known.problem !== before)
+      this.#options.log(`fence agent of ${known.name}: ${known.problem}`);
+  }
+
+  async #check(known: Watched): Promise<void> {
+    if (!known.isTrusted) await checkMetadata(known.agent);
+    const isOn = await isMachineOn(known.agent);
+    // It may have lost its power while it was asked for.
+    if (!this.#isMember(known.id)) return;
+    if (isOn && !known.isTrusted)
+      this.#options.log(`fence agent of ${known.name}: ${known.agent.name} reports that it is on`);
+    known.isTrusted = isOn;
+    if (!isOn) known.problem = "it reports that the node is off, but the node runs. Check its FenceParameters";
+  }
+
+  async #end(known: Watched, mayReset: boolean): Promise<void> {
+    const { agent, lost, name, id } = known;
+    if (lost === null) return;
+    const { log, onOff, hears } = this.#options;
+    if (!(await isMachineOn(agent))) {
+      // It stays off: an administrator may have wanted it.
+      known.lost = null;
+      log(`${name} is off, as ${agent.name} reports: nothing waits for it`);
+      return onOff(lost.member);
+    }
+    if (!mayReset || this.#isMember(id) || hears(id)) return;
+    log(`${name} is not reached: ${agent.name} switches it off and on`);
+    await switchMachine(agent, "off");
+    known.lost = null;
+    onOff(lost.member);
+    await switchMachine(agent, "on");
+  }
+
+  #isMember(id: NodeId): boolean {
+    return steppedMembers(this.#options.state()).some(({ node }) => node === id);
+  }
+}

@@ -1,0 +1,50 @@
+import type { Engine } from "../../engine/contract.ts";
+import type { Member } from "../../model/identifiers.ts";
+/** What nodes ask each other beside the log, and how long an answer may take. */
+export const ANSWER_LIMITS_MS = {
+  information: 1_000,
+  calls: 1_000,
+  types: 60_000,
+  examine: 3_000,
+  fixUnits: 120_000,
+  agent: 12_000,
+  events: 3_000,
+  failovers: 5_000,
+  lastEntry: 3_000,
+  past: 15_000,
+  output: 8_000,
+  files: 15_000,
+  keepFiles: 20_000,
+  testAlert: 35_000,
+  crash: 3_000,
+} as const;
+
+export type NodeQuestion = keyof typeof ANSWER_LIMITS_MS;
+
+/** What one node said; null = it does not answer. */
+export interface NodeAnswered<Answer> {
+  readonly node: string;
+  readonly answer: Answer | null;
+}
+
+/** The other nodes, as far as they are in the same view. */
+export interface OtherNodes {
+  ask<Answer>(nodeName: string, what: NodeQuestion, about?: unknown): Promise<Answer | null>;
+  /** All at once. */
+  askOthers<Answer>(what: NodeQuestion, about: unknown): Promise<readonly NodeAnswered<Answer>[]>;
+}
+
+/** @param about what the question needs to be answered @returns null when it does not answer */
+export async function askNode<Answer>(
+  engine: Engine,
+  member: Member,
+  what: NodeQuestion,
+  about?: unknown,
+): Promise<Answer | null> {
+  try {
+    const reply = await engine.fetch(member, Buffer.from(JSON.stringify({ what, about })), ANSWER_LIMITS_MS[what]);
+    return JSON.parse(Buffer.from(reply).toString()) as Answer;
+  } catch {
+    return null;
+  }
+}

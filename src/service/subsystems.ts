@@ -1,0 +1,154 @@
+import { clusterNumber } from "../core/index.ts";
+import type { Engine } from "../engine/contract.ts";
+import type { LeaseHost } from "../lease/thread/host.ts";
+import { finding } from "../model/findings.ts";
+import type { NodeFinding } from "../model/findings.ts";
+import type { Member } from "../model/identifiers.ts";
+import type { NodeInformation, NodeTypes } from "../model/views.ts";
+import type { MonitorHost } from "../monitor/contract.ts";
+import type { ClusterNode } from "../node/node.ts";
+import { monotonicMs } from "../platform/clock.ts";
+import type { Secrets } from "../security/secrets.ts";
+import type { AlertSender } from "./alerts/sender.ts";
+import type { ResourceFiles } from "./checkpoints/resource-files.ts";
+import { CertificateWatch } from "./checks/certificate-watch.ts";
+import { DiskWatch } from "./checks/disk-watch.ts";
+import { leaseFindings } from "./checks/lease-findings.ts";
+import { LossWatch } from "./checks/loss-watch.ts";
+import { watchPeers } from "./checks/peer-watch.ts";
+import { engineFindings, typeFindings } from "./checks/self-check.ts";
+import { UnitWatch } from "./checks/unit-watch.ts";
+import { watchWitness } from "./checks/witness-watch.ts";
+import { clusterPaths } from "./directory/cluster-files.ts";
+import type { EngineSource } from "./engines/engines.ts";
+import { Fencing } from "./fencing/fencing.ts";
+import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
+import { askNode } from "./peers/rpc.ts";
+import { SeparateMonitors } from "./separate-monitors.ts";
+import type { TellOwn } from "./separate-monitors.ts";
+
+/** A part of the service that lives as long as one incarnation. Times are monotonic milliseconds. */
+interface Subsystem {
+  /** Called on every turn of the service's loop. It must not block. */
+  tick?(nowMs: number): void;
+  /** What is wrong with this node now, at most one finding per code. */
+  findings?(nowMs: number): readonly NodeFinding[];
+  close?(): void | Promise<void>;
+}
+
+/** What subsystems need of the service. */
+export interface SubsystemOptions {
+  readonly directory: string;
+  readonly node: { readonly id: number; readonly name: string };
+  readonly engines: EngineSource;
+  readonly secrets: Secrets;
+  /** What the directory of resource types holds; null = not known yet. */
+  readonly types: () => NodeTypes | null;
+  readonly alerts: Pick<AlertSender, "problem" | "next">;
+  readonly log: (line: string) => void;
+  readonly tell: TellOwn;
+}
+
+/** What subsystems need of their incarnation. */
+interface Parts {
+  readonly member: Member;
+  readonly node: ClusterNode;
+  readonly engine: Engine;
+  readonly monitor: MonitorHost;
+  readonly files: ResourceFiles;
+  readonly lease: LeaseHost | null;
+  readonly over: boolean;
+}
+
+export type Subsystems = ReturnType<typeof createSubsystems>;
+
+/**
+ * The list of subsystems: a new part of the service is one more entry. An entry is null where it does not apply, as
+ * fencing on a single machine. The result also has the parts that other modules call directly.
+ *
+ * @param onDiskDead this node must leave the cluster
+ */
+export function createSubsystems(options: SubsystemOptions, life: Parts, onDiskDead: (reason: string) => void) {
+  const { node: self, engines, secrets, alerts, log } = options;
+  const { node, lease } = life;
+  const isActive = (): boolean => node.replica.status.phase === "active";
+  const disk = lease === null ? null : watchDisk(options, life, onDiskDead);
+  const peers = engines.ports === undefined ? null : watchPeers(options, life, engines.ports);
+  const losses = new LossWatch(() => (isActive() ? node.machine.state : null), log);
+  const units = new UnitWatch({ self, state: () => node.machine.state });
+  const separate = new SeparateMonitors(life, self.name, options.tell);
+  const certificate = new CertificateWatch();
+  const list: readonly (Subsystem | null)[] = [
+    watchWitness(options, life),
+    disk,
+    lease && createFencing(options, life),
+    lease && watchLease(options, life, lease),
+    { findings: () => engineFindings(self.name, node.machine.state, engines) },
+    units,
+    // All nodes have the same certificate, so only the orderer reports it.
+    { findings: () => (node.replica.isOrderer ? certificate.findings(node.machine.state, secrets, Date.now()) : []) },
+    { findings: () => finding("alerts", alerts.problem, alerts.next) },
+    { findings: () => typeFindings(self, node.machine.state, options.types()) },
+    peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
+    separate,
+    { tick: () => losses.tick(monotonicMs) },
+    { tick: (nowMs) => isActive() && life.files.tick(nowMs) },
+  ];
+  return {
+    disk,
+    peers,
+    losses,
+    units,
+    separate,
+    tick: (): void => list.forEach((one) => one?.tick?.(monotonicMs())),
+    findings: (): readonly NodeFinding[] => list.flatMap((one) => one?.findings?.(monotonicMs()) ?? []),
+    close: async (): Promise<void> => void (await Promise.all(list.map(async (one) => one?.close?.()))),
+  };
+}
+
+function watchLease(
+  { directory, node: self, engines, log }: SubsystemOptions,
+  life: Parts,
+  lease: LeaseHost,
+): Subsystem {
+  const watchdog = new WatchdogFollower(self.id, clusterPaths.watchdog(directory), log);
+  return {
+    tick: () => watchdog.tick(life),
+    findings: (nowMs) => [
+      ...finding("watchdog", watchdogProblem(self.name, lease.watchdog), `muster node show ${self.name}`),
+      ...leaseFindings(self.name, lease, engines.isRealTime ?? null, life.node.machine.state.nodeIds().length, nowMs),
+    ],
+  };
+}
+
+function watchDisk(options: SubsystemOptions, life: Parts, onDead: (reason: string) => void): DiskWatch {
+  return new DiskWatch({
+    node: options.node.name,
+    path: clusterPaths.diskCheck(options.directory, options.node.name),
+    limitMs: () => clusterNumber(life.node.machine.state, "DiskTimeout"),
+    others: async () => {
+      const { status } = life.node.replica;
+      const others = status.phase === "active" ? status.members.filter(({ node }) => node !== life.member.node) : [];
+      return Promise.all(
+        others.map(
+          async (member) => (await askNode<NodeInformation>(life.engine, member, "information"))?.diskWaitsMs ?? null,
+        ),
+      );
+    },
+    onDead,
+  });
+}
+
+function createFencing({ engines, log }: SubsystemOptions, life: Parts): Fencing {
+  return new Fencing({
+    self: life.member.node,
+    state: () => life.node.machine.state,
+    status: () => life.node.replica.status,
+    hears: (node) => engines.hears?.(node) ?? false,
+    onOff: (member) => {
+      if (!life.over) life.node.onReleased(member);
+    },
+    log,
+    nowMs: monotonicMs,
+  });
+}
