@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { dirname } from "node:path";
 import { objects } from "../src/automation/declaration.ts";
 import type { Collection, Method, ObjectDeclaration, Value } from "../src/automation/declaration.ts";
-import { questions } from "../src/client/questions.ts";
+import { queries } from "../src/client/queries.ts";
 import { STEADY_MS } from "../src/client/steady.ts";
 import { PUBLIC_SOCKET } from "../src/host/credentials.ts";
 import { DIRECTORY_DEFAULT } from "../src/host/settings.ts";
@@ -157,7 +157,7 @@ export function pythonTables(): string {
     "# Question: path.",
     ...table(
       "QUESTIONS",
-      Object.entries(questions).map(([name, { path }]) => [name, path.replace(/:\w+/, "{}")]),
+      Object.entries(queries).map(([name, { path }]) => [name, path.replace(/:\w+/, "{}")]),
     ),
     "",
     "# Command: method, path, the fields that stand in the path, and fields that the name sets.",
@@ -240,11 +240,11 @@ function breakCall(line: string): string[] {
 }
 
 function documented(text: string, indent: number): string[] {
-  const room = LINE_MAX - indent;
+  const space = LINE_MAX - indent;
   const lines = [`"""`];
   for (const word of text.split(" ")) {
     const last = lines.at(-1)!;
-    if (last.length + word.length + 4 > room) lines.push(word);
+    if (last.length + word.length + 4 > space) lines.push(word);
     else lines[lines.length - 1] = last === `"""` ? last + word : `${last} ${word}`;
   }
   lines[lines.length - 1] += `"""`;

@@ -17,13 +17,13 @@ import { buildConsole } from "./build-console.ts";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const output = join(root, "dist");
 /** What other packages may import: "exports" in package.json. */
-const DOORS = ["automation/index", "client/index", "monitor/resource-type"];
+const ENTRY_POINTS = ["automation/index", "client/index", "monitor/resource-type"];
 const NODES: readonly string[] = [programs.service, programs.nodeProcess];
 /**
  * What is imported from outside, and what becomes a process or a thread. Those of one list share their parts, and a
  * part has all that any of them needs: so a node, which stays in memory, shares none with the command.
  */
-const ENTRIES = [NODES, [...DOORS, ...Object.values(programs).filter((place) => !NODES.includes(place))]];
+const ENTRIES = [NODES, [...ENTRY_POINTS, ...Object.values(programs).filter((place) => !NODES.includes(place))]];
 /** The command that people type most. */
 const QUICK = "cli/status-main";
 /** Has a part that is no JavaScript, or is no library. */
@@ -104,7 +104,7 @@ function sourceDigest(): string {
   return hash.digest("hex").slice(0, 8);
 }
 
-/** Declarations of what no door leads to are a promise that nobody made. */
+/** Declarations of what no entry point exports are a promise that nobody made. */
 function pruneDeclarations(): void {
   const kept = new Set<string>();
   const keep = (path: string): void => {
@@ -113,7 +113,7 @@ function pruneDeclarations(): void {
     for (const [, target] of readFileSync(path, "utf8").matchAll(/(?:from|import\()\s*"(\.[^"]+)\.[jt]s"/g))
       keep(join(dirname(path), `${target}.d.ts`));
   };
-  for (const door of DOORS) keep(join(output, "src", `${door}.d.ts`));
+  for (const entry of ENTRY_POINTS) keep(join(output, "src", `${entry}.d.ts`));
   for (const file of globSync("**/*.d.ts", { cwd: output }))
     if (!kept.has(join(output, file))) rmSync(join(output, file));
 }

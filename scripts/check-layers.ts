@@ -1,10 +1,10 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { mayUse, roomOf, rooms } from "./rooms.ts";
+import { mayUse, layerOf, layers } from "./layers.ts";
 
 /**
- * The shape of the house: imports between rooms run downwards only, decisions stay pure, and
+ * Checks the structure: imports between layers run downwards only, decisions stay pure, and
  * files stay small enough to be about one thing. Run by `npm run lint`.
  */
 
@@ -49,18 +49,18 @@ const problems: string[] = [];
 const graph = new Map<string, readonly string[]>();
 for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
   const text = readFileSync(join(root, file), "utf8");
-  const room = roomOf(file);
-  if (room === null) {
-    problems.push(`${file}: it is in no room of scripts/rooms.ts`);
+  const layer = layerOf(file);
+  if (layer === null) {
+    problems.push(`${file}: it is in no layer of scripts/layers.ts`);
     continue;
   }
-  checkImports(file, room, text);
+  checkImports(file, layer, text);
   graph.set(
     file,
     importsOf(file, text.replaceAll(/^\s*\/?\*.*$/gm, "")).map(([, target]) => target),
   );
-  if (rooms[room]?.isPure === true) checkPurity(file, text);
-  if (room === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
+  if (layers[layer]?.isPure === true) checkPurity(file, text);
+  if (layer === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
   checkWidth(file, text);
   const lines = text.split("\n").length - 1;
   if (lines > LINES_MAX) problems.push(`${file}: ${lines} lines; is it about one thing? (at most ${LINES_MAX})`);
@@ -77,11 +77,11 @@ process.stdout.write(
 );
 process.exitCode = problems.length === 0 ? 0 : 1;
 
-function checkImports(file: string, room: string, text: string): void {
+function checkImports(file: string, layer: string, text: string): void {
   for (const [written, target] of importsOf(file, text)) {
-    const targetRoom = roomOf(target);
-    if (targetRoom === null || mayUse(room, targetRoom)) continue;
-    problems.push(`${file}: ${room} must not import ${targetRoom} (${written})`);
+    const targetLayer = layerOf(target);
+    if (targetLayer === null || mayUse(layer, targetLayer)) continue;
+    problems.push(`${file}: ${layer} must not import ${targetLayer} (${written})`);
   }
 }
 

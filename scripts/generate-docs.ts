@@ -26,7 +26,7 @@ import { pythonModel, pythonTables, typescriptModel } from "./automation-model.t
 import { controlCodes } from "./cluster-api/control-codes.ts";
 import { functions } from "./cluster-api/functions.ts";
 import type { Family } from "./cluster-api/table.ts";
-import { rooms } from "./rooms.ts";
+import { layers } from "./layers.ts";
 
 /**
  * Writes docs/reference.md from the code: `node scripts/generate-docs.ts`. With `--check` nothing
@@ -61,7 +61,7 @@ const SHARED = [
 
 const problems: string[] = [];
 publish(target, await reference());
-publishPart("docs/architecture.md", "rooms", roomsTable());
+publishPart("docs/architecture.md", "layers", layersTable());
 publishPart("docs/user-guide.md", "ways of taking a node out", takingOutTable());
 publishPart("docs/user-guide.md", "what status says", momentsTable());
 publishPart("docs/management-tools.md", "classes", classesTable());
@@ -193,14 +193,14 @@ function seenIn(text: string): { readonly seen: string; readonly next: string | 
   return { seen: `${seen}.`, next: next.split(" with a new token")[0]! };
 }
 
-function roomsTable(): string {
-  const rows = Object.entries(rooms).map(([name, { uses, about, isPure }]) => [
+function layersTable(): string {
+  const rows = Object.entries(layers).map(([name, { uses, about, isPure }]) => [
     code(`src/${name}/`),
     isPure === true ? "yes" : "",
     uses.join(", ") || "nothing",
     about,
   ]);
-  return table(["room", "pure", "may import", "what lives there"], rows);
+  return table(["layer", "pure", "may import", "what lives there"], rows);
 }
 
 function classesTable(): string {

@@ -11,7 +11,7 @@ import { hashOfToken } from "../security/user-token.ts";
 import { hideSecretsOf } from "../service/admission/secret-values.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 
-/** Users of the cluster at the door of its API, and the record of what each of them changed. */
+/** Users of the cluster at the entry to its API, and the record of what each of them changed. */
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -21,7 +21,7 @@ declare module "fastify" {
   }
 }
 
-/** @throws MusterError MUSTER_NO_QUORUM while the node is between two lives */
+/** @throws MusterError MUSTER_NO_QUORUM while the node is between two incarnations */
 export function callerOf(facade: ServiceFacade, { token, certificate, login }: Shown): Caller | null {
   const shown = {
     ...(token === "" ? {} : { tokenHash: hashOfToken(token) }),

@@ -101,7 +101,7 @@ class NodeProcess {
     await this.#service.start();
     // Only now is it known that no other process is this node: what lies here is a leftover.
     rmSync(socket, { force: true });
-    // One API, several doors.
+    // One API, several listeners.
     await this.#listen(createLocalServer(api), { path: socket });
     chmodSync(socket, 0o600);
     let url: string | null = null;
@@ -161,7 +161,7 @@ class NodeProcess {
         shown = kept;
         secure.show(service.secrets.read(kept));
       } catch (error) {
-        // Between two lives, the last one stays.
+        // Between two incarnations, the last one stays.
         if (MusterError.from(error).code !== "MUSTER_NO_QUORUM") this.#log(`the certificate: ${String(error)}`);
       }
     };
@@ -218,7 +218,7 @@ class NodeProcess {
       server.closeAllConnections();
     }
     const { directory, node } = this.#options;
-    // Without doors of its own, those that are here belong to another process.
+    // Without listeners of its own, those that are here belong to another process.
     if (this.#servers.length > 0)
       for (const path of [clusterPaths.endpoint(directory, node), clusterPaths.socket(directory, node)])
         rmSync(path, { force: true });

@@ -109,7 +109,7 @@ export class OverviewStream {
     if (changes?.length !== 0 || this.#health !== health) this.#write(text);
   }
 
-  /** @returns "" while the node is between two lives: the next phase tells more */
+  /** @returns "" while the node is between two incarnations: the next phase tells more */
   #news(since: string | undefined, changes: readonly ObjectChange[] | null): string {
     try {
       const overview = this.#overviews.answer(since);

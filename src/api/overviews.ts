@@ -2,7 +2,7 @@ import { describeHealth, describeOverview } from "../core/index.ts";
 import type { HealthView } from "../model/health.ts";
 import type { OverviewView } from "../model/overview.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { clusterAnswer } from "./routes/questions.ts";
+import { clusterAnswer } from "./routes/queries.ts";
 
 /** Working out the health looks at every role: while much changes, it takes a small part of a node's time. */
 const HEALTH_SHARE = 400;

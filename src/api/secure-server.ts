@@ -16,8 +16,8 @@ export interface SecureServer {
 }
 
 /**
- * The door for other machines. Who joins asks for the cluster's own certificate by a name, and compares the fingerprint
- * of its authority, which goes with it.
+ * The listener for other machines. Who joins asks for the cluster's own certificate by a name, and compares the
+ * fingerprint of its authority, which goes with it.
  */
 export function createSecureServer(directory: string, handler: RequestListener): SecureServer {
   const text = (path: string): string => readFileSync(path, "utf8");

@@ -15,7 +15,6 @@ import { consoleAddresses } from "./console-addresses.ts";
 import { withNearest } from "./nearest.ts";
 import { alertRoutes } from "./routes/alerts.ts";
 import { backupRoutes } from "./routes/backup.ts";
-import { balancingRoutes } from "./routes/balancing.ts";
 import { batchRoutes } from "./routes/batches.ts";
 import { changeRoutes } from "./routes/changes.ts";
 import { bodySchemas, commandRoutes } from "./routes/commands.ts";
@@ -28,8 +27,9 @@ import { failoverRoutes } from "./routes/failovers.ts";
 import { historyRoutes } from "./routes/history.ts";
 import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
+import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
-import { questionRoutes } from "./routes/questions.ts";
+import { queryRoutes } from "./routes/queries.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
 import { userRoutes } from "./routes/users.ts";
@@ -44,7 +44,7 @@ export interface ApiOptions {
   readonly token: string;
 }
 
-/** null while the service is between two lives. */
+/** null while the service is between two incarnations. */
 function stateOf(facade: ServiceFacade): ClusterState | null {
   try {
     return facade.state();
@@ -78,7 +78,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
   await server.register(
     async (routes) => {
       commandRoutes(routes as ApiServer, facade);
-      questionRoutes(routes as ApiServer, facade);
+      queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
       unitRoutes(routes as ApiServer, facade);
       crashRoutes(routes as ApiServer, facade);
@@ -86,7 +86,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       outputRoutes(routes as ApiServer, facade);
       historyRoutes(routes as ApiServer, facade);
       failoverRoutes(routes as ApiServer, facade);
-      balancingRoutes(routes as ApiServer, facade);
+      nlbProxyRoutes(routes as ApiServer, facade);
       databaseRoutes(routes as ApiServer, facade);
       // By itself, because it reads its body in another way.
       void routes.register((own) => batchRoutes(own as ApiServer, facade));

@@ -1,4 +1,4 @@
-import type { QuestionName } from "../client/questions.ts";
+import type { QueryName } from "../client/queries.ts";
 import type { NameOfCommand } from "../model/commands/index.ts";
 import type { ErrorCode } from "../model/errors.ts";
 import type { ReasonRule } from "../model/reasons.ts";
@@ -29,7 +29,7 @@ export interface Value {
   /** Where it stands in the answer: "answeredBy.version". */
   readonly reads: string;
   /** The question, when it is not the one that describes the object. */
-  readonly asks?: QuestionName;
+  readonly asks?: QueryName;
   /** It is the name of such an object, which is returned. */
   readonly object?: ObjectName;
   /** There may be none. */
@@ -49,7 +49,7 @@ export interface Collection {
   readonly words: string;
   readonly object: ObjectName;
   /** The question that lists them. */
-  readonly lists: QuestionName;
+  readonly lists: QueryName;
   /** Only those that the object names here. null there = all of them. */
   readonly reads?: string;
   /** Only those that have the name of the object here. */
@@ -91,7 +91,7 @@ export interface Settles {
 export interface ObjectDeclaration {
   readonly words: string;
   /** The question that describes one. */
-  readonly asks: QuestionName;
+  readonly asks: QueryName;
   /** The field of commands for its name; null = commands are about the only one. */
   readonly field: string | null;
   /** What is thrown when it has failed at the end of what was asked. */

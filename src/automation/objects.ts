@@ -1,5 +1,5 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import { questions } from "../client/questions.ts";
+import { queries } from "../client/queries.ts";
 import { mayBeShortLived } from "../client/steady.ts";
 import type { NameOfCommand } from "../model/commands/index.ts";
 import { namedCommands } from "../model/commands/words.ts";
@@ -38,7 +38,7 @@ export function createCluster(client: ClusterClient): object {
   places.set(cluster, { client, cluster, declaration: objects.Cluster, name: async () => "" });
   const everything: Everything = {
     Ask: async (question, about) => {
-      if (!(question in questions)) throw invalid(question, "there is no such question");
+      if (!(question in queries)) throw invalid(question, "there is no such question");
       return client.ask(question, about);
     },
     Run: async (command, fields) => {

@@ -1,6 +1,6 @@
 import { ClusterClient } from "../client/cluster-client.ts";
 import type { Endpoint, Trust } from "../client/endpoint.ts";
-import type { ClusterAnswer } from "../client/questions.ts";
+import type { ClusterAnswer } from "../client/queries.ts";
 import { findEndpoints } from "../host/endpoints.ts";
 import { runningClusters } from "../launcher/runtime-directory.ts";
 import { MusterError } from "../model/errors.ts";

@@ -1,4 +1,4 @@
-import type { AnswerOf, QuestionName } from "../client/questions.ts";
+import type { AnswerOf, QueryName } from "../client/queries.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { FieldsOf, NameOfCommand } from "../model/commands/index.ts";
 import type { Properties } from "./properties.ts";
@@ -37,7 +37,7 @@ export type Indexed<One> = Readonly<Record<string, One>>;
 /** What the objects have no word for: all questions and commands of the command line. */
 export interface Everything {
   /** @param about the name of what the question is about; none for a list */
-  Ask<Name extends QuestionName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
+  Ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
   Run<Name extends NameOfCommand>(command: Name, fields: FieldsOf<Name>): Promise<void>;
   /** Changes of objects as they happen, without an end. */
   Changes(filter?: ChangeFilter): AsyncGenerator<ClusterChange>;

@@ -27,7 +27,7 @@ export const SessionSchema = component(
 );
 
 /** What differs from server to server. */
-interface Door {
+interface SessionOptions {
   readonly sessions: ConsoleSessions;
   /** The cluster's own. */
   readonly token: string;
@@ -38,15 +38,15 @@ interface Door {
 
 const about = (summary: string, operationId: string) => ({ operationId, tags: ["console"], summary });
 
-/** Who came through a door that needs no token may do everything, as the cluster's own token does. */
+/** Who came through a listener that needs no token may do everything, as the cluster's own token does. */
 function shownBy({ caller, shown }: FastifyRequest, token: string): Shown {
   return caller === null || shown === null ? { token, certificate: null, login: null } : shown;
 }
 
 /** How a browser logs in, and is known afterwards: the same on every server that has pages. */
-export function sessionRoutes(server: ApiServer, door: Door): void {
-  const { sessions, token, sessionOf } = door;
-  codeRoutes(server, door);
+export function sessionRoutes(server: ApiServer, options: SessionOptions): void {
+  const { sessions, token, sessionOf } = options;
+  codeRoutes(server, options);
   server.get(
     "/session",
     {
@@ -85,7 +85,7 @@ export function sessionRoutes(server: ApiServer, door: Door): void {
 }
 
 /** For browsers that are to log in without a token being typed. */
-function codeRoutes(server: ApiServer, { sessions, token, url: urlOf }: Door): void {
+function codeRoutes(server: ApiServer, { sessions, token, url: urlOf }: SessionOptions): void {
   server.post(
     "/session/pass",
     {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { ClusterClient } from "../client/cluster-client.ts";
 import type { Endpoint } from "../client/endpoint.ts";
-import type { ClusterAnswer } from "../client/questions.ts";
+import type { ClusterAnswer } from "../client/queries.ts";
 import { otherNodes, ownDirectory } from "../host/credentials.ts";
 import { findEndpoints, parseAddress } from "../host/endpoints.ts";
 import type { ConnectOptions } from "../host/endpoints.ts";

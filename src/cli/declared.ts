@@ -1,8 +1,8 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ClusterClient, Done } from "../client/cluster-client.ts";
-import { questions } from "../client/questions.ts";
-import type { QuestionName } from "../client/questions.ts";
+import { queries } from "../client/queries.ts";
+import type { QueryName } from "../client/queries.ts";
 import { parseAgentName, wholeTypeName } from "../model/agents.ts";
 import { NAME_LENGTH_MAX } from "../model/commands/field.ts";
 import type { Field, JsonSchema } from "../model/commands/field.ts";
@@ -262,7 +262,7 @@ function isGone(api: string | null): boolean {
 /** What `show` answers; null for a noun that has none. */
 async function viewOf(client: ClusterClient, noun: string, name: string): Promise<unknown> {
   const question = `${noun} show`;
-  return question in questions ? client.ask(question as QuestionName, name) : null;
+  return question in queries ? client.ask(question as QueryName, name) : null;
 }
 
 function fill(sentence: string, values: Readonly<Record<string, unknown>>): string {

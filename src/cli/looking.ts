@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../client/cluster-client.ts";
-import type { AnswerOf, QuestionName } from "../client/questions.ts";
+import type { AnswerOf, QueryName } from "../client/queries.ts";
 import { asking, print } from "./common.ts";
 import type { CommonOptions } from "./common.ts";
 import { connect } from "./connect.ts";
@@ -11,11 +11,11 @@ import { stateWord } from "./where.ts";
 
 type Named = { readonly name: string };
 type NounsWith<Verb extends string> = {
-  [Name in QuestionName]: Name extends `${infer Noun} ${Verb}` ? Noun : never;
-}[QuestionName];
-type Shown<Noun extends NounsWith<"show">> = AnswerOf<Extract<QuestionName, `${Noun} show`>>;
+  [Name in QueryName]: Name extends `${infer Noun} ${Verb}` ? Noun : never;
+}[QueryName];
+type Shown<Noun extends NounsWith<"show">> = AnswerOf<Extract<QueryName, `${Noun} show`>>;
 type Listed<Noun extends NounsWith<"list">> =
-  AnswerOf<Extract<QuestionName, `${Noun} list`>> extends readonly (infer One)[] ? One : never;
+  AnswerOf<Extract<QueryName, `${Noun} list`>> extends readonly (infer One)[] ? One : never;
 
 /** Options that narrow a list: for each, whether one fits its text. */
 type Filters<One> = Readonly<
@@ -32,7 +32,7 @@ export function listCommand<Noun extends NounsWith<"list">>(
   const command = asking(parent.command("list").description(description));
   for (const [option, { words }] of Object.entries(filters)) command.option(`--${option} <name>`, words);
   return command.action(async (options: CommonOptions & Readonly<Record<string, unknown>>) => {
-    const all = (await (await connect(options)).ask(`${noun} list` as QuestionName)) as readonly Listed<Noun>[];
+    const all = (await (await connect(options)).ask(`${noun} list` as QueryName)) as readonly Listed<Noun>[];
     const some = all.filter((one) =>
       Object.entries(filters).every(([option, { fits }]) => {
         const text = options[option];
@@ -63,7 +63,7 @@ export function showCommand<Noun extends NounsWith<"show">>(
     .action(async (names: readonly string[], options: CommonOptions) => {
       const client = await connect(options);
       const found: Shown<Noun>[] = [];
-      for (const name of names) found.push((await client.ask(`${noun} show` as QuestionName, name)) as Shown<Noun>);
+      for (const name of names) found.push((await client.ask(`${noun} show` as QueryName, name)) as Shown<Noun>);
       const texts = options.json === true ? [] : await Promise.all(found.map((one) => text(one, client)));
       print(
         options,

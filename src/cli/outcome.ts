@@ -1,4 +1,4 @@
-import type { NodeAnswer } from "../client/questions.ts";
+import type { NodeAnswer } from "../client/queries.ts";
 import { mayBeShortLived } from "../client/steady.ts";
 import type { Settled } from "../model/commands/declaration.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";

@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import type { ClusterClient } from "../client/cluster-client.ts";
-import type { ClusterAnswer, NodeAnswer } from "../client/questions.ts";
+import type { ClusterAnswer, NodeAnswer } from "../client/queries.ts";
 import { quoteWord } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthView } from "../model/health.ts";

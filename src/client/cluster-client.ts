@@ -4,8 +4,8 @@ import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
 import { ApiClient } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
-import { questions } from "./questions.ts";
-import type { AnswerOf, QuestionName } from "./questions.ts";
+import { queries } from "./queries.ts";
+import type { AnswerOf, QueryName } from "./queries.ts";
 
 export type { Done } from "../model/explanations.ts";
 
@@ -43,8 +43,8 @@ export class ClusterClient extends ApiClient {
    * @param about the name or id of what the question is about; none for a list
    * @throws MusterError MUSTER_…_NOT_FOUND, MUSTER_NO_QUORUM, MUSTER_NOT_REACHABLE
    */
-  ask<Name extends QuestionName>(question: Name, about?: string, options: AskOptions = {}): Promise<AnswerOf<Name>> {
-    const path = questions[question].path.replace(/:\w+/, () => encodeURIComponent(about ?? ""));
+  ask<Name extends QueryName>(question: Name, about?: string, options: AskOptions = {}): Promise<AnswerOf<Name>> {
+    const path = queries[question].path.replace(/:\w+/, () => encodeURIComponent(about ?? ""));
     return this.get<AnswerOf<Name>>(`/v1${path}`, {
       query: { consistent: options.consistent === true ? "true" : undefined },
       timeoutMs: options.timeoutMs,

@@ -7,7 +7,7 @@ export { followChanges } from "./follow.ts";
 export type { AskOptions, Done, RunOptions } from "./cluster-client.ts";
 export type { DatabaseWriter } from "./database-writer.ts";
 export type { Endpoint, Trust } from "./endpoint.ts";
-export type { AnswerOf, ClusterAnswer, NodeAnswer, QuestionName } from "./questions.ts";
+export type { AnswerOf, ClusterAnswer, NodeAnswer, QueryName } from "./queries.ts";
 export type { ChangeFilter, ClusterChange, ObjectChange } from "../model/changes.ts";
 export { MusterError } from "../model/errors.ts";
 export type { ErrorCode } from "../model/errors.ts";

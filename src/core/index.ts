@@ -62,7 +62,7 @@ export { connectivityOf } from "./inputs/connectivity.ts";
 export { holderText, resourceWithAddress } from "./networks/address-holders.ts";
 export { allInterfaces, interfaceId } from "./networks/networks.ts";
 export { whyNowhere } from "./placement/nowhere.ts";
-export type { Finding } from "./placement/nowhere.ts";
+export type { ExaminationResult } from "./placement/nowhere.ts";
 export { describeGroupSet, describeGroupSets } from "./answers/group-sets.ts";
 export {
   describeAffinityRule,

@@ -207,8 +207,8 @@ function repetition(state: ClusterState, requestId: RequestId): StepOutcome | nu
   const row = state.tables.requests.get(String(requestId.node));
   if (row === undefined || requestId.incarnation > row.incarnation) return null;
   if (requestId.incarnation < row.incarnation) {
-    // Nobody waits for a former life; but a clock that was set back makes the present one look like it, and it must not
-    // be told that all is done.
+    // Nobody waits for a former incarnation; but a clock that was set back makes the present one look like it, and it
+    // must not be told that all is done.
     const refusal = new MusterError("MUSTER_NO_QUORUM", {
       reason:
         "a later start of this node is already known. If its clock was set back, correct it and restart the service",

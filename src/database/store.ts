@@ -316,7 +316,7 @@ function openOnce(options: StoreOptions): { store: Store; state: DurableState } 
     if (logProblem !== null) throw new Damage(logProblem);
     const { state, counters } = load(database, path);
     removeUnfinished(path);
-    // From here on the log holds nothing of an earlier life: what wal.ts concludes rests on it.
+    // From here on the log holds nothing of an earlier incarnation: what wal.ts concludes rests on it.
     database.exec("PRAGMA wal_checkpoint(TRUNCATE)");
     if (options.pagesMax > 0) database.exec(`PRAGMA max_page_count = ${options.pagesMax}`);
     return { store: new Store(options, database, counters), state };

@@ -48,7 +48,7 @@ export function readFailovers(
       before: events.select({ group, code: GroupOnline.code, before: decision, limit: 1 })[0] ?? null,
       events: span.events,
       entries: view.isKept ? own : null,
-      hasHolds: view.hasHolds,
+      hasTakeoverWaits: view.hasTakeoverWaits,
     });
   });
 }
@@ -84,14 +84,14 @@ interface ViewOfDecision {
   /** The entries are still there. */
   readonly isKept: boolean;
   /** null = not known. */
-  readonly hasHolds: boolean | null;
+  readonly hasTakeoverWaits: boolean | null;
 }
 
 function viewOf(entry: HistoryEntry | null): ViewOfDecision {
-  if (entry === null || entry.input === "") return { isKept: entry !== null, hasHolds: null };
+  if (entry === null || entry.input === "") return { isKept: entry !== null, hasTakeoverWaits: null };
   const { kind, holds = [], holdAbsentMs = 0 } = JSON.parse(entry.input) as ViewInput;
   const mayServe = holds.some(({ leaseMs, permitMs }) => leaseMs > 0 || permitMs > 0);
-  return { isKept: true, hasHolds: kind === "view" && (holdAbsentMs > 0 || mayServe) };
+  return { isKept: true, hasTakeoverWaits: kind === "view" && (holdAbsentMs > 0 || mayServe) };
 }
 
 interface Cause {

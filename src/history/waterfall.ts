@@ -30,7 +30,7 @@ export interface FailoverTraces {
   /** Entries with orders to the role; null = they are no longer kept. */
   readonly entries: readonly OrdersOfEntry[] | null;
   /** Whether nodes that were left out might still have been serving; null = not known. */
-  readonly hasHolds: boolean | null;
+  readonly hasTakeoverWaits: boolean | null;
 }
 
 /** The part of an entry that a waterfall needs. */
@@ -127,7 +127,7 @@ function answerAlone({ resource, wallTimeMs }: ClusterEvent): FailoverStep {
 
 /** Between the end of the old copy and the first order to start, somebody may have had to wait. */
 function waitBefore(
-  { decision, cause, entries, hasHolds }: FailoverTraces,
+  { decision, cause, entries, hasTakeoverWaits }: FailoverTraces,
   stops: readonly FailoverStep[],
   starts: readonly FailoverStep[],
 ): FailoverStep[] {
@@ -137,7 +137,7 @@ function waitBefore(
   const untilMs = starts[0]?.fromMs ?? null;
   const fromMs = Math.max(decision.wallTimeMs, ...stops.map((stop) => stop.untilMs ?? 0));
   if (untilMs === null || untilMs <= fromMs) return [];
-  return [{ what: isLoss && hasHolds === true ? "lease" : "wait", resource: null, fromMs, untilMs }];
+  return [{ what: isLoss && hasTakeoverWaits === true ? "lease" : "wait", resource: null, fromMs, untilMs }];
 }
 
 /** What several nodes remember of the same changes: of each, from the one that knows most of it. Oldest first. */

@@ -128,7 +128,7 @@ export function writeMembership(directory: string, configuration: ClusterConfigu
 export async function forgetOwnMembership(directory: string, onProblem: (text: string) => void): Promise<void> {
   const found = readCluster(directory);
   if (found?.host === undefined) throw new MusterError("MUSTER_NOT_MEMBER", { path: directory });
-  // The kernel's doors are loaded by those who need them alone.
+  // The kernel's bindings are loaded by those who need them alone.
   const { forgetNode } = await import("../service/directory/farewell.ts");
   await forgetNode(directory, found, found.host.node, onProblem);
 }

@@ -1,4 +1,4 @@
-import type { NodeAnswer } from "../client/questions.ts";
+import type { NodeAnswer } from "../client/queries.ts";
 import { readOwnCopy } from "../service/directory/own-copy.ts";
 import type { OwnCopy } from "../service/directory/own-copy.ts";
 import { askOthers } from "./known-addresses.ts";

@@ -70,7 +70,7 @@ declare module "fastify" {
   interface FastifyRequest {
     /** null = who asks may do everything: root on this machine, or who has the cluster's own token. */
     caller: Caller | null;
-    /** By what the caller is known; null = by the door. */
+    /** By what the caller is known; null = by the listener. */
     shown: Shown | null;
     /** null = it came from outside. */
     behind: Behind | null;

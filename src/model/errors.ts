@@ -55,7 +55,7 @@ export class MusterError extends Error {
     return next === undefined ? fillCommands(ErrorCatalogue[this.code].next, this.details) : String(next);
   }
 
-  /** What happened and what helps, where there is room for one text only. */
+  /** What happened and what helps, where there is space for one text only. */
   get sentences(): string {
     return `${/[.!?]$/.test(this.message) ? this.message : `${this.message}.`} ${this.next}`;
   }

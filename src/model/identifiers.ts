@@ -1,7 +1,9 @@
 /** Node number, 1 to 64. */
 export type NodeId = number;
 
-/** One life of a node's Cluster Service: a node that was left out of a view may come back only with a new one. */
+/**
+ * One incarnation of a node's Cluster Service: a node that was left out of a view may come back only with a new one.
+ */
 export interface Member {
   readonly node: NodeId;
   readonly incarnation: number;

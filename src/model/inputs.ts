@@ -76,7 +76,7 @@ export interface WitnessInput {
 }
 
 /**
- * The monitor of a dead service has closed the gate and ended everything: nobody needs to wait for that life
+ * The monitor of a dead service has closed the gate and ended everything: nobody needs to wait for that incarnation
  * (docs/safety.md, "The lease").
  */
 export interface ReleasedInput {

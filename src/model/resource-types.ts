@@ -10,7 +10,7 @@ import type { PropertyBag } from "./property-definition.ts";
 import type { ProtectionClass } from "./states.ts";
 
 /**
- * A type that comes with Muster, with its traits: what other rooms ask of a type instead of its name. Nodes of two
+ * A type that comes with Muster, with its traits: what other layers ask of a type instead of its name. Nodes of two
  * releases must decide alike, so a new trait that alters a decision needs a new functional level.
  */
 export interface BuiltInResourceType extends ResourceTypeRecord {

@@ -67,7 +67,7 @@ export class CallJournal {
 const READ_AND_WRITE = 3;
 const SHARED = 1;
 
-/** @returns null when the system has no room for it */
+/** @returns null when the system has no space for it */
 function mapped(descriptor: number): Buffer | null {
   const map = koffi.load(null).func("void *mmap(void *, size_t, int, int, int, long)");
   const length = SLOTS_MAX * SLOT_BYTES;

@@ -6,7 +6,7 @@ import type { SlotBatches } from "./lease-slots.ts";
 import { NftablesSocket } from "./nftables-batch.ts";
 import type { Nftables } from "./nftables.ts";
 
-/** So many fit into one message to the kernel, with room to spare. */
+/** So many fit into one message to the kernel, with space to spare. */
 const BATCH_ADDRESSES_MAX = 1_024;
 
 /**

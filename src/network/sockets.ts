@@ -107,7 +107,7 @@ export class KernelSocket {
   }
 
   /**
-   * @param address of the receiver; none = the kernel itself @throws SystemCallError, also when the kernel has no room
+   * @param address of the receiver; none = the kernel itself @throws SystemCallError, also when the kernel has no space
    *   at the moment
    */
   send(data: Uint8Array, address: Uint8Array = new Uint8Array(0)): void {

@@ -14,7 +14,7 @@ import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
 import type { Handled } from "./core-machine.ts";
 
-/** What one life of a node needs from the world. The service gives it the real one, the simulator a model. */
+/** What one incarnation of a node needs from the world. The service gives it the real one, the simulator a model. */
 
 /** What a copy of the cluster needs. */
 export interface ReplicaEnvironment<Result> {
@@ -100,7 +100,7 @@ export interface NodeEnvironment extends Pick<
     hold(untilMs: number | null): void;
     readonly isHeld: boolean;
   };
-  /** An earlier life has left its roles running until then (docs/safety.md, "On hold"); absent = it has not. */
+  /** An earlier incarnation has left its roles running until then (docs/safety.md, "On hold"); absent = it has not. */
   readonly heldUntilMs?: number;
   /** For whoever watches: what came of asking the witness. */
   onClaim?(outcome: ClaimOutcome): void;

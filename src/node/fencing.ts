@@ -8,11 +8,11 @@ export interface FenceSight {
    * another machine.
    */
   readonly isTrusted: boolean;
-  /** The life that stopped responding, and since when; null = it left in good order, or has returned. */
+  /** The incarnation that stopped responding, and since when; null = it left in good order, or has returned. */
   readonly lost: { readonly member: Member; readonly sinceMs: number } | null;
   /** The node says something, although it is not in the view. */
   readonly isHeard: boolean;
-  /** Other nodes wait for the hold of the lost life. */
+  /** Other nodes wait for the hold of the lost incarnation. */
   readonly isHeld: boolean;
   /** One node decides for all: the orderer of the view. */
   readonly isOrderer: boolean;

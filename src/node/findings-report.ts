@@ -20,7 +20,7 @@ const LOOK_MS = 1_000;
 const SETTLE_MS = 3_000;
 /** That nobody sees the witness is for the node to say that looks after it, every ten seconds. */
 const WITNESS_SETTLE_MS = 15_000;
-/** Until a new life has looked at everything, what the one before found still holds. */
+/** Until a new incarnation has looked at everything, what the one before found still holds. */
 const FIRST_MS = 10_000;
 
 interface Sighting {

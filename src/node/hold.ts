@@ -24,14 +24,14 @@ interface Way {
  */
 export class HoldFollower {
   readonly #way: Way;
-  /** Of the hold in force, in cluster time; null = there is none; NaN = this life has not looked yet. */
+  /** Of the hold in force, in cluster time; null = there is none; NaN = this incarnation has not looked yet. */
   #clusterUntilMs: number | null;
   /** Roles run until then whatever becomes of the lease; null = they need one. */
   #untilMs: number | null;
   /** The newest hold of which the others know that it is over here. */
   #told = 0;
 
-  /** @param untilMs of a hold that an earlier life has begun to follow; null = there is none */
+  /** @param untilMs of a hold that an earlier incarnation has begun to follow; null = there is none */
   constructor(untilMs: number | null, way: Way) {
     this.#untilMs = untilMs;
     this.#clusterUntilMs = untilMs === null ? null : Number.NaN;

@@ -61,7 +61,7 @@ export class Levels {
     if (!isOnlyBegun || status !== undefined || waits !== undefined) this.#way.submit(level);
   }
 
-  /** Nothing is left of a life of another node: no node needs to wait for it. @returns whether it is news */
+  /** Nothing is left of an incarnation of another node: no node needs to wait for it. @returns whether it is news */
   release(released: Member): boolean {
     if (!this.#releases.add(released, this.#way.nowMs())) return false;
     this.#submitReleases();

@@ -17,7 +17,7 @@ interface Way {
 export class MonitorOrders {
   readonly #node: NodeId;
   readonly #way: Way;
-  #heldStarts: Extract<MonitorOrder, { kind: "online" }>[] = [];
+  #deferredStarts: Extract<MonitorOrder, { kind: "online" }>[] = [];
   #permitUntilMs = 0;
 
   constructor(node: NodeId, way: Way) {
@@ -34,8 +34,8 @@ export class MonitorOrders {
     if (untilMs <= this.#permitUntilMs) return;
     this.#permitUntilMs = untilMs;
     this.#way.order({ kind: "permit", untilMs });
-    const held = this.#heldStarts;
-    this.#heldStarts = [];
+    const held = this.#deferredStarts;
+    this.#deferredStarts = [];
     for (const order of held) this.#way.order({ ...order, startBeforeMs: untilMs });
   }
 
@@ -46,14 +46,14 @@ export class MonitorOrders {
   }
 
   /** The view is over: what it ordered and was not begun is ordered again, or not. */
-  forgetHeldStarts(): void {
-    this.#heldStarts = [];
+  forgetDeferredStarts(): void {
+    this.#deferredStarts = [];
   }
 
   carryOut(effect: Effect): void {
     const { id, generation, resource, providers, groupName, reason, handover } = effect;
     if (effect.action !== "online") {
-      this.#heldStarts = this.#heldStarts.filter((order) => order.resource.id !== resource.id);
+      this.#deferredStarts = this.#deferredStarts.filter((order) => order.resource.id !== resource.id);
       this.#way.order({ kind: effect.action, effect: id, generation, resource: resource.id, reason });
       return;
     }
@@ -75,7 +75,7 @@ export class MonitorOrders {
       ...optional,
     } as const;
     if (this.#permitUntilMs > this.#way.nowMs()) this.#way.order(order);
-    else this.#heldStarts.push(order);
+    else this.#deferredStarts.push(order);
   }
 
   /** The monitor watches with the new poll intervals and health checks at once. */
@@ -102,7 +102,7 @@ export class MonitorOrders {
   #reportProviders(id: ResourceId): void {
     const news = providerNews(this.#way.state(), id, this.#node);
     if (news === null) return;
-    this.#heldStarts = this.#heldStarts.map((order) =>
+    this.#deferredStarts = this.#deferredStarts.map((order) =>
       order.resource.id === id ? { ...order, providers: news.providers } : order,
     );
     this.#way.order(news);

@@ -23,7 +23,7 @@ import { WitnessClaim } from "./witness-claim.ts";
 import { WitnessKeeper } from "./witness-keeper.ts";
 
 /**
- * One life (incarnation) of a node's Cluster Service, without any I/O of its own: feeds the
+ * One incarnation (incarnation) of a node's Cluster Service, without any I/O of its own: feeds the
  * replica, carries the core's effects to the monitor, reports levels back, answers commands.
  * The service runs it on the real world, the simulator on a model.
  */
@@ -283,8 +283,8 @@ export class ClusterNode {
   }
 
   /**
-   * Nothing is left of a life of another node: nobody needs to wait for it. Said until it is seen, because there may be
-   * no view now.
+   * Nothing is left of an incarnation of another node: nobody needs to wait for it. Said until it is seen, because
+   * there may be no view now.
    */
   onReleased(released: Member): void {
     if (!this.#levels.release(released)) return;
@@ -326,7 +326,7 @@ export class ClusterNode {
       this.#sendLevels();
       this.#submitQueued();
     } else {
-      this.#orders.forgetHeldStarts();
+      this.#orders.forgetDeferredStarts();
     }
   }
 
@@ -356,8 +356,8 @@ export class ClusterNode {
   }
 
   /**
-   * A life whose end is known holds nobody up: it was released, or a later one of its node has said that it runs
-   * nothing.
+   * An incarnation whose end is known holds nobody up: it was released, or a later one of its node has said that it
+   * runs nothing.
    */
   #tellLeaseOfReleases(input: CoreInput): void {
     const { lease } = this.#environment;

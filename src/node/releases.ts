@@ -10,7 +10,7 @@ const RELEASES_MAX = 256;
 export class Releases {
   readonly #self: number;
   readonly #untilMs = new Map<string, { readonly released: Member; readonly untilMs: number }>();
-  /** By node: the life whose end an entry of this view has told. Its monitor says it several times, to all. */
+  /** By node: the incarnation whose end an entry of this view has told. Its monitor says it several times, to all. */
   readonly #seen = new Map<number, number>();
 
   /** @param self the own node: of its lives nobody else knows more */

@@ -1,6 +1,6 @@
 /**
  * A full collection of garbage holds a process up for tens of milliseconds, and V8 makes one when the heap grows: in a
- * failover. So the heap has room for that (lean-process.ts), and is collected when nothing happens.
+ * failover. So the heap has space for that (lean-process.ts), and is collected when nothing happens.
  */
 
 const LOOK_MS = 20_000;

@@ -22,8 +22,8 @@ export interface ToolOptions {
 }
 
 /**
- * The doors for management tools: CIM-XML at /cimom, WS-Management at /wsman. They ask the API of the same server, as
- * whoever sent the request, so that there is one check of rights and one record of changes.
+ * The listeners for management tools: CIM-XML at /cimom, WS-Management at /wsman. They ask the API of the same server,
+ * as whoever sent the request, so that there is one check of rights and one record of changes.
  */
 export async function toolRoutes(server: ApiServer, options: ToolOptions): Promise<void> {
   const providerFor = providers(server, options);

@@ -30,7 +30,7 @@ export interface LinkView {
   readonly isConnected: boolean;
 }
 
-/** What the API may ask of the service of its node; there is no other door. */
+/** What the API may ask of the service of its node; there is no other entry point. */
 export interface ServiceFacade {
   readonly nodeName: string;
   readonly configuration: ClusterConfiguration;
@@ -53,7 +53,7 @@ export interface ServiceFacade {
   risks(): Risks | null;
   /**
    * For reading only, and only until the next turn of the event loop. @throws MusterError MUSTER_NO_QUORUM while the
-   * node is between two lives
+   * node is between two incarnations
    */
   state(): ClusterState;
   /** Resolves when this node is in a view, or when none is about to form: a change of the view takes a moment. */

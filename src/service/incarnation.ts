@@ -20,7 +20,7 @@ import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
 import { openOrder } from "./admission/secret-values.ts";
 import { MonitorWithFiles } from "./checkpoints/monitor-with-files.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
-import { createResourceFiles, filesOfLife } from "./checkpoints/setup.ts";
+import { createResourceFiles, incarnationFiles } from "./checkpoints/setup.ts";
 import { GREETING_MARK } from "./checks/peer-watch.ts";
 import { clusterPaths, initialWeights } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
@@ -33,7 +33,7 @@ import { createSubsystems } from "./subsystems.ts";
 import type { SubsystemOptions, Subsystems } from "./subsystems.ts";
 
 /** Everything that one incarnation of the service holds. */
-export interface Life {
+export interface Incarnation {
   readonly member: Member;
   readonly node: ClusterNode;
   readonly engine: Engine;
@@ -51,60 +51,68 @@ export interface Life {
   typesRegistered: boolean;
 }
 
-export interface LifeOptions extends SubsystemOptions {
+export interface IncarnationOptions extends SubsystemOptions {
   readonly configuration: ClusterConfiguration;
   readonly workingDirectory: string;
   /**
-   * A number above that of all lives before, even when the clock was set back; `known` is the highest in the database.
+   * A number above that of all incarnations before, even when the clock was set back; `known` is the highest in the
+   * database.
    */
   readonly nextIncarnation: (known: number) => number;
   readonly start?: "force" | "prevent";
-  /** What the life before has left running, because the cluster is on hold. */
+  /** What the incarnation before has left running, because the cluster is on hold. */
   readonly kept?: KeptRoles;
 }
 
-/** The roles of a life that is over, on a node that is on hold (docs/safety.md, "On hold"). */
+/** The roles of an incarnation that is over, on a node that is on hold (docs/safety.md, "On hold"). */
 export interface KeptRoles {
   readonly monitor: MonitorWithFiles;
   /** They run until then (CLOCK_MONOTONIC, ms). */
   readonly untilMs: number;
 }
 
-export interface LifeListener {
+export interface IncarnationListener {
   /** No order is passed on any more but permits. */
   isStopping(): boolean;
   /** Runs what a step may throw out of. */
   guarded(action: () => void): void;
-  onMessage(life: Life): void;
-  onFetch(life: Life, request: Uint8Array): Promise<Uint8Array>;
+  onMessage(incarnation: Incarnation): void;
+  onFetch(incarnation: Incarnation, request: Uint8Array): Promise<Uint8Array>;
   onEvents(events: readonly ClusterEvent[]): void;
-  onStatus(life: Life, status: LogStatus): void;
-  onEntry(life: Life, entry: LogEntry, handled: Handled, replayed: boolean): void;
-  onLeave(life: Life, cause: LeaveCause | "engine" | "lease", reason: string): void;
+  onStatus(incarnation: Incarnation, status: LogStatus): void;
+  onEntry(incarnation: Incarnation, entry: LogEntry, handled: Handled, replayed: boolean): void;
+  onLeave(incarnation: Incarnation, cause: LeaveCause | "engine" | "lease", reason: string): void;
 }
 
 const FETCH_TIMEOUT_MS = 30_000;
 
 /**
- * Starts one life of the Cluster Service on the real world: its copy of the database, its monitor, its engine.
+ * Starts one incarnation of the Cluster Service on the real world: its copy of the database, its monitor, its engine.
  *
  * @returns null when it had to leave while it joined @throws MusterError when this node cannot run as it is set up
  */
-export async function startLife(options: LifeOptions, listener: LifeListener): Promise<Life | null> {
+export async function startIncarnation(
+  options: IncarnationOptions,
+  listener: IncarnationListener,
+): Promise<Incarnation | null> {
   const opened = await openStore(options.directory, options.configuration, options.node.name);
   try {
-    return await runLife(options, listener, opened);
+    return await runIncarnation(options, listener, opened);
   } catch (error) {
-    // Its lock would keep out every later life of this process.
+    // Its lock would keep out every later incarnation of this process.
     await opened.database.close().catch(() => undefined);
     throw error;
   }
 }
 
-/** A life while it is made: each part may use those that are there by the time it is called. */
-type Beginning = { -readonly [Key in keyof Life]: Life[Key] };
+/** An incarnation while it is made: each part may use those that are there by the time it is called. */
+type Beginning = { -readonly [Key in keyof Incarnation]: Incarnation[Key] };
 
-async function runLife(options: LifeOptions, listener: LifeListener, opened: OpenedStore): Promise<Life | null> {
+async function runIncarnation(
+  options: IncarnationOptions,
+  listener: IncarnationListener,
+  opened: OpenedStore,
+): Promise<Incarnation | null> {
   const { engines, log, node: self } = options;
   const { database, durable } = opened;
   const member: Member = { node: self.id, incarnation: options.nextIncarnation(lastIncarnation(durable, self.id)) };
@@ -113,41 +121,44 @@ async function runLife(options: LifeOptions, listener: LifeListener, opened: Ope
     log(new MusterError("MUSTER_DATABASE_CORRUPT", { path, ...durable.damage }).message);
   }
   const heard: readonly Member[] = [member];
-  const life = { member, database, heard, over: false, typesRegistered: false } as Beginning;
-  life.files = createResourceFiles(options.directory, options.configuration, self, life);
-  life.monitor = createMonitor(options, life);
-  life.engine = engines.create(member);
-  life.lease = createLease(options, listener, life);
-  life.connections = new ConnectionWatch({ log, send: (datagram) => life.engine.datagram?.(datagram) });
-  life.node = createNode(options, listener, life, opened);
-  life.silence = new SilenceWatch(member.node, monotonicMs);
-  life.subsystems = createSubsystems(options, life, (reason) => listener.onLeave(life, "disk", reason));
+  const incarnation = { member, database, heard, over: false, typesRegistered: false } as Beginning;
+  incarnation.files = createResourceFiles(options.directory, options.configuration, self, incarnation);
+  incarnation.monitor = createMonitor(options, incarnation);
+  incarnation.engine = engines.create(member);
+  incarnation.lease = createLease(options, listener, incarnation);
+  incarnation.connections = new ConnectionWatch({ log, send: (datagram) => incarnation.engine.datagram?.(datagram) });
+  incarnation.node = createNode(options, listener, incarnation, opened);
+  incarnation.silence = new SilenceWatch(member.node, monotonicMs);
+  incarnation.subsystems = createSubsystems(options, incarnation, (reason) =>
+    listener.onLeave(incarnation, "disk", reason),
+  );
   let isReady = false;
   // The lease worker takes a main loop that it does not hear of for dead, also while it starts.
   const run = (): void => {
-    life.lease?.alive();
-    if (!isReady || life.over) return;
-    listener.guarded(() => life.node.tick());
-    life.subsystems.tick();
+    incarnation.lease?.alive();
+    if (!isReady || incarnation.over) return;
+    listener.guarded(() => incarnation.node.tick());
+    incarnation.subsystems.tick();
   };
-  life.loop = new ServiceLoop({
+  incarnation.loop = new ServiceLoop({
     stepMs: engines.loopMs,
-    restMs: () => life.node.restMs,
-    dueAtMs: () => life.node.dueAtMs,
+    restMs: () => incarnation.node.restMs,
+    dueAtMs: () => incarnation.node.dueAtMs,
     run,
   });
   try {
-    await startParts(options, listener, life);
+    await startParts(options, listener, incarnation);
   } catch (error) {
-    const hasLeft = life.over;
-    life.over = true;
-    life.loop.stop();
+    const hasLeft = incarnation.over;
+    incarnation.over = true;
+    incarnation.loop.stop();
     await Promise.allSettled([
-      life.engine.stop(),
-      options.kept === undefined && life.monitor.stop({ graceful: false, reason: "the service could not start" }),
-      life.lease?.close({ keep: options.kept !== undefined }),
-      life.subsystems.close(),
-      life.connections.close(),
+      incarnation.engine.stop(),
+      options.kept === undefined &&
+        incarnation.monitor.stop({ graceful: false, reason: "the service could not start" }),
+      incarnation.lease?.close({ keep: options.kept !== undefined }),
+      incarnation.subsystems.close(),
+      incarnation.connections.close(),
       database.close(),
     ]);
     // Whoever ended it has planned the next one.
@@ -155,74 +166,78 @@ async function runLife(options: LifeOptions, listener: LifeListener, opened: Ope
     throw error;
   }
   // It may have had to leave while it was joining.
-  if (life.over) return null;
+  if (incarnation.over) return null;
   isReady = true;
-  return life;
+  return incarnation;
 }
 
-function createMonitor(options: LifeOptions, life: Beginning): MonitorWithFiles {
+function createMonitor(options: IncarnationOptions, incarnation: Beginning): MonitorWithFiles {
   const { directory, configuration, node, workingDirectory, engines, kept } = options;
-  const files = filesOfLife(life.files, node.name, life);
+  const files = incarnationFiles(incarnation.files, node.name, incarnation);
   if (kept !== undefined) return kept.monitor.continueWith(files);
   const monitor = createMonitorHost({
     directory,
     clusterId: configuration.clusterId,
     clusterName: configuration.clusterName,
     node,
-    incarnation: life.member.incarnation,
+    incarnation: incarnation.member.incarnation,
     workingDirectory,
     resourceTypeDirectory: clusterPaths.resourceTypes(directory),
-    ...(engines.releaseOf === undefined ? {} : { release: engines.releaseOf(life.member) }),
-    ...(engines.createLease === undefined ? {} : { addresses: addressesOf(life) }),
+    ...(engines.releaseOf === undefined ? {} : { release: engines.releaseOf(incarnation.member) }),
+    ...(engines.createLease === undefined ? {} : { addresses: addressesOf(incarnation) }),
   });
   return new MonitorWithFiles(monitor, files);
 }
 
-function createLease({ engines, kept }: LifeOptions, listener: LifeListener, life: Beginning): LeaseHost | null {
+function createLease(
+  { engines, kept }: IncarnationOptions,
+  listener: IncarnationListener,
+  incarnation: Beginning,
+): LeaseHost | null {
   return (
-    engines.createLease?.(life.member, {
+    engines.createLease?.(incarnation.member, {
       ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
       onPermit: (untilMs) => {
-        if (!life.over) listener.guarded(() => life.node.onPermit(untilMs));
+        if (!incarnation.over) listener.guarded(() => incarnation.node.onPermit(untilMs));
       },
       onReleased: (released) => {
-        if (!life.over) listener.guarded(() => life.node.onReleased(released));
+        if (!incarnation.over) listener.guarded(() => incarnation.node.onReleased(released));
       },
-      onExit: (reason) => listener.onLeave(life, "lease", reason),
+      onExit: (reason) => listener.onLeave(incarnation, "lease", reason),
     }) ?? null
   );
 }
 
 function createNode(
-  options: LifeOptions,
-  listener: LifeListener,
-  life: Beginning,
+  options: IncarnationOptions,
+  listener: IncarnationListener,
+  incarnation: Beginning,
   { durable, store }: OpenedStore,
 ): ClusterNode {
   const { engines, configuration, start } = options;
   const log: LogOptions = {
     ...engines.times,
-    self: life.member,
+    self: incarnation.member,
     store,
     build,
-    diskLimitMs: () => clusterNumber(life.node.machine.state, "DiskTimeout"),
-    direct: life.engine.datagram !== undefined,
+    diskLimitMs: () => clusterNumber(incarnation.node.machine.state, "DiskTimeout"),
+    direct: incarnation.engine.datagram !== undefined,
     ...(start === undefined ? {} : { start }),
   };
-  return new ClusterNode(log, durable, initialWeights(configuration), environmentOf(options, listener, life));
+  return new ClusterNode(log, durable, initialWeights(configuration), environmentOf(options, listener, incarnation));
 }
 
 /** The real world, as the node sees it. */
 function environmentOf(
-  { engines, kept, secrets }: LifeOptions,
-  listener: LifeListener,
-  life: Beginning,
+  { engines, kept, secrets }: IncarnationOptions,
+  listener: IncarnationListener,
+  incarnation: Beginning,
 ): NodeEnvironment {
-  const { engine, monitor, database, lease } = life;
+  const { engine, monitor, database, lease } = incarnation;
   return {
     clock: () => ({ nowMs: monotonicMs(), wallTimeMs: Date.now() }),
     utcOffsetMinutes,
-    after: (delayMs, action) => void setTimeout(() => life.over || listener.guarded(action), delayMs),
+    after: (delayMs, action) => void setTimeout(() => incarnation.over || listener.guarded(action), delayMs),
     multicast: (payload) => engine.multicast(payload),
     ...(engine.datagram === undefined ? {} : { datagram: engine.datagram.bind(engine) }),
     fetch: (from, request, done) => {
@@ -232,7 +247,7 @@ function environmentOf(
     writeLazily: (write) => database.writeLazily(write),
     order: (order) => {
       if (!listener.isStopping() || order.kind === "permit")
-        monitor.send(openOrder(life.node.machine.state, secrets, order));
+        monitor.send(openOrder(incarnation.node.machine.state, secrets, order));
     },
     inventory: () => monitor.inventory(),
     ...(engines.heardThrough === undefined
@@ -244,66 +259,74 @@ function environmentOf(
     ...(engines.connectWitness === undefined ? {} : { connectWitness: engines.connectWitness }),
     ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
     adapters: engines.adapters ?? machineAdapters,
-    found: () => life.subsystems.findings(),
+    found: () => incarnation.subsystems.findings(),
     onEvents: (happened) => listener.onEvents(happened),
     onStatus: (status) => {
-      life.loop.stir();
-      listener.onStatus(life, status);
+      incarnation.loop.stir();
+      listener.onStatus(incarnation, status);
     },
-    onLeave: (cause, reason) => listener.onLeave(life, cause, reason),
+    onLeave: (cause, reason) => listener.onLeave(incarnation, cause, reason),
     onEntry: (entry, handled, replayed) => {
-      life.loop.stir();
-      listener.onEntry(life, entry, handled, replayed);
+      incarnation.loop.stir();
+      listener.onEntry(incarnation, entry, handled, replayed);
     },
   };
 }
 
 /** The engine last: with its first message the node is in the world. */
-async function startParts(options: LifeOptions, listener: LifeListener, life: Beginning): Promise<void> {
-  await life.lease?.start();
-  const monitored = monitorListener(options, listener, life);
-  if (options.kept === undefined) await life.monitor.start(monitored);
-  else life.monitor.continueFor(monitored, life.lease === null ? null : addressesOf(life));
-  await life.engine.start({
+async function startParts(
+  options: IncarnationOptions,
+  listener: IncarnationListener,
+  incarnation: Beginning,
+): Promise<void> {
+  await incarnation.lease?.start();
+  const monitored = monitorListener(options, listener, incarnation);
+  if (options.kept === undefined) await incarnation.monitor.start(monitored);
+  else incarnation.monitor.continueFor(monitored, incarnation.lease === null ? null : addressesOf(incarnation));
+  await incarnation.engine.start({
     onMembers: (members) => {
-      life.heard = members;
-      life.loop.stir();
-      if (!life.over) listener.guarded(() => life.node.onMembers(members));
+      incarnation.heard = members;
+      incarnation.loop.stir();
+      if (!incarnation.over) listener.guarded(() => incarnation.node.onMembers(members));
     },
     onMessage: (from, payload) => {
-      if (life.over) return;
-      life.silence.heard(from);
-      listener.guarded(() => life.node.onMessage(from, payload));
-      listener.onMessage(life);
+      if (incarnation.over) return;
+      incarnation.silence.heard(from);
+      listener.guarded(() => incarnation.node.onMessage(from, payload));
+      listener.onMessage(incarnation);
     },
     onDatagram: (from, payload) => {
-      if (life.over) return;
-      life.silence.heard(from);
+      if (incarnation.over) return;
+      incarnation.silence.heard(from);
       if (payload[0] === CONNECTIONS_MARK) {
-        if (from.node !== life.member.node) life.connections.heard(payload);
+        if (from.node !== incarnation.member.node) incarnation.connections.heard(payload);
         return;
       }
       if (payload[0] === GREETING_MARK)
-        return life.subsystems.peers?.greeted(from.node, payload, monotonicMs(), Date.now());
-      listener.guarded(() => life.node.replica.onDatagram(from, payload));
-      listener.onMessage(life);
+        return incarnation.subsystems.peers?.greeted(from.node, payload, monotonicMs(), Date.now());
+      listener.guarded(() => incarnation.node.replica.onDatagram(from, payload));
+      listener.onMessage(incarnation);
     },
-    onFetch: (_from, request) => listener.onFetch(life, request),
-    onLost: (reason) => listener.onLeave(life, "engine", reason),
+    onFetch: (_from, request) => listener.onFetch(incarnation, request),
+    onLost: (reason) => listener.onLeave(incarnation, "engine", reason),
   });
 }
 
-function monitorListener({ log }: LifeOptions, listener: LifeListener, life: Beginning): MonitorListener {
+function monitorListener(
+  { log }: IncarnationOptions,
+  listener: IncarnationListener,
+  incarnation: Beginning,
+): MonitorListener {
   return {
     onReport: (report) => {
-      if (!life.over && !listener.isStopping()) listener.guarded(() => life.node.onReport(report));
+      if (!incarnation.over && !listener.isStopping()) listener.guarded(() => incarnation.node.onReport(report));
     },
     onDied: (reason, loss) => {
       log(`a resource monitor died: ${reason}`);
-      if (life.over) return;
+      if (incarnation.over) return;
       // Before its resources are started again.
-      life.subsystems.separate.died(reason, loss);
-      listener.guarded(() => life.node.onMonitorDied(reason, loss.lost));
+      incarnation.subsystems.separate.died(reason, loss);
+      listener.guarded(() => incarnation.node.onMonitorDied(reason, loss.lost));
     },
   };
 }

@@ -2,46 +2,49 @@ import type { LeaveCause } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { isEmpty } from "./fencing/watchdog.ts";
-import { startLife } from "./incarnation.ts";
-import type { KeptRoles, Life, LifeListener, LifeOptions } from "./incarnation.ts";
+import { startIncarnation } from "./incarnation.ts";
+import type { KeptRoles, Incarnation, IncarnationListener, IncarnationOptions } from "./incarnation.ts";
 import { Rejoin, RETRY_DELAY_MS } from "./rejoin.ts";
 
-export interface LivesOptions extends Omit<LifeOptions, "node" | "nextIncarnation" | "kept"> {
+export interface IncarnationsOptions extends Omit<IncarnationOptions, "node" | "nextIncarnation" | "kept"> {
   /** @throws MusterError MUSTER_NODE_NOT_FOUND */
-  self(): LifeOptions["node"];
+  self(): IncarnationOptions["node"];
 }
 
-export interface LivesListener extends Pick<LifeListener, "onFetch" | "onEvents" | "onStatus" | "onEntry"> {
+export interface IncarnationsListener extends Pick<
+  IncarnationListener,
+  "onFetch" | "onEvents" | "onStatus" | "onEntry"
+> {
   /** This node is not in the cluster, and why. */
   onLeft(reason: string): void;
 }
 
 /**
- * The lives of a node's service: when one is over, everything it runs is ended, and after a pause a new incarnation
- * joins.
+ * The incarnations of a node's service: when one is over, everything it runs is ended, and after a pause a new
+ * incarnation joins.
  */
-export class Lives {
-  readonly #options: LivesOptions;
-  readonly #listener: LivesListener;
+export class Incarnations {
+  readonly #options: IncarnationsOptions;
+  readonly #listener: IncarnationsListener;
   readonly #rejoin = new Rejoin();
-  #current: Life | null = null;
+  #current: Incarnation | null = null;
   #lastIncarnation = 0;
   #begunAtMs = 0;
   /** Counts until this node has been in a view. */
-  #start: LifeOptions["start"];
+  #start: IncarnationOptions["start"];
   #stopping = false;
   #restart: NodeJS.Timeout | null = null;
   #flushPlanned = false;
-  /** Roles that run on between two lives, because the cluster is on hold. */
+  /** Roles that run on between two incarnations, because the cluster is on hold. */
   #kept: KeptRoles | null = null;
 
-  constructor(options: LivesOptions, listener: LivesListener) {
+  constructor(options: IncarnationsOptions, listener: IncarnationsListener) {
     this.#options = options;
     this.#listener = listener;
     this.#start = options.start;
   }
 
-  get current(): Life | null {
+  get current(): Incarnation | null {
     return this.#current;
   }
 
@@ -49,14 +52,14 @@ export class Lives {
   async begin(): Promise<void> {
     const { start: _, self, ...rest } = this.#options;
     const start = this.#start;
-    const options: LifeOptions = {
+    const options: IncarnationOptions = {
       ...rest,
       node: self(),
       nextIncarnation: (known) => (this.#lastIncarnation = Math.max(Date.now(), this.#lastIncarnation + 1, known + 1)),
       ...(start === undefined ? {} : { start }),
       ...(this.#kept === null ? {} : { kept: this.#kept }),
     };
-    const life = await startLife(options, {
+    const incarnation = await startIncarnation(options, {
       isStopping: () => this.#stopping,
       guarded: (action) => this.#guarded(action),
       onMessage: (one) => this.#flushSoon(one),
@@ -70,11 +73,11 @@ export class Lives {
       onEntry: (one, entry, handled, replayed) => this.#listener.onEntry(one, entry, handled, replayed),
       onLeave: (one, cause, reason) => void this.#leave(one, cause, reason),
     });
-    if (life === null) return;
+    if (incarnation === null) return;
     if (start === "force") this.#start = undefined;
     this.#kept = null;
     this.#begunAtMs = monotonicMs();
-    this.#current = life;
+    this.#current = incarnation;
   }
 
   /** This node could not join: it tries again after a pause. */
@@ -94,13 +97,13 @@ export class Lives {
     await this.#kept?.monitor.stop({ graceful: true, reason });
   }
 
-  async #leave(life: Life, cause: LeaveCause | "engine" | "lease", reason: string): Promise<void> {
-    if (life.over) return;
+  async #leave(incarnation: Incarnation, cause: LeaveCause | "engine" | "lease", reason: string): Promise<void> {
+    if (incarnation.over) return;
     this.#options.log(`left the cluster (${cause}): ${reason}`);
-    const livedMs = this.#current === life ? monotonicMs() - this.#begunAtMs : 0;
+    const livedMs = this.#current === incarnation ? monotonicMs() - this.#begunAtMs : 0;
     const pauseMs = this.#rejoin.after(cause, livedMs, monotonicMs());
     this.#listener.onLeft(reason);
-    await this.#end(life, false, reason);
+    await this.#end(incarnation, false, reason);
     if (this.#stopping) return;
     if (pauseMs !== null) this.#planRestart(pauseMs);
     else
@@ -118,34 +121,34 @@ export class Lives {
     }, delayMs);
   }
 
-  async #end(life: Life, graceful: boolean, reason: string): Promise<void> {
+  async #end(incarnation: Incarnation, graceful: boolean, reason: string): Promise<void> {
     const { log, engines } = this.#options;
-    if (this.#current === life) this.#current = null;
-    const untilMs = graceful ? null : life.node.heldUntilMs;
+    if (this.#current === incarnation) this.#current = null;
+    const untilMs = graceful ? null : incarnation.node.heldUntilMs;
     if (!graceful) {
-      life.over = true;
-      life.node.end();
+      incarnation.over = true;
+      incarnation.node.end();
     }
     const keep = untilMs !== null;
-    this.#kept = keep ? { monitor: life.monitor, untilMs } : null;
-    const hasStopped = !keep && (await this.#stopMonitor(life, graceful, reason));
-    life.over = true;
-    life.node.end();
-    life.loop.stop();
+    this.#kept = keep ? { monitor: incarnation.monitor, untilMs } : null;
+    const hasStopped = !keep && (await this.#stopMonitor(incarnation, graceful, reason));
+    incarnation.over = true;
+    incarnation.node.end();
+    incarnation.loop.stop();
     // A service that was stopped leaves no trace in the packet filter, unless a role did.
     const remove = graceful && hasStopped && engines.isAddressLeft?.() === false;
-    await life.subsystems.close();
-    await life.connections.close();
-    await life.lease
-      ?.close({ remove, isEmpty: isEmpty(life.monitor), keep })
+    await incarnation.subsystems.close();
+    await incarnation.connections.close();
+    await incarnation.lease
+      ?.close({ remove, isEmpty: isEmpty(incarnation.monitor), keep })
       .catch((error: unknown) => log(`the lease did not end: ${String(error)}`));
-    await life.engine.stop().catch(() => {});
-    await life.database.close().catch((error: unknown) => log(`the database did not close: ${String(error)}`));
+    await incarnation.engine.stop().catch(() => {});
+    await incarnation.database.close().catch((error: unknown) => log(`the database did not close: ${String(error)}`));
   }
 
-  async #stopMonitor(life: Life, graceful: boolean, reason: string): Promise<boolean> {
+  async #stopMonitor(incarnation: Incarnation, graceful: boolean, reason: string): Promise<boolean> {
     try {
-      await life.monitor.stop({ graceful, reason });
+      await incarnation.monitor.stop({ graceful, reason });
       return true;
     } catch (error) {
       this.#options.log(`the monitor did not stop: ${String(error)}`);
@@ -164,12 +167,12 @@ export class Lives {
   }
 
   /** One flush for all messages that came together. */
-  #flushSoon(life: Life): void {
-    if (this.#flushPlanned || !life.node.replica.hasUnsent) return;
+  #flushSoon(incarnation: Incarnation): void {
+    if (this.#flushPlanned || !incarnation.node.replica.hasUnsent) return;
     this.#flushPlanned = true;
     queueMicrotask(() => {
       this.#flushPlanned = false;
-      if (!life.over) life.node.flush();
+      if (!incarnation.over) incarnation.node.flush();
     });
   }
 }

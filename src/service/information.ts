@@ -9,14 +9,14 @@ import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import type { LinkView } from "./facade.ts";
-import type { Life } from "./incarnation.ts";
+import type { Incarnation } from "./incarnation.ts";
 
 /** Facts of one node that are not part of the replicated state. */
 
 export function informationOf(
   nodeName: string,
   clusterId: string,
-  { node, monitor, subsystems, lease }: Life,
+  { node, monitor, subsystems, lease }: Incarnation,
 ): NodeInformation {
   const { replica, permitUntilMs, machine } = node;
   return {

@@ -50,6 +50,6 @@ export async function untilEmpty(service: ServiceFacade, hurried: () => boolean)
     )
       await sleepMs(LOOK_MS);
   } catch {
-    // It is between two lives: nothing of it runs.
+    // It is between two incarnations: nothing of it runs.
   }
 }

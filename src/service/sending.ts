@@ -2,7 +2,7 @@ import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import { clampTimerMs, monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
-import type { Life } from "./incarnation.ts";
+import type { Incarnation } from "./incarnation.ts";
 import type { ViewWatch } from "./view-watch.ts";
 
 /** An entry of the log; larger things are several commands. */
@@ -23,7 +23,7 @@ interface Waiting {
  * @throws MusterError the refusal; MUSTER_NO_QUORUM when nothing was sent, MUSTER_TIMEOUT when it may still take effect
  */
 export async function sendCommand(
-  { node }: Life,
+  { node }: Incarnation,
   command: Command,
   { timeoutMs, view, reason }: Waiting,
 ): Promise<CommandOutcome> {
@@ -54,7 +54,7 @@ export async function sendCommand(
 }
 
 /** Resolves when the state is at least as new as the cluster was at the call. @throws MusterError MUSTER_NO_QUORUM */
-export async function readAfterNow(current: () => Life, { timeoutMs, view, reason }: Waiting): Promise<void> {
+export async function readAfterNow(current: () => Incarnation, { timeoutMs, view, reason }: Waiting): Promise<void> {
   const askedAtMs = monotonicMs();
   const deadlineMs = askedAtMs + timeoutMs;
   for (;;) {

@@ -8,7 +8,7 @@ import type { MonitorLoss } from "../monitor/contract.ts";
 import type { ClusterNode } from "../node/node.ts";
 
 /** Writes down what happened to this node. */
-export type TellOwn = (name: OwnEventName, text: string, next: string | null) => void;
+export type ReportOwnEvent = (name: OwnEventName, text: string, next: string | null) => void;
 
 const LOOK_MS = 600_000;
 /** A resource that worked for that long in a monitor of its own may share one again. */
@@ -20,22 +20,26 @@ const NAMES_MAX = 5;
  * policy). That stands in its properties, where administrators see it and can undo it.
  */
 export class SeparateMonitors {
-  readonly #life: { readonly member: Member; readonly node: ClusterNode };
+  readonly #incarnation: { readonly member: Member; readonly node: ClusterNode };
   readonly #nodeName: string;
-  readonly #tell: TellOwn;
+  readonly #report: ReportOwnEvent;
   #lookAtMs = 0;
 
-  constructor(life: { readonly member: Member; readonly node: ClusterNode }, nodeName: string, tell: TellOwn) {
-    this.#life = life;
+  constructor(
+    incarnation: { readonly member: Member; readonly node: ClusterNode },
+    nodeName: string,
+    report: ReportOwnEvent,
+  ) {
+    this.#incarnation = incarnation;
     this.#nodeName = nodeName;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   died(reason: string, { lost, blamed }: MonitorLoss): void {
     const ran = lost.slice(0, NAMES_MAX).map(({ resource }) => `'${this.#nameOf(resource)}'`);
     const more = lost.length > NAMES_MAX ? ` and ${lost.length - NAMES_MAX} more` : "";
     const what = lost.length === 0 ? "It ran nothing." : `What it ran has ended, too: ${ran.join(", ")}${more}.`;
-    this.#tell(
+    this.#report(
       "MonitorDied",
       `A resource monitor of ${this.#nodeName} ended (${reason}) and is started again. ${what}`,
       null,
@@ -43,7 +47,7 @@ export class SeparateMonitors {
     for (const { resource, what: call } of blamed) {
       const name = this.#nameOf(resource);
       this.#set(resource, SeparateMonitor.AfterCrash);
-      this.#tell(
+      this.#report(
         "MonitorSeparated",
         `Resource '${name}' gets a resource monitor of its own, because ${call} ended the one that it shared.`,
         `muster resource set ${quoteWord(name)} SeparateMonitor=0`,
@@ -55,20 +59,20 @@ export class SeparateMonitors {
   tick(nowMs: number): void {
     if (nowMs < this.#lookAtMs) return;
     this.#lookAtMs = nowMs + LOOK_MS;
-    const { member, node } = this.#life;
+    const { member, node } = this.#incarnation;
     for (const resource of steadyOnes(node.machine.state, member, node.clusterNowMs()))
       this.#set(resource, SeparateMonitor.Shared);
   }
 
   #set(resource: ResourceId, value: number): void {
-    this.#life.node.command(
+    this.#incarnation.node.command(
       { verb: "resource.set", resource, properties: { SeparateMonitor: value } },
       () => undefined,
     );
   }
 
   #nameOf(resource: ResourceId): string {
-    return this.#life.node.machine.state.tables.resources.get(resource)?.name ?? resource;
+    return this.#incarnation.node.machine.state.tables.resources.get(resource)?.name ?? resource;
   }
 }
 

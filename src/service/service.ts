@@ -1,5 +1,5 @@
 import { dryRun, whatIf } from "../core/index.ts";
-import type { ClusterState, Finding, StepResult } from "../core/index.ts";
+import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
@@ -32,11 +32,11 @@ import { DatabaseWatch } from "./events/database-watch.ts";
 import { ServiceHistory } from "./events/history.ts";
 import { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
-import type { Life } from "./incarnation.ts";
-import { Lives } from "./incarnations.ts";
+import type { Incarnation } from "./incarnation.ts";
+import { Incarnations } from "./incarnations.ts";
 import { linksOf, rolesEnding, whyWaiting } from "./information.ts";
 import { Joining } from "./peers/joining.ts";
-import { NodeQuestions } from "./rpc-handlers.ts";
+import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UserTypes } from "./user-types.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
@@ -48,8 +48,8 @@ export interface ServiceOptions {
   /** Where roles run that name no directory. */
   readonly workingDirectory: string;
   /**
-   * How it starts (Windows: forced start): "force" = its first life forms alone, "prevent" = it only joins, until it
-   * has been in a view.
+   * How it starts (Windows: forced start): "force" = its first incarnation forms alone, "prevent" = it only joins,
+   * until it has been in a view.
    */
   readonly start?: "force" | "prevent";
   readonly log: (line: string) => void;
@@ -72,11 +72,11 @@ export class ClusterService implements ServiceFacade {
   readonly agents: AgentTypes;
   readonly alerts: AlertSender;
   readonly #engines: EngineSource;
-  readonly #lives: Lives;
+  readonly #incarnations: Incarnations;
   readonly secrets: Secrets;
   readonly #types: UserTypes;
-  readonly #questions: NodeQuestions;
-  readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#lives.current));
+  readonly #rpc: RpcHandlers;
+  readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#incarnations.current));
   readonly #batches = new JoinedBatches((batch, timeoutMs) => this.#send(batch, timeoutMs));
   #status: ServiceStatus = { phase: "starting", reason: "the service is starting" };
   #evicted = false;
@@ -97,22 +97,22 @@ export class ClusterService implements ServiceFacade {
       command: (command) => this.command(command, JOIN_TIMEOUT_MS),
       tokenMs: () => configuration.host?.tokenMs ?? 0,
     });
-    this.#questions = new NodeQuestions({
+    this.#rpc = new RpcHandlers({
       nodeName: options.node,
       directory,
       configuration,
       secrets: this.secrets,
-      life: () => this.#lives.current,
+      incarnation: () => this.#incarnations.current,
       types: () => this.#types,
       history: () => this.history,
       alerts: () => this.alerts,
     });
-    const questions = this.#questions;
+    const rpc = this.#rpc;
     const self = (): ReturnType<typeof selfIn> => selfIn(configuration, options.node);
-    const state = (): ClusterState | null => this.#lives.current?.node.machine.state ?? null;
-    this.agents = new AgentTypes(() => this.state(), questions, options.node);
+    const state = (): ClusterState | null => this.#incarnations.current?.node.machine.state ?? null;
+    this.agents = new AgentTypes(() => this.state(), rpc, options.node);
     this.history = new ServiceHistory({
-      questions,
+      rpc,
       path: clusterPaths.history(directory, options.node),
       self,
       state,
@@ -121,9 +121,9 @@ export class ClusterService implements ServiceFacade {
     });
     this.alerts = this.#createAlerts(self, state);
     const isShared = configuration.host === undefined;
-    this.output = new OutputOfNodes({ questions, directory, node: options.node, isShared });
+    this.output = new OutputOfNodes({ rpc, directory, node: options.node, isShared });
     this.#types = new UserTypes(this, log);
-    this.#lives = new Lives(
+    this.#incarnations = new Incarnations(
       {
         directory,
         configuration,
@@ -134,14 +134,14 @@ export class ClusterService implements ServiceFacade {
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,
-        tell: (name, text, next) => this.history.events.own(name, text, { next }),
+        report: (name, text, next) => this.history.events.own(name, text, { next }),
         ...(start === undefined ? {} : { start }),
       },
       {
-        onFetch: (life, request) => this.#questions.answer(life, request),
+        onFetch: (incarnation, request) => this.#rpc.answer(incarnation, request),
         onEvents: (happened) => this.#onEvents(happened),
-        onStatus: (life, status) => this.#onStatus(life, status),
-        onEntry: (life, entry, handled, replayed) => this.#onEntry(life, entry, handled, replayed),
+        onStatus: (incarnation, status) => this.#onStatus(incarnation, status),
+        onEntry: (incarnation, entry, handled, replayed) => this.#onEntry(incarnation, entry, handled, replayed),
         onLeft: (reason) => this.#setStatus({ phase: "left", reason }),
       },
     );
@@ -151,7 +151,7 @@ export class ClusterService implements ServiceFacade {
     return new AlertSender({
       self,
       state,
-      questions: this.#questions,
+      rpc: this.#rpc,
       cluster: this.configuration.clusterName,
       isActive: () => this.#status.phase === "active",
       known: (query) => this.history.events.known(query),
@@ -161,20 +161,20 @@ export class ClusterService implements ServiceFacade {
     });
   }
 
-  // ---- lives ---------------------------------------------------------------
+  // ---- incarnations --------------------------------------------------------
 
-  /** Starts the first life. @throws MusterError when this node cannot run as it is set up */
+  /** Starts the first incarnation. @throws MusterError when this node cannot run as it is set up */
   async start(): Promise<void> {
     await this.history.open();
     await this.history.own.started();
     try {
       await this.#engines.start();
-      await this.#lives.begin();
+      await this.#incarnations.begin();
     } catch (error) {
       const { code, message } = MusterError.from(error);
       // While the nodes of a cluster get a new version one after the other: it joins when the others have the same.
       if (code === "MUSTER_VERSION_MISMATCH" && this.configuration.host !== undefined)
-        return this.#lives.retry(message);
+        return this.#incarnations.retry(message);
       await this.#engines.stop();
       await this.history.close();
       throw error;
@@ -185,49 +185,49 @@ export class ClusterService implements ServiceFacade {
   async stop(reason: string): Promise<void> {
     this.history.own.stopping(reason);
     await this.alerts.stop();
-    await this.#lives.stop(reason);
+    await this.#incarnations.stop(reason);
     await this.#engines.stop();
     await this.history.close();
   }
 
   // ---- what happens --------------------------------------------------------
 
-  #onEntry(life: Life, entry: LogEntry, handled: Handled, replayed: boolean): void {
+  #onEntry(incarnation: Incarnation, entry: LogEntry, handled: Handled, replayed: boolean): void {
     const { input, result } = handled;
     this.#watch.onEntry(entry, result);
-    this.changes.onEntry(entry, life.node.machine.state, replayed);
-    this.history.onEntry(entry, handled, life.node.machine.state, replayed);
-    if (input.kind === "weights") this.#tellEngines(life);
-    this.#followConfiguration(life, result);
+    this.changes.onEntry(entry, incarnation.node.machine.state, replayed);
+    this.history.onEntry(entry, handled, incarnation.node.machine.state, replayed);
+    if (input.kind === "weights") this.#tellEngines(incarnation);
+    this.#followConfiguration(incarnation, result);
   }
 
   /** The engine is told of changes of the nodes; a node that was evicted goes when its roles have left. */
-  #followConfiguration(life: Life, result: StepResult): void {
-    const { state } = life.node.machine;
+  #followConfiguration(incarnation: Incarnation, result: StepResult): void {
+    const { state } = incarnation.node.machine;
     if (result.changes.some((change) => change.table === "resources")) this.#engines.followAddresses?.(state);
     if (this.#engines.onState === undefined || !result.changes.some((change) => change.table === "nodes")) return;
-    this.#tellEngines(life);
-    if (state.tables.nodes.get(String(life.member.node)) === undefined && !this.#evicted) {
+    this.#tellEngines(incarnation);
+    if (state.tables.nodes.get(String(incarnation.member.node)) === undefined && !this.#evicted) {
       this.#evicted = true;
       this.#options.log("this node was evicted from the cluster");
       this.#options.onEvicted?.();
     }
   }
 
-  #tellEngines(life: Life): void {
-    const { status } = life.node.replica;
-    if (status.phase === "active") this.#engines.onState?.(life.node.machine.state, status.members);
+  #tellEngines(incarnation: Incarnation): void {
+    const { status } = incarnation.node.replica;
+    if (status.phase === "active") this.#engines.onState?.(incarnation.node.machine.state, status.members);
   }
 
-  #onStatus(life: Life, status: LogStatus): void {
-    const nameOf = (id: number): string => this.#nameOf(life, id);
+  #onStatus(incarnation: Incarnation, status: LogStatus): void {
+    const nameOf = (id: number): string => this.#nameOf(incarnation, id);
     this.#engines.onStatus?.(status);
-    this.history.own.missed(life, status, nameOf);
+    this.history.own.missed(incarnation, status, nameOf);
     if (status.phase === "active") {
-      this.#watch.onView(status.epoch, life.node.replica.committed);
-      this.#tellEngines(life);
-      this.#engines.followAddresses?.(life.node.machine.state);
-      this.#registerTypesOnce(life);
+      this.#watch.onView(status.epoch, incarnation.node.replica.committed);
+      this.#tellEngines(incarnation);
+      this.#engines.followAddresses?.(incarnation.node.machine.state);
+      this.#registerTypesOnce(incarnation);
       this.#setStatus({
         phase: "active",
         epoch: status.epoch,
@@ -238,22 +238,22 @@ export class ClusterService implements ServiceFacade {
     else this.#setStatus({ phase: "forming", reason: status.reason });
   }
 
-  #nameOf(life: Life, id: number): string {
-    return nameOfNode(life.node.machine.state, this.configuration, id);
+  #nameOf(incarnation: Incarnation, id: number): string {
+    return nameOfNode(incarnation.node.machine.state, this.configuration, id);
   }
 
-  #registerTypesOnce(life: Life): void {
-    if (life.typesRegistered) return;
-    life.typesRegistered = true;
+  #registerTypesOnce(incarnation: Incarnation): void {
+    if (incarnation.typesRegistered) return;
+    incarnation.typesRegistered = true;
     this.#types
-      .register(life.node.replica.isOrderer)
+      .register(incarnation.node.replica.isOrderer)
       .catch((error: unknown) => this.#options.log(`resource types: ${String(error)}`));
   }
 
   #setStatus(status: ServiceStatus): void {
     this.#status = status;
-    const life = this.#lives.current;
-    this.history.own.onStatus(status, () => (life === null ? [] : rolesEnding(life)));
+    const incarnation = this.#incarnations.current;
+    this.history.own.onStatus(status, () => (incarnation === null ? [] : rolesEnding(incarnation)));
     this.#view.onStatus(status);
     this.#notify();
   }
@@ -287,18 +287,18 @@ export class ClusterService implements ServiceFacade {
   }
 
   findings(): readonly NodeFinding[] {
-    return this.#lives.current?.subsystems.findings() ?? [];
+    return this.#incarnations.current?.subsystems.findings() ?? [];
   }
 
   risks(): Risks | null {
-    return this.#lives.current?.subsystems.losses.risks ?? null;
+    return this.#incarnations.current?.subsystems.losses.risks ?? null;
   }
 
   state(): ClusterState {
-    const life = this.#current();
-    const { state } = life.node.machine;
-    state.lookedAtMs = life.node.clusterNowMs();
-    state.sight = this.#status.phase === "active" ? null : sightOf(life, this.#view.lostForMs);
+    const incarnation = this.#current();
+    const { state } = incarnation.node.machine;
+    state.lookedAtMs = incarnation.node.clusterNowMs();
+    state.sight = this.#status.phase === "active" ? null : sightOf(incarnation, this.#view.lostForMs);
     return state;
   }
 
@@ -360,37 +360,39 @@ export class ClusterService implements ServiceFacade {
   #refuseNowhere(command: Command, isValid = true): Promise<void> | null {
     const proposed = proposedBy(this.state(), command);
     if (proposed === null || (!isValid && dryRun(this.state(), command).error !== null)) return null;
-    return refuseNowhere(proposed, (node, examination) => this.#questions.ask<Finding>(node, "examine", examination));
+    return refuseNowhere(proposed, (node, examination) =>
+      this.#rpc.ask<ExaminationResult>(node, "examine", examination),
+    );
   }
 
   async lease(): Promise<LeaseView | null> {
-    const life = this.#current();
-    return life.lease === null
+    const incarnation = this.#current();
+    return incarnation.lease === null
       ? null
-      : leaseView(this.nodeName, await life.lease.status(), (id) => this.#nameOf(life, id));
+      : leaseView(this.nodeName, await incarnation.lease.status(), (id) => this.#nameOf(incarnation, id));
   }
 
   links(): readonly LinkView[] | null {
-    const life = this.#lives.current;
-    return life === null ? null : linksOf(this.#engines, (id) => this.#nameOf(life, id));
+    const incarnation = this.#incarnations.current;
+    return incarnation === null ? null : linksOf(this.#engines, (id) => this.#nameOf(incarnation, id));
   }
 
   cutUnder(tokenMs: number): CutView {
     return cutUnder(leaseParameters({ tokenMs: this.configuration.host?.tokenMs ?? tokenMs }), tokenMs);
   }
 
-  readonly information: ServiceFacade["information"] = (node) => this.#questions.ask(node, "information");
+  readonly information: ServiceFacade["information"] = (node) => this.#rpc.ask(node, "information");
 
-  readonly loadTypes: ServiceFacade["loadTypes"] = (node) => this.#questions.ask(node, "types");
+  readonly loadTypes: ServiceFacade["loadTypes"] = (node) => this.#rpc.ask(node, "types");
 
-  readonly crash: ServiceFacade["crash"] = (node) => this.#questions.ask(node, "crash");
+  readonly crash: ServiceFacade["crash"] = (node) => this.#rpc.ask(node, "crash");
 
-  readonly fixUnits: ServiceFacade["fixUnits"] = (node, request) => this.#questions.ask(node, "fixUnits", request);
+  readonly fixUnits: ServiceFacade["fixUnits"] = (node, request) => this.#rpc.ask(node, "fixUnits", request);
 
-  #current(): Life {
-    const life = this.#lives.current;
-    if (life === null) throw new MusterError("MUSTER_NO_QUORUM", { reason: this.#reason() });
-    return life;
+  #current(): Incarnation {
+    const incarnation = this.#incarnations.current;
+    if (incarnation === null) throw new MusterError("MUSTER_NO_QUORUM", { reason: this.#reason() });
+    return incarnation;
   }
 
   #reason(): string {

@@ -25,7 +25,7 @@ import { Fencing } from "./fencing/fencing.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
 import { askNode } from "./peers/rpc.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
-import type { TellOwn } from "./separate-monitors.ts";
+import type { ReportOwnEvent } from "./separate-monitors.ts";
 
 /** A part of the service that lives as long as one incarnation. Times are monotonic milliseconds. */
 interface Subsystem {
@@ -46,7 +46,7 @@ export interface SubsystemOptions {
   readonly types: () => NodeTypes | null;
   readonly alerts: Pick<AlertSender, "problem" | "next">;
   readonly log: (line: string) => void;
-  readonly tell: TellOwn;
+  readonly report: ReportOwnEvent;
 }
 
 /** What subsystems need of their incarnation. */
@@ -68,21 +68,21 @@ export type Subsystems = ReturnType<typeof createSubsystems>;
  *
  * @param onDiskDead this node must leave the cluster
  */
-export function createSubsystems(options: SubsystemOptions, life: Parts, onDiskDead: (reason: string) => void) {
+export function createSubsystems(options: SubsystemOptions, incarnation: Parts, onDiskDead: (reason: string) => void) {
   const { node: self, engines, secrets, alerts, log } = options;
-  const { node, lease } = life;
+  const { node, lease } = incarnation;
   const isActive = (): boolean => node.replica.status.phase === "active";
-  const disk = lease === null ? null : watchDisk(options, life, onDiskDead);
-  const peers = engines.ports === undefined ? null : watchPeers(options, life, engines.ports);
+  const disk = lease === null ? null : watchDisk(options, incarnation, onDiskDead);
+  const peers = engines.ports === undefined ? null : watchPeers(options, incarnation, engines.ports);
   const losses = new LossWatch(() => (isActive() ? node.machine.state : null), log);
   const units = new UnitWatch({ self, state: () => node.machine.state });
-  const separate = new SeparateMonitors(life, self.name, options.tell);
+  const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const certificate = new CertificateWatch();
   const list: readonly (Subsystem | null)[] = [
-    watchWitness(options, life),
+    watchWitness(options, incarnation),
     disk,
-    lease && createFencing(options, life),
-    lease && watchLease(options, life, lease),
+    lease && createFencing(options, incarnation),
+    lease && watchLease(options, incarnation, lease),
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
     // All nodes have the same certificate, so only the orderer reports it.
@@ -92,7 +92,7 @@ export function createSubsystems(options: SubsystemOptions, life: Parts, onDiskD
     peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
     separate,
     { tick: () => losses.tick(monotonicMs) },
-    { tick: (nowMs) => isActive() && life.files.tick(nowMs) },
+    { tick: (nowMs) => isActive() && incarnation.files.tick(nowMs) },
   ];
   return {
     disk,
@@ -108,30 +108,38 @@ export function createSubsystems(options: SubsystemOptions, life: Parts, onDiskD
 
 function watchLease(
   { directory, node: self, engines, log }: SubsystemOptions,
-  life: Parts,
+  incarnation: Parts,
   lease: LeaseHost,
 ): Subsystem {
   const watchdog = new WatchdogFollower(self.id, clusterPaths.watchdog(directory), log);
   return {
-    tick: () => watchdog.tick(life),
+    tick: () => watchdog.tick(incarnation),
     findings: (nowMs) => [
       ...finding("watchdog", watchdogProblem(self.name, lease.watchdog), `muster node show ${self.name}`),
-      ...leaseFindings(self.name, lease, engines.isRealTime ?? null, life.node.machine.state.nodeIds().length, nowMs),
+      ...leaseFindings(
+        self.name,
+        lease,
+        engines.isRealTime ?? null,
+        incarnation.node.machine.state.nodeIds().length,
+        nowMs,
+      ),
     ],
   };
 }
 
-function watchDisk(options: SubsystemOptions, life: Parts, onDead: (reason: string) => void): DiskWatch {
+function watchDisk(options: SubsystemOptions, incarnation: Parts, onDead: (reason: string) => void): DiskWatch {
   return new DiskWatch({
     node: options.node.name,
     path: clusterPaths.diskCheck(options.directory, options.node.name),
-    limitMs: () => clusterNumber(life.node.machine.state, "DiskTimeout"),
+    limitMs: () => clusterNumber(incarnation.node.machine.state, "DiskTimeout"),
     others: async () => {
-      const { status } = life.node.replica;
-      const others = status.phase === "active" ? status.members.filter(({ node }) => node !== life.member.node) : [];
+      const { status } = incarnation.node.replica;
+      const others =
+        status.phase === "active" ? status.members.filter(({ node }) => node !== incarnation.member.node) : [];
       return Promise.all(
         others.map(
-          async (member) => (await askNode<NodeInformation>(life.engine, member, "information"))?.diskWaitsMs ?? null,
+          async (member) =>
+            (await askNode<NodeInformation>(incarnation.engine, member, "information"))?.diskWaitsMs ?? null,
         ),
       );
     },
@@ -139,14 +147,14 @@ function watchDisk(options: SubsystemOptions, life: Parts, onDead: (reason: stri
   });
 }
 
-function createFencing({ engines, log }: SubsystemOptions, life: Parts): Fencing {
+function createFencing({ engines, log }: SubsystemOptions, incarnation: Parts): Fencing {
   return new Fencing({
-    self: life.member.node,
-    state: () => life.node.machine.state,
-    status: () => life.node.replica.status,
+    self: incarnation.member.node,
+    state: () => incarnation.node.machine.state,
+    status: () => incarnation.node.replica.status,
     hears: (node) => engines.hears?.(node) ?? false,
     onOff: (member) => {
-      if (!life.over) life.node.onReleased(member);
+      if (!incarnation.over) incarnation.node.onReleased(member);
     },
     log,
     nowMs: monotonicMs,

@@ -2,7 +2,7 @@ import type { Sight } from "../core/index.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import type { ServiceStatus } from "./facade.ts";
-import type { Life } from "./incarnation.ts";
+import type { Incarnation } from "./incarnation.ts";
 
 /** Reading waits no longer, however long a silent node is waited for. */
 const READING_WAITS_MAX_MS = 2_000;
@@ -54,12 +54,12 @@ export class ViewWatch {
 }
 
 /** How long the cluster waits for a silent node now. */
-export function detectionMs({ times }: EngineSource, life: Life | null): number {
-  return (times.timesUnder?.(life?.node.replica.weights ?? []) ?? times).detectionMs;
+export function detectionMs({ times }: EngineSource, incarnation: Incarnation | null): number {
+  return (times.timesUnder?.(incarnation?.node.replica.weights ?? []) ?? times).detectionMs;
 }
 
 /** What a node without a view knows by itself. */
-export function sightOf({ member, node, monitor, heard }: Life, lostForMs: number | null): Sight {
+export function sightOf({ member, node, monitor, heard }: Incarnation, lostForMs: number | null): Sight {
   return {
     self: member.node,
     lostForMs,

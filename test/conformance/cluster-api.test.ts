@@ -6,7 +6,7 @@ import { functions } from "../../scripts/cluster-api/functions.ts";
 import { createApi } from "../../src/api/server.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { ClusterClient } from "../../src/client/cluster-client.ts";
-import { questions } from "../../src/client/questions.ts";
+import { queries } from "../../src/client/queries.ts";
 import type { Declaration } from "../../src/model/commands/declaration.ts";
 import { commands } from "../../src/model/commands/index.ts";
 import { namedCommands } from "../../src/model/commands/words.ts";
@@ -35,7 +35,7 @@ function exists(here: string): boolean {
     case "run":
       return (namedCommands.get(name)?.declaration.api ?? null) !== null;
     case "ask":
-      return name in questions;
+      return name in queries;
     case "send":
       return name in commands && (commands[name as keyof typeof commands] as Declaration).api !== null;
     case "call":

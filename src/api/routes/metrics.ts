@@ -34,7 +34,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
     async (_request, reply) => {
       const { configuration, nodeName } = facade;
       const isLeased = configuration.host !== undefined;
-      // A node between two lives has no lease and no state; that it has none is what is to be seen.
+      // A node between two incarnations has no lease and no state; that it has none is what is to be seen.
       const lease = isLeased ? await facade.lease().catch(() => null) : null;
       const { status } = facade;
       const view = status.phase === "active" ? viewOf(facade) : null;

@@ -1,6 +1,6 @@
 import * as Type from "typebox";
 import type { Static } from "typebox";
-import type { ClusterAnswer } from "../../client/questions.ts";
+import type { ClusterAnswer } from "../../client/queries.ts";
 import { choice, component, number, orNull, ref, text } from "../../http/schemas.ts";
 import { healthLevels } from "../../model/health.ts";
 import type { ClusterView, HoldView } from "../../model/views.ts";

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import type { ClusterAnswer } from "../../client/questions.ts";
+import type { ClusterAnswer } from "../../client/queries.ts";
 import { wordOf } from "../../model/commands/property-words.ts";
 import { cutText } from "../../model/heartbeat.ts";
 import { clusterProperties } from "../../model/properties.ts";

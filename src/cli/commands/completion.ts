@@ -1,7 +1,7 @@
 import { Argument } from "commander";
 import type { Command as Program, Option } from "commander";
-import { questions } from "../../client/questions.ts";
-import type { QuestionName } from "../../client/questions.ts";
+import { queries } from "../../client/queries.ts";
+import type { QueryName } from "../../client/queries.ts";
 import { bagsOf, namedCommands } from "../../model/commands/words.ts";
 import { commonProperties } from "../../model/properties.ts";
 import { completionScripts } from "../completion-scripts.ts";
@@ -127,7 +127,7 @@ function argumentsOf(command: Program, path: readonly string[], plain: number): 
 }
 
 async function namesOf(nouns: readonly string[]): Promise<string[]> {
-  const asked = nouns.map((noun) => `${noun} list`).filter((question) => question in questions) as QuestionName[];
+  const asked = nouns.map((noun) => `${noun} list`).filter((question) => question in queries) as QueryName[];
   const client = await connect({});
   const limit = { timeoutMs: NAMES_LIMIT_MS };
   const lists = await Promise.all(asked.map((question) => client.ask(question, undefined, limit)));

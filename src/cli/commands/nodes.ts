@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import type { NodeAnswer } from "../../client/questions.ts";
+import type { NodeAnswer } from "../../client/queries.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";

@@ -1,4 +1,4 @@
-import type { ClusterAnswer } from "../../client/questions.ts";
+import type { ClusterAnswer } from "../../client/queries.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
@@ -8,7 +8,7 @@ import { stateWord, whereIs } from "../where.ts";
 import { cell, span } from "./cells.ts";
 import type { Line, Tone } from "./cells.ts";
 
-/** What `muster top` shows, from what it knows: worst first, as many lines as there is room for. */
+/** What `muster top` shows, from what it knows: worst first, as many lines as there is space for. */
 
 export interface Known {
   readonly cluster: ClusterAnswer;
@@ -75,9 +75,9 @@ export function picture(known: Known | null, look: Look, { columns, rows }: Size
   const taken = top.length + worries.length + nodes.length + eventsLeast + HEADINGS;
   const roles = roleLines(known.roles, look, columns, Math.max(1, rows - taken));
   const upper = [...top, ...worries, ...nodes, ...roles, [span("  LAST EVENTS", "strong")]];
-  const room = Math.max(0, rows - upper.length - 1);
-  const events = room === 0 ? [] : known.events.slice(-room).map(eventLine);
-  const free = Array.from({ length: room - events.length }, () => []);
+  const space = Math.max(0, rows - upper.length - 1);
+  const events = space === 0 ? [] : known.events.slice(-space).map(eventLine);
+  const free = Array.from({ length: space - events.length }, () => []);
   return [...upper, ...events, ...free, footer(look)].slice(0, rows);
 }
 

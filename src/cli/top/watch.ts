@@ -1,6 +1,6 @@
 import { ClusterClient } from "../../client/cluster-client.ts";
 import type { Endpoint } from "../../client/endpoint.ts";
-import type { ClusterAnswer } from "../../client/questions.ts";
+import type { ClusterAnswer } from "../../client/queries.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";

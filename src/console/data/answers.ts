@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ReadonlySignal, Signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import type { AnswerOf, QuestionName } from "../../client/questions.ts";
+import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { ChangeObject } from "../../model/changes.ts";
 import { ask, Refusal } from "./api.ts";
 import { onChanges } from "./live.ts";
@@ -28,7 +28,7 @@ const TOGETHER_MS = 150;
  * return quorum.value.value === null ? <Waiting of={quorum.value} /> : …;
  * ```
  */
-export function useAnswer<Name extends QuestionName>(
+export function useAnswer<Name extends QueryName>(
   question: Name,
   about = "",
   objects: readonly ChangeObject[] = [],

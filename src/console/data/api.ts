@@ -1,5 +1,5 @@
-import { questions } from "../../client/questions.ts";
-import type { AnswerOf, QuestionName } from "../../client/questions.ts";
+import { queries } from "../../client/queries.ts";
+import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { requestOf } from "../../model/commands/request.ts";
 import type { ErrorBody } from "../../model/errors.ts";
@@ -81,10 +81,10 @@ async function open(method: Method, path: string, options: Options): Promise<Res
 }
 
 /** @param about the name of what the question is about; none for a list. @throws Refusal */
-export function ask<Name extends QuestionName>(question: Name, about = ""): Promise<AnswerOf<Name>> {
+export function ask<Name extends QueryName>(question: Name, about = ""): Promise<AnswerOf<Name>> {
   return call(
     "GET",
-    questions[question].path.replace(/:\w+/, () => encodeURIComponent(about)),
+    queries[question].path.replace(/:\w+/, () => encodeURIComponent(about)),
   );
 }
 

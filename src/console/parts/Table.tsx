@@ -9,7 +9,7 @@ export interface Column<Row> {
   readonly value: (row: Row) => string | number;
   /** What is shown; default: the value. */
   readonly cell?: (row: Row) => ComponentChildren;
-  /** Phones have no room for it. */
+  /** Phones have no space for it. */
   readonly isMinor?: boolean;
   /** It has buttons, and nothing to sort by. */
   readonly isAction?: boolean;

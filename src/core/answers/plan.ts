@@ -267,7 +267,7 @@ class Rehearsal {
       return;
     }
     this.#stopped = false;
-    // Who had to stop comes back with a new life: what it ran has ended.
+    // Who had to stop comes back with a new incarnation: what it ran has ended.
     if (wasStopped) this.#there = present.map((member) => this.#newLife(member.node));
     this.#changeView(how === "witness");
   }

@@ -4,9 +4,9 @@ import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import { GroupType } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/words.ts";
-import { balanceRegularly, mayBalance } from "../roles/balancing.ts";
 import { endCopy } from "../roles/leftovers.ts";
 import { forgetPlacement } from "../roles/placing.ts";
+import { rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { askForStart } from "../roles/start-order.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
@@ -49,7 +49,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
     sayChanged(context, group.name, `Role '${group.name}' was created.`);
     context.setGroup(group.id, {});
     context.touched.add(group.id);
-    if (mayBalance(group)) balanceRegularly(context);
+    if (mayBalance(group)) rebalanceRegularly(context);
     return null;
   };
 }
@@ -138,7 +138,7 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
     context.touched.add(group.id);
     // Its rules, weight or priority may have been what kept others waiting.
     context.touchWaiting();
-    if (mayBalance(group) && !mayBalance(before)) balanceRegularly(context);
+    if (mayBalance(group) && !mayBalance(before)) rebalanceRegularly(context);
     return null;
   };
 }

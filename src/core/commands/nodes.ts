@@ -7,9 +7,9 @@ import { machinesOf } from "../networks/links.ts";
 import { checkAddresses } from "../networks/node-addresses.ts";
 import { bringBackDrained, drain, retryDrains } from "../nodes/drain.ts";
 import { endQuarantine, forgetQuarantine } from "../nodes/quarantine.ts";
-import { balance, balanceRegularly, mayBalance } from "../roles/balancing.ts";
 import { nodeAvailable } from "../roles/failback.ts";
 import { giveAwayWhatIsLost } from "../roles/on-hold.ts";
+import { balance, rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, findGroup, findNode, mergeProperties } from "../state/resolve.ts";
@@ -235,7 +235,7 @@ function setCluster({ state }: Configuring, command: CommandOf<"cluster.set">): 
   return (context) => {
     sayChanged(context, null, `The cluster '${before.name}' was changed.${renamed(before.name, name)}`);
     context.touchWaiting();
-    balanceRegularly(context);
+    rebalanceRegularly(context);
     return null;
   };
 }

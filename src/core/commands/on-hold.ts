@@ -7,9 +7,9 @@ import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { expectHoldEnd } from "../inputs/on-hold.ts";
 import { retryDrains } from "../nodes/drain.ts";
-import { balanceRegularly } from "../roles/balancing.ts";
 import { failBackWhenOnline } from "../roles/failback.ts";
 import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsUnderWay, startAgain } from "../roles/on-hold.ts";
+import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { awayOnHold, clusterHold, overEverywhereMs, roleOnHold } from "../state/on-hold.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
@@ -96,7 +96,7 @@ function releaseCluster({ state }: Configuring, command: CommandOf<"cluster.rele
       failBackWhenOnline(context, group);
     }
     retryDrains(context, context.entry);
-    balanceRegularly(context);
+    rebalanceRegularly(context);
     return sayWhoIsMissing(context);
   };
 }

@@ -3,24 +3,24 @@ import type { DueInput } from "../../model/inputs.ts";
 import type { StepContext } from "../context/context.ts";
 import { recordWhenDue } from "../context/recording.ts";
 import { quarantineOver } from "../nodes/quarantine.ts";
-import { balancingDue } from "../roles/balancing.ts";
 import { failBackDue } from "../roles/failback.ts";
 import { leaveMissingAdapter } from "../roles/failed-adapter.ts";
 import { attemptDue } from "../roles/failure.ts";
 import { endOwnerWait } from "../roles/owner-wait.ts";
+import { rebalancingDue } from "../roles/rebalancing.ts";
 import type { DeadlineKind } from "../state/deadlines.ts";
 import { ONLY } from "../state/state.ts";
 import { interfaceSettled } from "./connectivity.ts";
 import { holdEndDue } from "./on-hold.ts";
-import { holdDue } from "./released.ts";
+import { takeoverWaitDue } from "./released.ts";
 import { openWhenAllReported } from "./view.ts";
 
 /** What reacts to a deadline of each kind. */
 const reactions: Readonly<Record<DeadlineKind, (context: StepContext, id: string) => void>> = {
-  balancing: balancingDue,
+  balancing: rebalancingDue,
   failback: failBackDue,
   group: lookAtGroup,
-  hold: holdDue,
+  hold: takeoverWaitDue,
   holdEnd: holdEndDue,
   interface: interfaceSettled,
   owner: ownerWaitDue,

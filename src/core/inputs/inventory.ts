@@ -5,13 +5,13 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { bringBackDrained, retryDrains } from "../nodes/drain.ts";
-import { balanceAfterArrival } from "../roles/balancing.ts";
 import { endStray } from "../roles/copies.ts";
 import { nodeAvailable } from "../roles/failback.ts";
 import { failResource } from "../roles/failure.ts";
 import { copiesOn, endCopyAgain } from "../roles/leftovers.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { endedWithPermit } from "../roles/permit-end.ts";
+import { rebalanceAfterArrival } from "../roles/rebalancing.ts";
 import { noteStatus } from "../roles/reported-status.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
@@ -71,7 +71,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
   if (!wasKnown && wasOpen) {
     nodeAvailable(context, node);
     if (clusterNumber(context.state, "FailbackAfterRestart") === 1) bringBackDrained(context, node, context.entry);
-    balanceAfterArrival(context);
+    rebalanceAfterArrival(context);
   }
   if (!wasKnown) {
     touchWaitingGroups(context);

@@ -52,8 +52,11 @@ export function noteHoldOver(context: StepContext, input: InventoryInput): void 
   if (hold !== undefined && hold.unheard !== null && input.holdOver === hold.number) account(context, input.from.node);
 }
 
-/** All of a life has ended, as its monitor or a fence agent says: that of a node that went away while on hold, too. */
-export function noteEndOfLife(context: StepContext, node: NodeId, incarnation: number): void {
+/**
+ * All of an incarnation has ended, as its monitor or a fence agent says: that of a node that went away while on hold,
+ * too.
+ */
+export function noteEndOfIncarnation(context: StepContext, node: NodeId, incarnation: number): void {
   const away = context.state.tables.away.get(String(node));
   if (away === undefined || away.incarnation > incarnation || context.node(node).state !== "Down") return;
   account(context, node);

@@ -2,24 +2,30 @@ import type { NodeId, GroupId } from "../../model/identifiers.ts";
 import type { ViewInput, ReleasedInput } from "../../model/inputs.ts";
 import type { StepContext } from "../context/context.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
-import type { HoldRow } from "../state/records.ts";
-import { noteEndOfLife } from "./on-hold.ts";
+import type { TakeoverWaitRow } from "../state/records.ts";
+import { noteEndOfIncarnation } from "./on-hold.ts";
 
-/** What ACTIVE tells of those who are not in the view; a hold that runs already ends no sooner for it. */
-export function noteHolds(context: StepContext, input: ViewInput): void {
+/** What ACTIVE tells of those who are not in the view; a takeover wait that runs already ends no sooner for it. */
+export function noteTakeoverWaits(context: StepContext, input: ViewInput): void {
   const { tables } = context.state;
   const present = new Set(input.members.map((member) => member.node));
   for (const { node, incarnation, leaseMs, permitMs } of input.holds ?? [])
-    hold(context, node, incarnation, leaseMs, permitMs);
+    addTakeoverWait(context, node, incarnation, leaseMs, permitMs);
   const { holdAbsentMs, holdAbsentPermitMs = holdAbsentMs } = input;
   if (holdAbsentMs !== undefined)
     for (const id of context.state.nodeIds())
-      if (!present.has(id)) hold(context, id, null, holdAbsentMs, holdAbsentPermitMs ?? holdAbsentMs);
+      if (!present.has(id)) addTakeoverWait(context, id, null, holdAbsentMs, holdAbsentPermitMs ?? holdAbsentMs);
   // What was seen to run in an earlier epoch may have been given to somebody else since.
   for (const group of tables.holdFree.keys()) tables.holdFree.remove(group);
 }
 
-function hold(context: StepContext, node: NodeId, incarnation: number | null, leaseMs: number, permitMs: number): void {
+function addTakeoverWait(
+  context: StepContext,
+  node: NodeId,
+  incarnation: number | null,
+  leaseMs: number,
+  permitMs: number,
+): void {
   const { holds } = context.state.tables;
   const key = `${node}.${incarnation ?? "*"}`;
   const known = holds.get(key);
@@ -30,34 +36,38 @@ function hold(context: StepContext, node: NodeId, incarnation: number | null, le
   if (row.nextMs !== null || known !== undefined) holds.put(key, { ...row, nextMs: row.nextMs ?? context.now });
 }
 
-function withNext(context: StepContext, row: HoldRow): HoldRow {
+function withNext(context: StepContext, row: TakeoverWaitRow): TakeoverWaitRow {
   const ahead = [row.leaseUntilMs, row.permitUntilMs].filter((at) => at > context.now);
   return { ...row, nextMs: ahead.length === 0 ? null : Math.min(...ahead) };
 }
 
-/** A deadline of a hold has passed. */
-export function holdDue(context: StepContext, key: string): void {
+/** A deadline of a takeover wait has passed. */
+export function takeoverWaitDue(context: StepContext, key: string): void {
   const { holds } = context.state.tables;
   const row = holds.get(key);
   if (row === undefined) return;
   const next = withNext(context, row);
   if (next.nextMs === null) holds.remove(key);
   else holds.put(key, next);
-  lookAtHeld(context);
+  resumeWaitingRoles(context);
 }
 
-/** The monitor of a dead service has ended everything: nobody needs to wait for that life, or an earlier one. */
+/** The monitor of a dead service has ended everything: nobody needs to wait for that incarnation, or an earlier one. */
 export function reactToReleased(context: StepContext, { released }: ReleasedInput): void {
-  noteEndOfLife(context, released.node, released.incarnation);
-  endHolds(context, released.node, (incarnation) => incarnation !== null && incarnation <= released.incarnation);
+  noteEndOfIncarnation(context, released.node, released.incarnation);
+  cancelTakeoverWaits(
+    context,
+    released.node,
+    (incarnation) => incarnation !== null && incarnation <= released.incarnation,
+  );
 }
 
-/** A later life that joined has ended what earlier ones left, and runs nothing itself. */
-export function cleanInventory(context: StepContext, node: NodeId, life: number): void {
-  endHolds(context, node, (incarnation) => incarnation === null || incarnation < life);
+/** A later incarnation that joined has ended what earlier ones left, and runs nothing itself. */
+export function cleanInventory(context: StepContext, node: NodeId, joined: number): void {
+  cancelTakeoverWaits(context, node, (incarnation) => incarnation === null || incarnation < joined);
 }
 
-function endHolds(context: StepContext, node: NodeId, ends: (incarnation: number | null) => boolean): void {
+function cancelTakeoverWaits(context: StepContext, node: NodeId, ends: (incarnation: number | null) => boolean): void {
   const { holds } = context.state.tables;
   if (holds.size === 0) return;
   let ended = false;
@@ -67,10 +77,10 @@ function endHolds(context: StepContext, node: NodeId, ends: (incarnation: number
     holds.remove(key);
     ended = true;
   }
-  if (ended) lookAtHeld(context);
+  if (ended) resumeWaitingRoles(context);
 }
 
-function lookAtHeld(context: StepContext): void {
+function resumeWaitingRoles(context: StepContext): void {
   const { held, holdFree, holds } = context.state.tables;
   for (const group of held.keys()) {
     context.touched.add(group);

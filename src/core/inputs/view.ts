@@ -6,11 +6,11 @@ import type { Divergence } from "../../model/version.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { noteArrival, noteDeparture, restoreQuarantines } from "../nodes/quarantine.ts";
-import { balanceRegularly } from "../roles/balancing.ts";
 import { copiesLost } from "../roles/leftovers.ts";
 import { targetLost } from "../roles/moving.ts";
 import { ownerGone, ownerLostOrHeld, ownerUnheard } from "../roles/on-hold.ts";
 import { awaitRestart, beginOwnerWaits, restartWaitMs } from "../roles/owner-wait.ts";
+import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { closeAtColdStart } from "../roles/start-order.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { clusterHold, mayRunOn, roleOnHold } from "../state/on-hold.ts";
@@ -20,7 +20,7 @@ import { lookAtNetworksAgain } from "./connectivity.ts";
 import { forgetFindings } from "./findings.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
 import { noteQuorum } from "./quorum.ts";
-import { noteHolds } from "./released.ts";
+import { noteTakeoverWaits } from "./released.ts";
 
 /** The membership change is an input: in its own step every node computes the same new owners. */
 export function reactToView(context: StepContext, input: ViewInput): void {
@@ -38,7 +38,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     expectHoldEnd(context);
   }
   noteQuorum(context, input);
-  noteHolds(context, input);
+  noteTakeoverWaits(context, input);
   context.state.tables.view.put(ONLY, {
     epoch: context.stamp.epoch,
     members,
@@ -53,10 +53,10 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     const row = context.node(id);
     const present = incarnations.has(id) || learners.includes(id);
     const incarnation = incarnations.get(id) ?? null;
-    // A learner may be known by its number alone; its life shows when it becomes a member.
-    const sameLife =
+    // A learner may be known by its number alone; its incarnation shows when it becomes a member.
+    const sameIncarnation =
       row.state !== "Down" && (row.incarnation === incarnation || row.incarnation === null || incarnation === null);
-    if (row.state !== "Down" && !(present && sameLife)) {
+    if (row.state !== "Down" && !(present && sameIncarnation)) {
       const why = present
         ? `the Cluster Service of ${context.nodeName(id)} was restarted`
         : `${context.nodeName(id)} is down`;
@@ -68,7 +68,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
       lost.push({ id, why, cause: event, hasLeft: graceful });
       if (!graceful) noteDeparture(context, id, event);
     }
-    if (present) nodePresent(context, id, incarnation, learners.includes(id), sameLife, cause);
+    if (present) nodePresent(context, id, incarnation, learners.includes(id), sameIncarnation, cause);
   }
 
   // All states of nodes are settled before the first group is placed.
@@ -170,19 +170,19 @@ function nodePresent(
   id: NodeId,
   incarnation: number | null,
   learner: boolean,
-  sameLife: boolean,
+  sameIncarnation: boolean,
   cause: EventId,
 ): void {
   const row = context.node(id);
   const state = learner ? "Joining" : "Up";
-  if (sameLife && row.state === state && row.incarnation === incarnation) return;
+  if (sameIncarnation && row.state === state && row.incarnation === incarnation) return;
   const text = learner
     ? `${context.nodeName(id)} is joining and is catching up.`
     : `${context.nodeName(id)} joined the active view.`;
   context.setNode(id, {
     state,
     incarnation,
-    inventoryKnown: sameLife && row.inventoryKnown,
+    inventoryKnown: sameIncarnation && row.inventoryKnown,
     reason: context.reason("joined", text),
   });
   if (learner) return;
@@ -207,7 +207,7 @@ export function openWhenAllReported(context: StepContext): void {
   if (silent.length > 0 && !expired) return;
   context.state.tables.view.put(ONLY, { ...view, open: true, inventoryDeadlineMs: null });
   beginOwnerWaits(context);
-  balanceRegularly(context);
+  rebalanceRegularly(context);
   for (const id of context.state.tables.groups.keys()) {
     const group = context.state.tables.groups.get(id);
     if (group !== undefined) closeAtColdStart(context, group);

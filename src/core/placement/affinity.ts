@@ -191,7 +191,7 @@ class Affinity implements AffinityView {
 /** Every node on which the role serves, still runs, or will be in a moment. */
 function occupied(context: StepContext, id: GroupId): NodeId[] {
   const { owner, movingTo } = context.group(id);
-  // What makes room is still there, but nobody starts before it has gone.
+  // What frees capacity is still there, but nobody starts before it has gone.
   if (context.state.tables.preempted.has(id)) return [];
   if (owner === null || (!wantsAnything(context.state, id) && !runs(context, id))) return [];
   const nodes = movingTo === null || movingTo === owner ? [owner] : [owner, movingTo];
@@ -200,8 +200,8 @@ function occupied(context: StepContext, id: GroupId): NodeId[] {
 
 /**
  * The node that a role gives to those that must be with it. One that is about to lose its roles (down, paused,
- * quarantined) gives nothing, nor does a role that makes room: the first role that leaves it chooses, and the others
- * follow.
+ * quarantined) gives nothing, nor does a role that frees capacity: the first role that leaves it chooses, and the
+ * others follow.
  */
 export function anchor(context: StepContext, id: GroupId): NodeId | null {
   const { owner, movingTo } = context.group(id);

@@ -22,7 +22,7 @@ export interface Puzzle {
   readonly pieces: readonly Piece[];
   readonly ties: readonly Tie[];
   /** By node; absent = no limit. */
-  readonly room: ReadonlyMap<NodeId, number>;
+  readonly capacityLeft: ReadonlyMap<NodeId, number>;
   domainOf(node: NodeId): string;
 }
 
@@ -40,7 +40,7 @@ class Search {
   readonly #puzzle: Puzzle;
   readonly #steps: Steps;
   readonly #tiesOf: readonly (readonly Tie[])[];
-  readonly #room: Map<NodeId, number>;
+  readonly #capacityLeft: Map<NodeId, number>;
   readonly #places: (NodeId | null)[];
 
   constructor(puzzle: Puzzle, steps: Steps) {
@@ -49,7 +49,7 @@ class Search {
     this.#tiesOf = puzzle.pieces.map((_piece, position) =>
       puzzle.ties.filter(({ between }) => between.includes(position)),
     );
-    this.#room = new Map(puzzle.room);
+    this.#capacityLeft = new Map(puzzle.capacityLeft);
     this.#places = puzzle.pieces.map(() => null);
   }
 
@@ -71,11 +71,11 @@ class Search {
     const { weight } = this.#puzzle.pieces[position]!;
     for (const node of nodes) {
       if (this.#steps.left <= 0) return false;
-      const room = this.#room.get(node);
+      const capacityLeft = this.#capacityLeft.get(node);
       this.#places[position] = node;
-      if (room !== undefined) this.#room.set(node, room - weight);
+      if (capacityLeft !== undefined) this.#capacityLeft.set(node, capacityLeft - weight);
       if (this.#place(left - 1)) return true;
-      if (room !== undefined) this.#room.set(node, room);
+      if (capacityLeft !== undefined) this.#capacityLeft.set(node, capacityLeft);
       this.#places[position] = null;
     }
     return false;
@@ -83,7 +83,7 @@ class Search {
 
   #fits(position: number, node: NodeId): boolean {
     this.#steps.left--;
-    if ((this.#room.get(node) ?? Infinity) < this.#puzzle.pieces[position]!.weight) return false;
+    if ((this.#capacityLeft.get(node) ?? Infinity) < this.#puzzle.pieces[position]!.weight) return false;
     return this.#tiesOf[position]!.every(({ between: [one, other], type }) => {
       const place = this.#places[one === position ? other : one];
       if (place === null || place === undefined) return true;

@@ -20,7 +20,7 @@ export function weightOf(group: GroupRecord | undefined): number {
   return Number(ownPropertyOf(groupProperties, group?.properties ?? {}, "GroupWeight") ?? 1);
 }
 
-/** null = it has room for everything. */
+/** null = it has capacity for everything. */
 function capacityOf(state: ClusterState, node: NodeId): number | null {
   const capacity = Number(
     ownPropertyOf(nodeProperties, state.tables.nodes.get(String(node))?.properties ?? {}, "NodeCapacity") ?? UNSET,
@@ -83,26 +83,26 @@ function loadWithout(context: StepContext, party: readonly GroupRecord[], node: 
 }
 
 /** What the node still has for these roles; null = no limit. */
-function roomOn(context: StepContext, node: NodeId, party: readonly GroupRecord[]): number | null {
+function freeCapacityOn(context: StepContext, node: NodeId, party: readonly GroupRecord[]): number | null {
   const capacity = capacityOf(context.state, node);
   return capacity === null ? null : capacity - loadWithout(context, party, node);
 }
 
 /** What each node that has a limit still has for these roles. */
-export function roomsFor(context: StepContext, party: readonly GroupRecord[]): Map<NodeId, number> {
-  const rooms = new Map<NodeId, number>();
+export function freeCapacitiesFor(context: StepContext, party: readonly GroupRecord[]): Map<NodeId, number> {
+  const capacities = new Map<NodeId, number>();
   for (const node of context.state.nodeIds()) {
     const capacity = capacityOf(context.state, node);
-    if (capacity !== null) rooms.set(node, capacity - loadOf(context, node));
+    if (capacity !== null) capacities.set(node, capacity - loadOf(context, node));
   }
   for (const group of party) {
     const { weight, nodes } = ownLoad(context, group);
     for (const node of new Set(nodes)) {
-      const room = node === null ? undefined : rooms.get(node);
-      if (room !== undefined) rooms.set(node!, room + weight);
+      const capacityLeft = node === null ? undefined : capacities.get(node);
+      if (capacityLeft !== undefined) capacities.set(node!, capacityLeft + weight);
     }
   }
-  return rooms;
+  return capacities;
 }
 
 export function weightOfAll(party: readonly GroupRecord[]): number {
@@ -110,14 +110,14 @@ export function weightOfAll(party: readonly GroupRecord[]): number {
 }
 
 /** How much would have to go for the roles to fit together; 0 or less = they fit. */
-export function lackingRoom(context: StepContext, party: readonly GroupRecord[], node: NodeId): number {
-  const room = capacityMatters(context.state) ? roomOn(context, node, party) : null;
-  return room === null ? 0 : weightOfAll(party) - room;
+export function lackingCapacity(context: StepContext, party: readonly GroupRecord[], node: NodeId): number {
+  const capacityLeft = capacityMatters(context.state) ? freeCapacityOn(context, node, party) : null;
+  return capacityLeft === null ? 0 : weightOfAll(party) - capacityLeft;
 }
 
 /** The end of a sentence "node X …"; null = the roles fit together. */
-export function roomProblem(context: StepContext, party: readonly GroupRecord[], node: NodeId): string | null {
-  if (lackingRoom(context, party, node) <= 0) return null;
+export function capacityProblem(context: StepContext, party: readonly GroupRecord[], node: NodeId): string | null {
+  if (lackingCapacity(context, party, node) <= 0) return null;
   const used = `${loadWithout(context, party, node)} of ${capacityOf(context.state, node)}`;
   const [whom, needs] = party.length === 1 ? ["it", "it needs"] : [quoted(party.map(({ name }) => name)), "they need"];
   return `does not have room for ${whom} (${needs} ${weightOfAll(party)}, and ${used} are in use)`;

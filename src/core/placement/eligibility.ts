@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { roomProblem } from "./capacity.ts";
+import { capacityProblem } from "./capacity.ts";
 import { canLeaveWith, companyOf } from "./company.ts";
 import { ownObstacle, partyWith, whyNotNow } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
@@ -43,8 +43,8 @@ function obstacleThere(
     if (its !== null)
       return { code: its.code, text: `cannot run '${one.name}', which must run with it: it ${its.text}` };
   }
-  const room = roomProblem(context, groups, node);
-  return room === null ? null : { code: "room", text: room };
+  const capacityLeft = capacityProblem(context, groups, node);
+  return capacityLeft === null ? null : { code: "room", text: capacityLeft };
 }
 
 /** What keeps a group, or one that must go along, from a node now; null = nothing. */

@@ -1,5 +1,5 @@
 /** What one node found out about a resource that is to be made or changed. */
-export interface Finding {
+export interface ExaminationResult {
   /** Why it could not run there as it is; null = it could, or there is none yet. */
   readonly before: string | null;
   /** Why it could not run there as it is to be; null = nothing is known against it. */
@@ -13,7 +13,7 @@ export interface Finding {
  * @param nodes all that may run it, by name
  * @param findings of those that answered
  */
-export function whyNowhere(nodes: readonly string[], findings: ReadonlyMap<string, Finding>): string | null {
+export function whyNowhere(nodes: readonly string[], findings: ReadonlyMap<string, ExaminationResult>): string | null {
   const byReason = new Map<string, string[]>();
   for (const node of nodes) {
     const reason = findings.get(node)?.after ?? null;

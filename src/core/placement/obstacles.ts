@@ -8,7 +8,7 @@ import { affinityOf } from "./affinity.ts";
 import type { AffinityView } from "./affinity.ts";
 import { obstacleOfInstance } from "./instances.ts";
 
-/** What speaks against a role on a node, but for room and for roles that have to go along. */
+/** What speaks against a role on a node, but for capacity and for roles that have to go along. */
 
 /** What keeps a group from a node. */
 export interface Obstacle {
@@ -45,7 +45,7 @@ export function partyWith(
   return { groups, affinities: groups.map((one) => affinityOf(context, one, free)) };
 }
 
-/** Whether nothing speaks against the roles there but room, and that the node has only just come. */
+/** Whether nothing speaks against the roles there but capacity, and that the node has only just come. */
 export function isOpenTo(context: StepContext, { groups, affinities }: PartyRules, node: NodeId): boolean {
   const now = whyNotNow(context, node);
   return (
@@ -54,7 +54,7 @@ export function isOpenTo(context: StepContext, { groups, affinities }: PartyRule
   );
 }
 
-/** What speaks against the role itself, but for room. */
+/** What speaks against the role itself, but for capacity. */
 export function ownObstacle(
   context: StepContext,
   group: GroupRecord,

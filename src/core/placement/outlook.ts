@@ -61,7 +61,7 @@ export function chooseForAll(
   return best;
 }
 
-/** Units without a node that rules or the room on nodes connect with this one, the most important first. */
+/** Units without a node that rules or the capacity on nodes connect with this one, the most important first. */
 export function unitsWithoutNode(
   context: StepContext,
   party: Party,
@@ -91,7 +91,7 @@ export function unitsWithoutNode(
   return found.size > PIECES_MAX ? [] : [...found.values()].sort((left, right) => compareStart(left[0]!, right[0]!));
 }
 
-/** What makes room for another role is still there, and gets a node when it has gone. */
+/** What frees capacity for another role is still there, and gets a node when it has gone. */
 function needsNode(context: StepContext, id: GroupId): boolean {
   const { owner, movingTo } = context.group(id);
   const hasNone = owner === null || context.node(owner).state === "Down" || context.state.tables.preempted.has(id);

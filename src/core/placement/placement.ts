@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { surelyReached } from "./adapters.ts";
-import { lackingRoom } from "./capacity.ts";
+import { lackingCapacity } from "./capacity.ts";
 import { placesOfCompany } from "./company.ts";
 import { criteriaOf } from "./criteria.ts";
 import type { Criterion } from "./criteria.ts";
@@ -123,7 +123,7 @@ class Candidates {
     return (
       isComing(this.#context, node) &&
       isOpenTo(this.#context, this.#party, node) &&
-      lackingRoom(this.#context, this.#party.groups, node) <= 0
+      lackingCapacity(this.#context, this.#party.groups, node) <= 0
     );
   }
 

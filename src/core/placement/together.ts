@@ -4,7 +4,7 @@ import type { StepContext } from "../context/context.ts";
 import { peersOf } from "./affinity.ts";
 import { assignAll } from "./assignment.ts";
 import type { Piece, Steps, Tie } from "./assignment.ts";
-import { roomsFor, weightOfAll } from "./capacity.ts";
+import { freeCapacitiesFor, weightOfAll } from "./capacity.ts";
 import { faultDomainOf } from "./fault-domains.ts";
 import { isOpenTo, partyWith } from "./obstacles.ts";
 
@@ -50,7 +50,7 @@ export function placeTogether(
     {
       pieces,
       ties: tiesBetween(context, placed),
-      room: roomsFor(context, parties.flat()),
+      capacityLeft: freeCapacitiesFor(context, parties.flat()),
       domainOf: (node) => faultDomainOf(context, node),
     },
     steps,
@@ -60,7 +60,7 @@ export function placeTogether(
   return { places, nowhere };
 }
 
-/** Those that nothing speaks against but roles that get their places now, and room. */
+/** Those that nothing speaks against but roles that get their places now, and capacity. */
 function nodesFor(context: StepContext, party: Party, free: ReadonlySet<GroupId>): readonly NodeId[] {
   const view = partyWith(context, party, free);
   return context.state.nodeIds().filter((node) => isOpenTo(context, view, node));

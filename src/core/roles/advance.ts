@@ -22,7 +22,7 @@ import { whyStartWaits } from "./leftovers.ts";
 import { changeOwner, finishMove, isStopped } from "./moving.ts";
 import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
 import { placeGroup, sayWaiting } from "./placing.ts";
-import { endPreemption, isPreempted, makeRoom, whyRoomIsTaken } from "./preemption.ts";
+import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
 
@@ -97,11 +97,11 @@ function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRo
 }
 
 function replace(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
-  if (bestNode(context, group, row.owner) === null && makeRoom(context, group) === null) {
+  if (bestNode(context, group, row.owner) === null && freeCapacity(context, group) === null) {
     sayWaiting(context, group);
     return false;
   }
-  // The room may have been made where it is.
+  // The capacity may have been freed where it is.
   if (row.owner !== null && whyNot(context, group, row.owner) === null) return true;
   return placeGroup(context, group);
 }
@@ -260,7 +260,7 @@ function startWhatCan(
     const provider = whyWaits(context, resource, staying);
     const copy =
       provider === null
-        ? (whyStartWaits(context, resource.id) ?? whyRoomIsTaken(context, group) ?? whyNotServed(context, group))
+        ? (whyStartWaits(context, resource.id) ?? whyCapacityIsTaken(context, group) ?? whyNotServed(context, group))
         : null;
     if (provider !== null) sayResourceWaits(context, resourceRow, provider, null);
     else if (copy !== null) sayResourceWaits(context, resourceRow, copy, "copy");

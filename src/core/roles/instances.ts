@@ -24,7 +24,7 @@ export function endInstance(context: StepContext, group: GroupRecord, why: strin
   if (owner === null || !others.some((id) => works(context, id) && !isEnding(context, id))) return false;
   const what = `ends on ${context.nodeName(owner)}: ${why}, and no other node can have this instance.`;
   logGroupNews(context, group, { event: "GroupMoving", rule: PREEMPTED, what, node: owner, cause });
-  // It makes room, for no other role than itself.
+  // It frees capacity, for no other role than itself.
   context.state.tables.preempted.put(group.id, { by: group.id });
   context.forgetLoads();
   context.touched.add(group.id);

@@ -4,7 +4,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { hasInstances, instancesOf, originalId } from "../state/instances.ts";
 import type { LeftoverPlace, LeftoverRow } from "../state/records.ts";
-import { whyHeld } from "./holds.ts";
+import { whyTakeoverWaits } from "./takeover-waits.ts";
 
 /**
  * Copies that must end before their resource may start again anywhere (docs/safety.md, rules 14, 15):
@@ -102,7 +102,7 @@ function copyEnded(context: StepContext, resource: ResourceId, node: NodeId): bo
   return true;
 }
 
-/** Ends the memory of everything the node had: it left, or came back with a new life. */
+/** Ends the memory of everything the node had: it left, or came back with a new incarnation. */
 export function copiesLost(context: StepContext, node: NodeId): void {
   for (const resource of copiesOn(context, node)) copyEnded(context, resource, node);
 }
@@ -125,7 +125,7 @@ export function leftoverOf(context: StepContext, resource: ResourceId): Leftover
 export function whyStartWaits(context: StepContext, resource: ResourceId): string | null {
   const place = leftoverOf(context, resource)?.places[0] ?? otherInstanceHere(context, resource);
   return place === undefined
-    ? whyHeld(context, resource)
+    ? whyTakeoverWaits(context, resource)
     : `an earlier copy on ${context.nodeName(place.node)} is still being stopped`;
 }
 

@@ -11,7 +11,7 @@ import { titleOf } from "../state/instances.ts";
 import { initialResourceRow } from "../state/records.ts";
 import type { MoveKind } from "../state/records.ts";
 import { wantsAnything } from "../state/wanted.ts";
-import { makeRoom } from "./preemption.ts";
+import { freeCapacity } from "./preemption.ts";
 import { closeAfterLoss } from "./start-order.ts";
 
 /** Changing the owner of a group (Windows: moving groups). */
@@ -219,7 +219,7 @@ export function ownerLost(context: StepContext, group: GroupRecord, why: string,
   const row = context.group(group.id);
   const lost = row.owner as NodeId;
   const wished = row.movingTo !== null && whyNot(context, group, row.movingTo) === null ? row.movingTo : null;
-  const to = wished ?? choose(context, group, { situation: "nodeLost", from: lost }) ?? makeRoom(context, group);
+  const to = wished ?? choose(context, group, { situation: "nodeLost", from: lost }) ?? freeCapacity(context, group);
   const company = to === null ? new Map() : companyAlong(context, group, to);
   changeOwner(context, group, to);
   takeCompany(context, group, company, { kind: "move", cause });
@@ -239,7 +239,7 @@ export function leavesNode(context: StepContext, group: GroupId, to: NodeId | nu
   const { affinityIgnored, preempted } = context.state.tables;
   const ignored = affinityIgnored.get(group);
   if (ignored !== undefined && ignored.node !== to) affinityIgnored.remove(group);
-  // Whom it was pushed out for may have its room now.
+  // Whom it was pushed out for may have its capacity now.
   const by = preempted.get(group)?.by;
   if (by !== undefined) context.touched.add(by);
 }

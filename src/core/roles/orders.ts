@@ -3,7 +3,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { handoverOf } from "../context/handover.ts";
 import { withProviders } from "../state/providers.ts";
-import { whyHeld } from "./holds.ts";
+import { whyTakeoverWaits } from "./takeover-waits.ts";
 
 /**
  * The order never arrived, or its answer is on its way: the same order once more does no harm,
@@ -15,7 +15,7 @@ export function orderPendingAgain(context: StepContext, resource: ResourceRecord
   if (row.pendingEffect === null) return;
   // Its answer may have reached nobody but a node that was left out, which has gone on from there; the order follows
   // when that can serve no more.
-  if (row.pendingAction === "online" && whyHeld(context, resource.id) !== null) return;
+  if (row.pendingAction === "online" && whyTakeoverWaits(context, resource.id) !== null) return;
   context.orderAgain({
     id: row.pendingEffect,
     node,

@@ -17,7 +17,7 @@ import { PREEMPTED, WAITING } from "../state/placement-indices.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { changeOwner } from "./moving.ts";
 import { awaitedOwner, endOwnerWait, restartedOwner } from "./owner-wait.ts";
-import { endPreemption, makeRoom } from "./preemption.ts";
+import { endPreemption, freeCapacity } from "./preemption.ts";
 
 /** Giving a group that has no owner one, and what happens while no node can run it. */
 
@@ -31,7 +31,7 @@ export function placeGroup(context: StepContext, group: GroupRecord): boolean {
     sayOwnerAwaited(context, group, awaited);
     return false;
   }
-  const to = restarted ?? choose(context, group, { situation: "start" }) ?? makeRoom(context, group);
+  const to = restarted ?? choose(context, group, { situation: "start" }) ?? freeCapacity(context, group);
   if (to === null) {
     // What was pushed out says so until it is back; asked for again meanwhile, it waits like any other, and is looked
     // at again.
@@ -147,7 +147,7 @@ export function touchFreed(context: StepContext): boolean {
   const { waiting } = state.placement;
   if (changed.length === 0 || waiting.count(WAITING) === 0) return context.touched.size > 0;
   if (capacityMatters(state)) {
-    // What has stopped in this very step takes no room any more.
+    // What has stopped in this very step takes no capacity any more.
     context.forgetLoads();
     context.touchWaiting();
   }
@@ -169,6 +169,6 @@ export function forgetPlacement(context: StepContext, group: GroupId): void {
   stopAskingIfDone(context);
   context.forgetLoads();
   context.touchWaiting();
-  // Whoever it was to make room for, or that made room for it, goes on without it.
+  // Whoever it was to free capacity for, or that freed capacity for it, goes on without it.
   for (const id of preempted.keys()) if (preempted.get(id)?.by === group) context.touched.add(id);
 }

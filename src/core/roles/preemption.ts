@@ -3,7 +3,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
 import { quote } from "../context/words.ts";
-import { lackingRoom, weightOf } from "../placement/capacity.ts";
+import { lackingCapacity, weightOf } from "../placement/capacity.ts";
 import { partyFor } from "../placement/eligibility.ts";
 import { whyLocked } from "../placement/locks.ts";
 import type { PartyRules } from "../placement/obstacles.ts";
@@ -18,7 +18,7 @@ import { wantsAnything } from "../state/wanted.ts";
 
 /**
  * Preemption (Windows: choice of a node): a role that fits nowhere may push out roles of lower priority. They go
- * offline and wait until there is room; what they shall be is not changed by it.
+ * offline and wait until there is capacity; what they shall be is not changed by it.
  */
 
 interface Sacrifice {
@@ -26,8 +26,8 @@ interface Sacrifice {
   readonly victims: readonly GroupRecord[];
 }
 
-/** Makes room for the group on some node. Returns that node, or null when no role may leave for it. */
-export function makeRoom(context: StepContext, group: GroupRecord): NodeId | null {
+/** Frees capacity for the group on some node. Returns that node, or null when no role may leave for it. */
+export function freeCapacity(context: StepContext, group: GroupRecord): NodeId | null {
   if (!wantsAnything(context.state, group.id) || isPreempted(context, group.id)) return null;
   const sacrifice = leastSacrifice(context, group);
   if (sacrifice !== null) {
@@ -62,7 +62,7 @@ function leastSacrifice(context: StepContext, group: GroupRecord): Sacrifice | n
 
 /**
  * Those that a rule keeps apart from it, and of the others the lowest priority that would do, no more roles than
- * needed. Null = not even all of them would make room.
+ * needed. Null = not even all of them would free capacity.
  */
 function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, node: NodeId): GroupRecord[] | null {
   const victims = new Map<GroupId, GroupRecord>();
@@ -89,7 +89,7 @@ function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, 
     .filter((other) => mayGo(other) && weightOf(other) > 0)
     .filter((other) => wantsAnything(context.state, other.id) && !isPreempted(context, other.id))
     .sort((left, right) => priorityOf(left) - priorityOf(right));
-  const lacking = lackingRoom(context, party.groups, node);
+  const lacking = lackingCapacity(context, party.groups, node);
   const freed = (): number =>
     [...victims.values()]
       .filter(({ id }) => context.group(id).owner === node)
@@ -121,7 +121,7 @@ export function isPreempted(context: StepContext, group: GroupId): boolean {
   return context.state.tables.preempted.has(group);
 }
 
-/** It has room again, or is not wanted any more. */
+/** It has capacity again, or is not wanted any more. */
 export function endPreemption(context: StepContext, group: GroupId): void {
   if (!isPreempted(context, group)) return;
   context.state.tables.preempted.remove(group);
@@ -129,10 +129,10 @@ export function endPreemption(context: StepContext, group: GroupId): void {
 }
 
 /**
- * Why a role that has its node is not started there yet; null = it may be. Its room is still taken by those who make
- * it.
+ * Why a role that has its node is not started there yet; null = it may be. Its capacity is still taken by those who
+ * make it.
  */
-export function whyRoomIsTaken(context: StepContext, group: GroupRecord): string | null {
+export function whyCapacityIsTaken(context: StepContext, group: GroupRecord): string | null {
   const { preempted } = context.state.tables;
   if (preempted.size === 0) return null;
   for (const id of preempted.keys()) {

@@ -1,5 +1,5 @@
 import type { ProtectionClass } from "../../model/states.ts";
-import type { HoldRow } from "../state/records.ts";
+import type { TakeoverWaitRow } from "../state/records.ts";
 
 /**
  * What a start waits for after a node was left out, by what protects the resource (docs/safety.md, "The lease").
@@ -19,9 +19,9 @@ const WAITS_UNTIL: Readonly<Record<ProtectionClass, "leaseUntilMs" | "permitUnti
 };
 
 /** Until when a role waits for a node that was left out: for the slowest of its resources. 0 = not at all. */
-export function heldUntilMs(
+export function takeoverAtMs(
   classes: readonly ProtectionClass[],
-  hold: Pick<HoldRow, "leaseUntilMs" | "permitUntilMs">,
+  wait: Pick<TakeoverWaitRow, "leaseUntilMs" | "permitUntilMs">,
 ): number {
-  return Math.max(0, ...classes.map((one) => hold[WAITS_UNTIL[one]]));
+  return Math.max(0, ...classes.map((one) => wait[WAITS_UNTIL[one]]));
 }

@@ -58,7 +58,7 @@ export interface WitnessRow {
 }
 
 /** A node that was left out and may still be serving (docs/safety.md, "The lease"); in cluster time. */
-export interface HoldRow {
+export interface TakeoverWaitRow {
   readonly node: NodeId;
   /** null = any life of it. */
   readonly incarnation: number | null;
@@ -73,7 +73,7 @@ export interface HoldEndRow {
   readonly atMs: number;
 }
 
-/** The life of a node that was lost while the cluster was on hold. */
+/** The incarnation of a node that was lost while the cluster was on hold. */
 export interface AwayRow {
   readonly incarnation: number;
 }
@@ -233,7 +233,7 @@ export interface FailbackRow {
 }
 
 /** When the load of the nodes is looked at next. */
-export interface BalancingRow {
+export interface RebalancingRow {
   readonly atMs: number;
   /** Not for a reason, but because it is time again. */
   readonly isRegular: boolean;

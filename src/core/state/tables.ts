@@ -19,7 +19,7 @@ import type { Weights } from "../../model/votes.ts";
 import type {
   AffinityIgnoredRow,
   AwayRow,
-  BalancingRow,
+  RebalancingRow,
   ConnectivityRow,
   DeparturesRow,
   EventRingRow,
@@ -29,7 +29,7 @@ import type {
   InterfaceRow,
   LeftoverRow,
   HoldEndRow,
-  HoldRow,
+  TakeoverWaitRow,
   LocalTimeRow,
   MarkRow,
   NetworkRow,
@@ -70,7 +70,7 @@ export interface Rows {
   readonly votes: Weights;
   readonly view: ViewRow;
   readonly quorum: QuorumRow;
-  readonly holds: HoldRow;
+  readonly holds: TakeoverWaitRow;
   /** Groups that wait for a hold, and groups that a member of the view was seen to run. */
   readonly held: MarkRow;
   readonly holdFree: MarkRow;
@@ -87,7 +87,7 @@ export interface Rows {
   readonly affinityIgnored: AffinityIgnoredRow;
   readonly ownerWaits: OwnerWaitRow;
   readonly failbacks: FailbackRow;
-  readonly balancing: BalancingRow;
+  readonly balancing: RebalancingRow;
   readonly localTime: LocalTimeRow;
   readonly departures: DeparturesRow;
   readonly quarantines: QuarantineRow;

@@ -16,7 +16,7 @@ export class Batch {
 
   members(members: readonly Member[]): void {
     const frame = encodeMembers(members);
-    this.#room(frame.length);
+    this.#reserve(frame.length);
     frame.copy(this.#buffer, this.#bytes);
     this.#bytes += frame.length;
   }
@@ -25,13 +25,13 @@ export class Batch {
    * Where a message with its type byte goes, so that its payload need not be moved: {@link deliver} puts the header
    * over the type byte. Nothing is taken until then.
    */
-  room(messageBytes: number): Buffer {
+  reserve(messageBytes: number): Buffer {
     const offset = this.#bytes + BEFORE_PAYLOAD - 1;
-    this.#room(BEFORE_PAYLOAD - 1 + messageBytes);
+    this.#reserve(BEFORE_PAYLOAD - 1 + messageBytes);
     return this.#buffer.subarray(offset, offset + messageBytes);
   }
 
-  /** Takes the message that was put into {@link room}. */
+  /** Takes the message that was put into {@link reserve}. */
   deliver(from: Member, messageBytes: number): void {
     const payloadBytes = messageBytes - 1;
     this.#buffer.writeUInt32BE(1 + MEMBER_BYTES + payloadBytes, this.#bytes);
@@ -53,7 +53,7 @@ export class Batch {
     return taken;
   }
 
-  #room(bytes: number): void {
+  #reserve(bytes: number): void {
     if (this.#buffer.length >= this.#bytes + bytes) return;
     const buffer = Buffer.allocUnsafeSlow(Math.max(this.#buffer.length * 2, this.#bytes + bytes));
     this.#buffer.copy(buffer, 0, 0, this.#bytes);

@@ -41,11 +41,11 @@ export class DatagramCipher {
   readonly #header = Buffer.alloc(HEADER_BYTES);
   #number = 0;
 
-  /** @param clusterKey from which each life of a node makes the key it encrypts with */
+  /** @param clusterKey from which each incarnation of a node makes the key it encrypts with */
   constructor(clusterId: string, self: Member, clusterKey: Buffer) {
     this.#clusterId = clusterId;
     this.#clusterKey = clusterKey;
-    // The salt keeps two lives apart should they have one incarnation: no key is used for the same number twice.
+    // The salt keeps two incarnations apart should they have one incarnation: no key is used for the same number twice.
     const salt = randomBytes(SALT_BYTES);
     this.#own = this.#sender(self, salt);
     this.#header.writeUInt16BE(self.node, 0);
@@ -106,7 +106,7 @@ function decrypt(key: KeyObject, message: Buffer): Buffer | null {
 /** A cipher copies it when it is made. */
 const nonce = Buffer.alloc(NONCE_BYTES);
 
-/** The number of the message: each key is one life's, which counts. */
+/** The number of the message: each key is one incarnation's, which counts. */
 function nonceOf(header: Buffer): Buffer {
   for (let back = 1; back <= NUMBER_BYTES; back++) nonce[NONCE_BYTES - back] = header[HEADER_BYTES - back]!;
   return nonce;

@@ -23,7 +23,7 @@ interface Surroundings {
   readonly onNotice: (text: string) => void;
 }
 
-/** A burst of entries is to find room while the loop is busy. */
+/** A burst of entries is to find space while the loop is busy. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 /** Members that do not wait for a message get it when none has followed for so long: each costs a wake-up there. */
 const UNAWAITED_MS = 20;

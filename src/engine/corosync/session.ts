@@ -143,7 +143,7 @@ export class Session implements CpgCallbacks {
     // Who is not a member is only asked for its name.
     if (member === null && bytes > MESSAGE_OF_STRANGER_BYTES_MAX) return;
     if (member !== null && this.#isStale && this.#isWelcome) this.#tellMembers();
-    const message = this.#batch.room(bytes);
+    const message = this.#batch.reserve(bytes);
     copyMessage(message, source, bytes);
     if (message[0] === Frame.Hello) return this.#hear(nodeid, pid, Buffer.from(message));
     if (member === null || message[0] !== Frame.Multicast) return;

@@ -45,9 +45,9 @@ export class OutputFile {
 
   /** Never waits and never fails. */
   write(data: Buffer): void {
-    // After a gap there is room for more than the next few lines: one gap is better than many.
-    const room = this.#dropped === 0 ? WAITING_BYTES_MAX : WAITING_BYTES_MAX / 2;
-    if (this.#waitingBytes + data.length > room || allWaitingBytes + data.length > ALL_WAITING_BYTES_MAX) {
+    // After a gap there is space for more than the next few lines: one gap is better than many.
+    const space = this.#dropped === 0 ? WAITING_BYTES_MAX : WAITING_BYTES_MAX / 2;
+    if (this.#waitingBytes + data.length > space || allWaitingBytes + data.length > ALL_WAITING_BYTES_MAX) {
       this.#dropped += Math.max(1, lines(data));
       return;
     }
@@ -105,7 +105,7 @@ export class OutputFile {
       await this.#file.appendFile(data);
       this.#size += data.length;
     } catch {
-      // A full disk: it is told when there is room again.
+      // A full disk: it is told when there is space again.
       this.#dropped += Math.max(1, lines(data));
     }
   }

@@ -4,14 +4,14 @@ import type { ExceededLimit, ReportedState, ReportedStatus } from "../../model/i
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
-import type { LifeOptions } from "./resource-life.ts";
-import { ResourceLife } from "./resource-life.ts";
+import type { IncarnationOptions } from "./resource-lifecycle.ts";
+import { ResourceLifecycle } from "./resource-lifecycle.ts";
 import { StartNews } from "./start-news.ts";
 
 export type OnlineOrder = Extract<MonitorOrder, { kind: "online" }>;
 
 /** What a life needs beside the ears of its runner. */
-export type LifeOfOrder = Omit<LifeOptions, "onFailure" | "onLingering" | "onStatus" | "onWaiting">;
+export type LifeOfOrder = Omit<IncarnationOptions, "onFailure" | "onLingering" | "onStatus" | "onWaiting">;
 
 export interface RunnerOptions {
   readonly resource: ResourceId;
@@ -47,7 +47,7 @@ export class ResourceRunner {
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
   readonly #startNews = new StartNews(() => this.reportLevel());
-  #life: ResourceLife | null = null;
+  #life: ResourceLifecycle | null = null;
   #outcome: Outcome | null = null;
   /** Resolves when the newest life has ended. */
   #ended: Promise<void> = Promise.resolve();
@@ -140,9 +140,9 @@ export class ResourceRunner {
   async #begin(order: OnlineOrder, previous: Promise<void>): Promise<void> {
     this.#generation = order.generation;
     this.#outcome = null;
-    let life: ResourceLife;
+    let life: ResourceLifecycle;
     try {
-      life = new ResourceLife({
+      life = new ResourceLifecycle({
         ...this.#options.lifeOptions(order),
         onFailure: (reason) => this.#failed(life, reason, null),
         onLingering: (problem) => this.#lingers(life, problem),
@@ -171,7 +171,7 @@ export class ResourceRunner {
   }
 
   /** Terminates a life that failed; it is reported failed only when nothing of it is left. */
-  #failed(life: ResourceLife, reason: string, effect: EffectId | null): void {
+  #failed(life: ResourceLifecycle, reason: string, effect: EffectId | null): void {
     if (this.#life !== life || this.#outcome !== null) return;
     this.#end(false, { state: "failed", reason, effect });
   }
@@ -201,13 +201,13 @@ export class ResourceRunner {
     });
   }
 
-  #lingers(life: ResourceLife, problem: string): void {
+  #lingers(life: ResourceLifecycle, problem: string): void {
     if (this.#life === life && this.#outcome !== null)
       this.#set("offlinePending", `${this.#outcome.reason}; ${problem}`, this.#outcome.effect);
   }
 
   /** A level like the state: told when it changes, and with every later report of this life. */
-  #say(life: ResourceLife, change: ReportedStatus, reason: string | null): void {
+  #say(life: ResourceLifecycle, change: ReportedStatus, reason: string | null): void {
     if (this.#life !== life || this.#outcome !== null) return;
     const status = { ...this.#status, ...change };
     const statusReason = change.embeddedFailure === undefined ? this.#statusReason : reason;

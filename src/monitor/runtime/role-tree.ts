@@ -112,7 +112,7 @@ export class RoleTree {
       });
       child.once("error", () => resolve_({ code: 127, signal: null }));
     });
-    // The program was found; what is missing is memory, or room for another process.
+    // The program was found; what is missing is memory, or space for another process.
     if (processId === undefined) throw new Error("the system did not allow another process");
     becomeOrdinary(processId);
     this.#processes.set(processId, child);
@@ -167,7 +167,7 @@ let marksWork: boolean | undefined;
 
 /**
  * False when marks cannot be used: the limit can only be lowered, so inside a role of another cluster, or under a
- * limit, there is no room for them.
+ * limit, there is no space for them.
  */
 function canMark(): boolean {
   marksWork ??= readFileLocksLimit("self") === null && findExecutable("prlimit", "/", process.env["PATH"]) !== null;

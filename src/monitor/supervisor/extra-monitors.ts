@@ -33,7 +33,7 @@ export function forgetMonitor(directory: string, token: string): void {
   rmSync(pathOf(directory, token), { force: true });
 }
 
-/** Nothing is left of the node's earlier lives. */
+/** Nothing is left of the node's earlier incarnations. */
 export function forgetMonitors(node: Node): void {
   for (const token of notedMonitors(node)) forgetMonitor(node.directory, token);
 }

@@ -16,7 +16,7 @@ export class GateOwners<Owner> {
     this.#complain = complain;
   }
 
-  /** Another life of the service has another gate. */
+  /** Another incarnation of the service has another gate. */
   continueWith(gate: AddressOwner | null): void {
     this.#gate = gate;
     void this.#tell().then((problem) => problem !== null && this.#complain(problem));
@@ -43,7 +43,7 @@ export class GateOwners<Owner> {
   /**
    * What a process that died may have left on the adapters; the next one takes it away.
    *
-   * @returns null = all that Muster put there, also in earlier lives
+   * @returns null = all that Muster put there, also in earlier incarnations
    */
   leftBy(owner: Owner, isCommon: boolean): readonly string[] | null {
     const others = new Set([...this.#owned].filter(([other]) => other !== owner).flatMap(([, addresses]) => addresses));

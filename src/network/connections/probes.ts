@@ -41,7 +41,7 @@ export async function send(kind: PacketKind, records: Buffer, isWanted: () => bo
           sent++;
         } catch (error) {
           if (error instanceof SystemCallError && error.code === "EPERM") return sent;
-          // No way to that client, or no room: it is asked again.
+          // No way to that client, or no space: it is asked again.
         }
       }
     } finally {

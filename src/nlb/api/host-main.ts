@@ -18,7 +18,7 @@ export interface NlbObserver {
   stopping(reason: string): void;
 }
 
-type Door = Server & { closeAllConnections(): void };
+type Listener = Server & { closeAllConnections(): void };
 
 /**
  * Makes this process a host of a balancing cluster, until SIGTERM or SIGINT. When the thread of its balancer ends, so
@@ -45,7 +45,7 @@ export async function runBalancedHost(directory: string, observer: NlbObserver |
 async function run(directory: string, observer: NlbObserver | null, log: (line: string) => void): Promise<void> {
   const file = balancedHost(directory);
   const secrets = readSecrets(directory);
-  const doors: Door[] = [];
+  const listeners: Listener[] = [];
   const socket = hostPaths.socket(directory);
   let isStopping = false;
   const agent = await NlbAgent.start({
@@ -65,9 +65,9 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
     observer?.stopping(reason);
     log(`stops: ${reason}`);
     await agent.stop();
-    for (const door of doors) {
-      door.close();
-      door.closeAllConnections();
+    for (const listener of listeners) {
+      listener.close();
+      listener.closeAllConnections();
     }
     rmSync(socket, { force: true });
     process.exit(0);
@@ -75,7 +75,7 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
   process.on("SIGTERM", () => void stop("it was asked to stop"));
   process.on("SIGINT", () => void stop("it was interrupted"));
   rmSync(socket, { force: true });
-  doors.push(await listen(createLocalServer(api), { path: socket }));
+  listeners.push(await listen(createLocalServer(api), { path: socket }));
   chmodSync(socket, 0o600);
   const text = (path: string): string => readFileSync(path, "utf8");
   const secure = createSecureServer(
@@ -87,7 +87,7 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
     api.routing,
   );
   secure.on("tlsClientError", (_error, connection) => connection.destroy());
-  doors.push(await listen(secure, { port: file.apiPort }));
+  listeners.push(await listen(secure, { port: file.apiPort }));
   log(
     `started: host ${file.host.id} of ${file.cluster.name} on ${file.adapter}; ` +
       `API at ${socket} and port ${file.apiPort}`,
@@ -108,7 +108,7 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
     );
 }
 
-function listen(server: Door, where: ListenOptions): Promise<Door> {
+function listen(server: Listener, where: ListenOptions): Promise<Listener> {
   return new Promise((resolve, reject) => {
     server.once("error", (error: NodeJS.ErrnoException) =>
       reject(

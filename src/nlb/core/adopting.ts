@@ -4,8 +4,8 @@ import { timing, wantsIn } from "./convergence-state.ts";
 import { followsMap, isInMap, otherMembers, peerOf } from "./hearing.ts";
 import { difference, givenBy, inheritedBy, isNothing, keptUnder, union } from "./holding.ts";
 import { newestEchoed } from "./lease-keeping.ts";
-import type { HostLife, NlbMap } from "./map.ts";
-import { isMember, mapText, membersText, sameLife, sameLives, sameMap } from "./map.ts";
+import type { HostLifecycle, NlbMap } from "./map.ts";
+import { isMember, mapText, membersText, sameIncarnation, sameIncarnations, sameMap } from "./map.ts";
 import { letEverythingGo, program } from "./planning.ts";
 import type { CauseName, OutReason } from "./states.ts";
 
@@ -26,7 +26,7 @@ export function mayAdopt(state: NlbState, map: NlbMap): boolean {
     wantsIn(state) &&
     map.id.counter > state.floor &&
     isMember(map, state.self) &&
-    sameLives(map.members, state.candidates) &&
+    sameIncarnations(map.members, state.candidates) &&
     configurationFor(state, map.parameters) !== null
   );
 }
@@ -127,8 +127,8 @@ function warnOfEqualPriorities(turn: Turn, map: NlbMap, configuration: Configura
 }
 
 /** From now on that life may be served by an echo for H at most. */
-export function hold({ state, nowMs }: Turn, life: HostLife): void {
-  const known: EchoHold | undefined = state.holds.find((other) => sameLife(other, life));
+export function hold({ state, nowMs }: Turn, life: HostLifecycle): void {
+  const known: EchoHold | undefined = state.holds.find((other) => sameIncarnation(other, life));
   // Parameters may be about to change: the longer of both lengths.
   const untilMs = nowMs + Math.max(state.wanted.timing.holdMs, timing(state).holdMs);
   if (known === undefined) state.holds.push({ host: life.host, incarnation: life.incarnation, untilMs });
@@ -255,7 +255,7 @@ export function whoGoesBefore(state: NlbState): number | null {
     )
       continue;
     // Without the echoes of all members nothing is served here: so the lease keeps the two apart.
-    const inGate = state.gateMembers === null || state.gateMembers.some((member) => sameLife(member, peer));
+    const inGate = state.gateMembers === null || state.gateMembers.some((member) => sameIncarnation(member, peer));
     if (isMember(map, peer) && inGate) continue;
     const difference = theirs.proposer - map.id.proposer || map.id.counter - theirs.counter;
     if (difference < 0 || (difference === 0 && theirs.hash < map.id.hash)) return peer.host;

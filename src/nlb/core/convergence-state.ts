@@ -6,7 +6,7 @@ import { inCanonicalOrder, parametersDigest } from "./consistency.ts";
 import { jhash } from "./hash.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import type { Effect, Mode } from "./inputs.ts";
-import type { HostLife, MapId, NlbMap } from "./map.ts";
+import type { HostLifecycle, MapId, NlbMap } from "./map.ts";
 import type { ClusterParameters, HostId, HostParameters } from "./parameters.ts";
 import { hostRule, ruleKey, ruleText } from "./parameters.ts";
 import type { OutReason } from "./states.ts";
@@ -33,7 +33,7 @@ export interface Peer {
   /** The newest one. */
   heartbeat: Heartbeat;
   /** Its mutually-heard set, as that says: itself, and whom it would be in a map with. */
-  candidates: readonly HostLife[];
+  candidates: readonly HostLifecycle[];
   heardAtMs: number;
   /** Each hears the other. */
   isMutual: boolean;
@@ -54,7 +54,7 @@ export type Holdings = ReadonlyMap<string, Uint8Array>;
 export const DEFAULT_HOST_PART = "default";
 
 /** Until H has passed since the last echo to that life: so long its lease may be open. */
-export interface EchoHold extends HostLife {
+export interface EchoHold extends HostLifecycle {
   untilMs: number;
 }
 
@@ -63,7 +63,7 @@ export interface EchoHold extends HostLife {
  * and is plain data that `structuredClone` can copy.
  */
 export interface NlbState {
-  readonly self: HostLife;
+  readonly self: HostLifecycle;
   /** The former life whose rules this one clears at its begin; 0 = none. */
   readonly cleared: number;
   wanted: Configuration;
@@ -92,7 +92,7 @@ export interface NlbState {
   readonly peers: Map<HostId, Peer>;
   /** Another host with this one's id. */
   rival: Peer | null;
-  candidates: readonly HostLife[];
+  candidates: readonly HostLifecycle[];
   /** Since when not all hear each other; null = they do. */
   brokenSinceMs: number | null;
   /** Since when this host, standing aside, would be one of them again. */
@@ -148,7 +148,7 @@ export interface NlbState {
   evidenced: number;
   pointedSlot: number | null;
   /** The map whose evidence opened the lease last. */
-  gateMembers: readonly HostLife[] | null;
+  gateMembers: readonly HostLifecycle[] | null;
 
   /** By rule key. */
   readonly ruleStates: Map<string, RuleState>;

@@ -3,8 +3,8 @@ import { NO_DIGEST } from "./consistency.ts";
 import type { NlbState, Peer, Turn } from "./convergence-state.ts";
 import { isRunning, timing, wantsIn } from "./convergence-state.ts";
 import type { Heartbeat } from "./heartbeat.ts";
-import type { HostLife } from "./map.ts";
-import { isMember, sameLife, sameLives, sameMap } from "./map.ts";
+import type { HostLifecycle } from "./map.ts";
+import { isMember, sameIncarnation, sameIncarnations, sameMap } from "./map.ts";
 
 /** Who is heard, who hears back, and with whom this host would be in a map. */
 
@@ -62,11 +62,11 @@ function countEcho(state: NlbState, peer: Peer): void {
 }
 
 /** What that heartbeat says of this very life; null = nothing. */
-export function reportOf(heartbeat: Heartbeat, life: HostLife): Heartbeat["peers"][number] | null {
-  return heartbeat.peers.find((peer) => sameLife(peer, life)) ?? null;
+export function reportOf(heartbeat: Heartbeat, life: HostLifecycle): Heartbeat["peers"][number] | null {
+  return heartbeat.peers.find((peer) => sameIncarnation(peer, life)) ?? null;
 }
 
-function listsLife(heartbeat: Heartbeat, life: HostLife): boolean {
+function listsLife(heartbeat: Heartbeat, life: HostLifecycle): boolean {
   return (reportOf(heartbeat, life)?.sequence ?? 0) > 0;
 }
 
@@ -122,7 +122,7 @@ export function updateHearing(turn: Turn): void {
   if (state.rival !== null && state.rival.heardAtMs + silenceMs <= nowMs) state.rival = null;
   state.holds = state.holds.filter((hold) => hold.untilMs > nowMs);
   const wants = wantsIn(state);
-  const candidates: HostLife[] = wants ? [state.self] : [];
+  const candidates: HostLifecycle[] = wants ? [state.self] : [];
   for (const peer of state.peers.values()) {
     const isMutual = listsLife(peer.heartbeat, state.self);
     if (isMutual !== peer.isMutual) state.sendSoon = true;
@@ -131,7 +131,7 @@ export function updateHearing(turn: Turn): void {
     if (peer.isCandidate) candidates.push({ host: peer.host, incarnation: peer.incarnation });
   }
   candidates.sort((a, b) => a.host - b.host);
-  if (sameLives(candidates, state.candidates)) return;
+  if (sameIncarnations(candidates, state.candidates)) return;
   state.candidates = candidates;
   state.isStale = true;
   state.sendSoon = true;
@@ -149,8 +149,8 @@ export function isCompatible(state: NlbState, heartbeat: Heartbeat): boolean {
   return state.wanted.digest === (theirs ?? heartbeat.wanted);
 }
 
-function candidatesOf(heartbeat: Heartbeat): HostLife[] {
-  const lives: HostLife[] = [{ host: heartbeat.host, incarnation: heartbeat.incarnation }];
+function candidatesOf(heartbeat: Heartbeat): HostLifecycle[] {
+  const lives: HostLifecycle[] = [{ host: heartbeat.host, incarnation: heartbeat.incarnation }];
   for (const peer of heartbeat.peers)
     if (peer.isCandidate) lives.push({ host: peer.host, incarnation: peer.incarnation });
   return lives.sort((a, b) => a.host - b.host);
@@ -159,28 +159,29 @@ function candidatesOf(heartbeat: Heartbeat): HostLife[] {
 /** All that this host would be in a map with see the same set as it does. */
 export function isAgreed(state: NlbState): boolean {
   return state.candidates.every(
-    (life) => life.host === state.self.host || sameLives(state.peers.get(life.host)!.candidates, state.candidates),
+    (life) =>
+      life.host === state.self.host || sameIncarnations(state.peers.get(life.host)!.candidates, state.candidates),
   );
 }
 
 /** Members of the present map that are heard, this host not among them. */
-export function otherMembers(state: NlbState): readonly HostLife[] {
+export function otherMembers(state: NlbState): readonly HostLifecycle[] {
   return state.map === null ? [] : state.map.members.filter((member) => member.host !== state.self.host);
 }
 
 /** The peer that lives this very life; null = it is not heard. */
-export function peerOf(state: NlbState, life: HostLife): Peer | null {
+export function peerOf(state: NlbState, life: HostLifecycle): Peer | null {
   const peer = state.peers.get(life.host);
   return peer !== undefined && peer.incarnation === life.incarnation ? peer : null;
 }
 
 /** It is in this host's present map, has let go what the map gives to others, and is heard. */
-export function followsMap(state: NlbState, life: HostLife): boolean {
+export function followsMap(state: NlbState, life: HostLifecycle): boolean {
   const peer = peerOf(state, life);
   return state.map !== null && peer !== null && peer.heartbeat.isReleased && sameMap(peer.heartbeat.map, state.map.id);
 }
 
 /** This life is in the present map. */
-export function isInMap(state: NlbState, life: HostLife): boolean {
+export function isInMap(state: NlbState, life: HostLifecycle): boolean {
   return state.map !== null && isMember(state.map, life);
 }

@@ -2,7 +2,7 @@ import type { RuleReport } from "./assignment.ts";
 import { ByteReader, ByteWriter, Malformed } from "./bytes.ts";
 import type { Digest } from "./consistency.ts";
 import { NO_DIGEST } from "./consistency.ts";
-import type { HostLife, MapId } from "./map.ts";
+import type { HostLifecycle, MapId } from "./map.ts";
 import { readReport, writeReport } from "./map.ts";
 import { HOSTS_MAX, RULES_MAX } from "./parameters.ts";
 import type { HostState, OutReason } from "./states.ts";
@@ -14,7 +14,7 @@ import { HOST_STATES, OUT_REASONS } from "./states.ts";
  */
 
 /** What a host says about another one. */
-export interface PeerReport extends HostLife {
+export interface PeerReport extends HostLifecycle {
   /** The newest heartbeat of it that was heard; 0 = none for the silence time. */
   readonly sequence: number;
   /** It says that it hears me too. */
@@ -32,7 +32,7 @@ export interface PeerReport extends HostLife {
   readonly holdLeftMs: number | null;
 }
 
-export interface Heartbeat extends HostLife {
+export interface Heartbeat extends HostLifecycle {
   /** Tells clusters on one wire apart. */
   readonly cluster: number;
   readonly sequence: number;
@@ -70,7 +70,7 @@ export const SEQUENCE_MAX = 0xffff_ffff;
 const MAGIC = 0x4d4c;
 const HOLD_MAX = 0xffff_ffff;
 
-/** HMAC-SHA-256 under the key of the cluster: 32 bytes. It is handed in, because this room has no cryptography. */
+/** HMAC-SHA-256 under the key of the cluster: 32 bytes. It is handed in, because this layer has no cryptography. */
 export type Authenticate = (bytes: Uint8Array) => Uint8Array;
 
 export function encodeHeartbeat(heartbeat: Heartbeat, authenticate: Authenticate): Uint8Array {

@@ -18,7 +18,7 @@ export interface MapId {
 }
 
 /** One life of a host. */
-export interface HostLife {
+export interface HostLifecycle {
   readonly host: HostId;
   readonly incarnation: number;
 }
@@ -30,7 +30,7 @@ export interface NlbMap {
   /** Of the parameters that it is made for. */
   readonly parameters: Digest;
   /** By ascending host. */
-  readonly members: readonly HostLife[];
+  readonly members: readonly HostLifecycle[];
   readonly defaultHost: HostId;
   /** For each rule, in canonical order, the owner of each part. */
   readonly owners: readonly Owners[];
@@ -45,16 +45,16 @@ export function sameMap(a: MapId, b: MapId): boolean {
   return a.hash === b.hash && a.counter === b.counter && a.proposer === b.proposer;
 }
 
-export function sameLife(a: HostLife, b: HostLife): boolean {
+export function sameIncarnation(a: HostLifecycle, b: HostLifecycle): boolean {
   return a.host === b.host && a.incarnation === b.incarnation;
 }
 
-export function sameLives(a: readonly HostLife[], b: readonly HostLife[]): boolean {
-  return a.length === b.length && a.every((life, position) => sameLife(life, b[position]!));
+export function sameIncarnations(a: readonly HostLifecycle[], b: readonly HostLifecycle[]): boolean {
+  return a.length === b.length && a.every((life, position) => sameIncarnation(life, b[position]!));
 }
 
-export function isMember(map: NlbMap, life: HostLife): boolean {
-  return map.members.some((member) => sameLife(member, life));
+export function isMember(map: NlbMap, life: HostLifecycle): boolean {
+  return map.members.some((member) => sameIncarnation(member, life));
 }
 
 /** For people: `7 by 1 (3f2a)`. */
@@ -74,7 +74,7 @@ export interface MapProposal {
   /** In canonical order. */
   readonly rules: readonly PortRule[];
   /** By ascending host; `reports` null = that host speaks of other parameters: what the base says of it stays. */
-  readonly members: readonly (HostLife & {
+  readonly members: readonly (HostLifecycle & {
     readonly reports: readonly RuleReport[] | null;
     readonly isDraining: boolean;
   })[];

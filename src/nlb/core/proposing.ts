@@ -5,7 +5,7 @@ import type { Configuration, NlbState, Peer, Turn } from "./convergence-state.ts
 import { ownReports, timing, wantsIn } from "./convergence-state.ts";
 import { followsMap, isAgreed, otherMembers, peerOf } from "./hearing.ts";
 import type { MapId, NlbMap } from "./map.ts";
-import { isMember, proposeMap, sameLives, sameMap, sameOwnership } from "./map.ts";
+import { isMember, proposeMap, sameIncarnations, sameMap, sameOwnership } from "./map.ts";
 
 /**
  * The lowest host of those that hear each other proposes (docs/nlb-protocol.md, rule 2); all get what was
@@ -20,7 +20,7 @@ export function propose(turn: Turn): void {
   const { candidates, map } = state;
   if (!wantsIn(state) || candidates[0]?.host !== state.self.host || nowMs < state.actsFromMs) return;
   const peers = candidates.slice(1).map((life) => peerOf(state, life)!);
-  const isSame = map !== null && sameLives(map.members, candidates);
+  const isSame = map !== null && sameIncarnations(map.members, candidates);
   const isOvertaken = peers.some(
     (peer) => peer.heartbeat.map.counter >= state.floor && !(map !== null && sameMap(peer.heartbeat.map, map.id)),
   );

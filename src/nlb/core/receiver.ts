@@ -1,6 +1,6 @@
 import type { Authenticate, Heartbeat, Refusal } from "./heartbeat.ts";
 import { decodeHeartbeat } from "./heartbeat.ts";
-import type { HostLife } from "./map.ts";
+import type { HostLifecycle } from "./map.ts";
 import type { HostId } from "./parameters.ts";
 
 /**
@@ -21,7 +21,7 @@ interface Lives {
  * sequence of each life only rises. What is refused is counted, never answered.
  */
 export class HeartbeatReceiver {
-  readonly #self: HostLife;
+  readonly #self: HostLifecycle;
   readonly #cluster: number;
   readonly #authenticate: Authenticate;
   readonly #lives = new Map<HostId, Lives>();
@@ -35,7 +35,7 @@ export class HeartbeatReceiver {
   };
   #accepted = 0;
 
-  constructor(self: HostLife, cluster: number, authenticate: Authenticate) {
+  constructor(self: HostLifecycle, cluster: number, authenticate: Authenticate) {
     this.#self = self;
     this.#cluster = cluster;
     this.#authenticate = authenticate;

@@ -9,7 +9,7 @@ import type { ClusterParameters, HostId, HostParameters } from "../core/paramete
 import type { AffinityEntry } from "../filter/contract.ts";
 import { Admission } from "./admission.ts";
 import { AffinityExchange } from "./affinity.ts";
-import { BalancerLife } from "./balancer-life.ts";
+import { BalancerLifecycle } from "./balancer-lifecycle.ts";
 import { HostConfiguration } from "./configuration.ts";
 import { ConnectionCounter } from "./connection-counter.ts";
 import { HostControl } from "./control.ts";
@@ -54,7 +54,7 @@ export interface AgentOptions {
   readonly onLeft: () => void;
 }
 
-/** A host of a balancing cluster, but for its doors: what people and other hosts may ask of it. */
+/** A host of a balancing cluster, but for its listeners: what people and other hosts may ask of it. */
 export class NlbAgent implements NlbFacade {
   readonly #options: AgentOptions;
   readonly #journal = new Journal();
@@ -68,7 +68,7 @@ export class NlbAgent implements NlbFacade {
   readonly #counter: ConnectionCounter;
   readonly #listings: Listings;
   readonly #control: HostControl;
-  readonly #life: BalancerLife;
+  readonly #life: BalancerLifecycle;
   readonly #configuration: HostConfiguration;
 
   private constructor(options: AgentOptions, file: BalancedHost) {
@@ -78,7 +78,7 @@ export class NlbAgent implements NlbFacade {
     const peers = new Peers(authority, peerToken(key), file.apiPort);
     this.#others = new Others(peers);
     this.#roster = new Roster(hostPaths.others(directory), log);
-    this.#life = new BalancerLife({ directory, log, onEnd, onMessage: (message) => this.#receive(message) });
+    this.#life = new BalancerLifecycle({ directory, log, onEnd, onMessage: (message) => this.#receive(message) });
     this.#configuration = new HostConfiguration(file, {
       directory,
       life: this.#life,

@@ -4,7 +4,7 @@ import { mismatches } from "../core/consistency.ts";
 import type { ClusterParameters, HostId, HostParameters } from "../core/parameters.ts";
 import { ReturnCode } from "../core/states.ts";
 import { validateCluster } from "../core/validation.ts";
-import type { BalancerLife } from "./balancer-life.ts";
+import type { BalancerLifecycle } from "./balancer-lifecycle.ts";
 import { changedCluster, changedHost, hostAfter, movesOf, refuseDedicated, whoIsRight } from "./changes.ts";
 import type { ClusterChange, ClusterChangeOutcome, HostChange, HostOutcome } from "./facade.ts";
 import type { BalancedHost } from "./files.ts";
@@ -19,7 +19,7 @@ interface DryRun {
 
 export interface ConfigurationOptions {
   readonly directory: string;
-  readonly life: BalancerLife;
+  readonly life: BalancerLifecycle;
   readonly others: Others;
   /** Parameters of the cluster have changed, and count from now on. */
   readonly onCluster: (cluster: ClusterParameters) => void;

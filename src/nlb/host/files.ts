@@ -32,7 +32,7 @@ export interface BalancedHost {
 }
 
 /** What the host was doing, and under which number; written by the agent alone. */
-export interface HostLifeRecord {
+export interface HostLifecycleRecord {
   readonly incarnation: number;
   readonly mode: Mode | null;
 }
@@ -92,21 +92,21 @@ export function writeBalancedHost(directory: string, file: BalancedHost): void {
   writeWhole(hostPaths.configuration(directory), `${JSON.stringify(file, null, 2)}\n`);
 }
 
-export function readLife(directory: string): HostLifeRecord {
+export function readLife(directory: string): HostLifecycleRecord {
   try {
-    return JSON.parse(readFileSync(hostPaths.life(directory), "utf8")) as HostLifeRecord;
+    return JSON.parse(readFileSync(hostPaths.life(directory), "utf8")) as HostLifecycleRecord;
   } catch {
     return { incarnation: 0, mode: null };
   }
 }
 
 /** @throws the error of the system: a life that is not on the disk must not begin */
-export function writeLife(directory: string, life: HostLifeRecord): void {
+export function writeLife(directory: string, life: HostLifecycleRecord): void {
   writeWhole(hostPaths.life(directory), JSON.stringify(life));
 }
 
 /** The same of a host that serves: a full disk is not a reason to stop serving. */
-export function noteLife(directory: string, life: HostLifeRecord, log: (line: string) => void): void {
+export function noteLife(directory: string, life: HostLifecycleRecord, log: (line: string) => void): void {
   try {
     writeLife(directory, life);
   } catch (error) {

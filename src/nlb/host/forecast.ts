@@ -1,7 +1,7 @@
 import type { RuleReport } from "../core/assignment.ts";
 import type { Digest } from "../core/consistency.ts";
 import { inCanonicalOrder } from "../core/consistency.ts";
-import type { HostLife, NlbMap } from "../core/map.ts";
+import type { HostLifecycle, NlbMap } from "../core/map.ts";
 import { proposeMap } from "../core/map.ts";
 import type { ClusterParameters, HostId, PortRule } from "../core/parameters.ts";
 import { ruleKey } from "../core/parameters.ts";
@@ -10,7 +10,7 @@ import type { BalancerSnapshot } from "./messages.ts";
 import type { Trial } from "./trial.ts";
 
 /** What a host, by what it says now, would bring into a map. */
-interface Standing extends HostLife {
+interface Standing extends HostLifecycle {
   readonly isRunning: boolean;
   readonly isDraining: boolean;
   readonly wanted: Digest;

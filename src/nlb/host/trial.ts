@@ -4,10 +4,10 @@ import type { NlbState } from "../core/convergence-state.ts";
 import { isRunning, ownReports } from "../core/convergence-state.ts";
 import { step } from "../core/convergence.ts";
 import type { Command } from "../core/inputs.ts";
-import type { HostLife } from "../core/map.ts";
+import type { HostLifecycle } from "../core/map.ts";
 
 /** What a host would answer to a command, and what it would be afterwards. Plain data. */
-export interface Trial extends HostLife {
+export interface Trial extends HostLifecycle {
   /** A return code of Windows' tools. */
   readonly code: number;
   readonly wasRunning: boolean;

@@ -8,7 +8,7 @@ import type { Hypothesis } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { installedAgents, isInstalled, readAgent } from "../../resources/ocf/agents.ts";
-import type { OtherNodes } from "../peers/rpc.ts";
+import type { Rpc } from "../peers/rpc.ts";
 
 /** What this node says of an agent; null = it does not have it, a text = what is wrong with it. */
 export type AgentAnswer = ResourceTypeRecord | string | null;
@@ -20,10 +20,10 @@ export async function describeAgent(name: AgentName): Promise<AgentAnswer> {
 /** OCF agents are not all known to the cluster beforehand: one becomes a resource type when it is first used. */
 export class AgentTypes {
   readonly #state: () => ClusterState;
-  readonly #others: OtherNodes;
+  readonly #others: Rpc;
   readonly #nodeName: string;
 
-  constructor(state: () => ClusterState, others: OtherNodes, nodeName: string) {
+  constructor(state: () => ClusterState, others: Rpc, nodeName: string) {
     this.#state = state;
     this.#nodeName = nodeName;
     this.#others = others;

@@ -6,7 +6,7 @@ import {
   keptProperties,
   whyNowhere,
 } from "../../core/index.ts";
-import type { ClusterState, Finding } from "../../core/index.ts";
+import type { ClusterState, ExaminationResult } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -32,13 +32,13 @@ export interface Proposed extends Examination {
   readonly excluded: ReadonlyMap<string, string>;
 }
 
-type AskNode = (node: string, examination: Examination) => Promise<Finding | null>;
+type AskNode = (node: string, examination: Examination) => Promise<ExaminationResult | null>;
 
 /** The answer of this node. */
 export async function examineHere(
   monitor: Pick<MonitorHost, "examine">,
   { before, after, ...about }: Examination,
-): Promise<Finding> {
+): Promise<ExaminationResult> {
   const problem = await monitor.examine({ ...about, privateProperties: after });
   if (problem === null || before === null) return { before: null, after: problem };
   return { before: await monitor.examine({ ...about, privateProperties: before }), after: problem };
@@ -50,8 +50,8 @@ export async function examineHere(
  * @throws MusterError MUSTER_RUNS_NOWHERE
  */
 export async function refuseNowhere({ name, nodes, excluded, ...examination }: Proposed, ask: AskNode): Promise<void> {
-  const findings = new Map<string, Finding>();
-  const find = async (node: string): Promise<Finding | null> => {
+  const findings = new Map<string, ExaminationResult>();
+  const find = async (node: string): Promise<ExaminationResult | null> => {
     const reason = excluded.get(node);
     if (reason === undefined) return ask(node, examination);
     return { before: examination.before === null ? null : reason, after: reason };

@@ -9,21 +9,21 @@ import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
-import type { OtherNodes } from "../peers/rpc.ts";
+import type { Rpc } from "../peers/rpc.ts";
 import { deliver } from "./delivery.ts";
 import { messageOf } from "./message.ts";
 
 export interface AlertSenderOptions {
   readonly self: () => { readonly id: number; readonly name: string };
   readonly cluster: string;
-  /** null = between two lives of the service. */
+  /** null = between two incarnations of the service. */
   readonly state: () => ClusterState | null;
   /** Whether this node is in an active view: only then it sends what all nodes know. */
   readonly isActive: () => boolean;
   /** Events that this node remembers: those of the cluster, and its own. */
   readonly known: (query: EventQuery) => Promise<readonly ClusterEvent[]>;
   readonly command: (command: Command, timeoutMs: number) => Promise<unknown>;
-  readonly questions: Pick<OtherNodes, "askOthers">;
+  readonly rpc: Pick<Rpc, "askOthers">;
   /** What a listener of a management tool is sent of an event; null = its query does not pick it. */
   readonly indicationOf?: (query: string, event: ClusterEvent) => string | null;
   readonly deliver?: typeof deliver;
@@ -103,8 +103,8 @@ export class AlertSender {
 
   /** Has every node send a message there that says that it is a trial. @throws MusterError MUSTER_ALERT_NOT_FOUND */
   async test(name: string): Promise<readonly AlertTrial[]> {
-    const { questions } = this.#options;
-    const [own, others] = await Promise.all([this.testHere(name), questions.askOthers<AlertTrial>("testAlert", name)]);
+    const { rpc } = this.#options;
+    const [own, others] = await Promise.all([this.testHere(name), rpc.askOthers<AlertTrial>("testAlert", name)]);
     return [own, ...others.map(({ node, answer }) => answer ?? { node, problem: "the node does not answer" })];
   }
 

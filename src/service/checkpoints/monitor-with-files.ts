@@ -16,8 +16,8 @@ import type { ResourceFiles } from "./resource-files.ts";
 type OnlineOrder = Extract<MonitorOrder, { readonly kind: "online" }>;
 type StateReport = Extract<MonitorReport, { readonly kind: "state" }>;
 
-/** What a life of the service does for the files of its resources. */
-export interface FilesOfLife {
+/** What an incarnation of the service does for the files of its resources. */
+export interface IncarnationFiles {
   readonly files: Pick<ResourceFiles, "take" | "save">;
   readonly nodeName: string;
   /**
@@ -39,7 +39,7 @@ const LAST_SAVE_LIMIT_MS = 5_000;
  */
 export class MonitorWithFiles implements MonitorHost {
   readonly #monitor: MonitorHost;
-  #life: FilesOfLife;
+  #incarnation: IncarnationFiles;
   #listener: MonitorListener | null = null;
   /** Orders whose files are on their way; of several for one resource the newest counts. */
   readonly #starting = new Map<ResourceId, OnlineOrder>();
@@ -49,14 +49,14 @@ export class MonitorWithFiles implements MonitorHost {
   /** What resources were started with, or changed to since. */
   readonly #orders = new Map<ResourceId, OnlineOrder>();
 
-  constructor(monitor: MonitorHost, life: FilesOfLife) {
+  constructor(monitor: MonitorHost, incarnation: IncarnationFiles) {
     this.#monitor = monitor;
-    this.#life = life;
+    this.#incarnation = incarnation;
   }
 
-  /** Another life of the service goes on with what runs. */
-  continueWith(life: FilesOfLife): this {
-    this.#life = life;
+  /** Another incarnation of the service goes on with what runs. */
+  continueWith(incarnation: IncarnationFiles): this {
+    this.#incarnation = incarnation;
     for (const [id, follower] of this.#followed) this.#follow(id, follower.generation);
     return this;
   }
@@ -144,15 +144,15 @@ export class MonitorWithFiles implements MonitorHost {
     const { resource, generation } = order;
     const isNewest = (): boolean => this.#starting.get(resource.id)?.effect === order.effect;
     if (!isNewest()) return;
-    const where = `its files are being put on ${this.#life.nodeName}`;
+    const where = `its files are being put on ${this.#incarnation.nodeName}`;
     const timer = setTimeout(() => {
       if (isNewest()) this.#say(order, "onlinePending", "", where);
     }, TELL_AFTER_MS);
     try {
-      const isOurs = await withinMs(this.#life.files.take(resource, generation), TAKE_LIMIT_MS, null);
+      const isOurs = await withinMs(this.#incarnation.files.take(resource, generation), TAKE_LIMIT_MS, null);
       if (isOurs === null) throw new Error(`that took longer than ${TAKE_LIMIT_MS / 1_000} s`);
       if (!isNewest()) return;
-      const untilMs = isOurs ? this.#life.mayStartUntilMs(order) : null;
+      const untilMs = isOurs ? this.#incarnation.mayStartUntilMs(order) : null;
       const newest = this.#starting.get(resource.id)!;
       this.#starting.delete(resource.id);
       if (untilMs !== null) this.#monitor.send({ ...newest, startBeforeMs: Math.max(untilMs, order.startBeforeMs) });
@@ -160,7 +160,7 @@ export class MonitorWithFiles implements MonitorHost {
       if (!isNewest()) return;
       this.#starting.delete(resource.id);
       const problem = (error as Error).message;
-      this.#say(order, "failed", `its files could not be put on ${this.#life.nodeName}: ${problem}`);
+      this.#say(order, "failed", `its files could not be put on ${this.#incarnation.nodeName}: ${problem}`);
     } finally {
       clearTimeout(timer);
     }
@@ -214,9 +214,9 @@ export class MonitorWithFiles implements MonitorHost {
     const resource = this.#orders.get(id)?.resource;
     const before = this.#followed.get(id);
     if (resource?.checkpoints === undefined) return this.#end(id);
-    if (before?.generation === generation && before.files === this.#life.files) return before.update(resource);
+    if (before?.generation === generation && before.files === this.#incarnation.files) return before.update(resource);
     before?.close();
-    this.#followed.set(id, new FileFollower(resource, generation, this.#life.files));
+    this.#followed.set(id, new FileFollower(resource, generation, this.#incarnation.files));
   }
 
   #end(id: ResourceId): void {

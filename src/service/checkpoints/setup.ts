@@ -10,11 +10,11 @@ import { sleepMs, withinMs } from "../../platform/clock.ts";
 import { clusterPaths, readKey } from "../directory/cluster-files.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { askNode } from "../peers/rpc.ts";
-import type { FilesOfLife } from "./monitor-with-files.ts";
+import type { IncarnationFiles } from "./monitor-with-files.ts";
 import { ResourceFiles } from "./resource-files.ts";
 
-/** What of a life is needed; its parts are there when they are asked for. */
-interface LifeOfFiles {
+/** What of an incarnation is needed; its parts are there when they are asked for. */
+interface FilesHost {
   readonly member: Member;
   readonly node: ClusterNode;
   readonly engine: Engine;
@@ -24,20 +24,20 @@ interface LifeOfFiles {
 const COMMAND_LIMIT_MS = 10_000;
 const BUSY_PAUSE_MS = 250;
 
-/** The files that follow resources, for one life of the service. */
+/** The files that follow resources, for one incarnation of the service. */
 export function createResourceFiles(
   directory: string,
   { clusterId, host }: Pick<ClusterConfiguration, "clusterId" | "host">,
   self: { readonly id: NodeId; readonly name: string },
-  life: LifeOfFiles,
+  incarnation: FilesHost,
 ): ResourceFiles {
   const others = (): readonly Member[] => {
-    const { status } = life.node.replica;
+    const { status } = incarnation.node.replica;
     return status.phase === "active" ? status.members.filter(({ node }) => node !== self.id) : [];
   };
   const ask = async <Answer>(node: NodeId, what: "files" | "keepFiles", about: unknown): Promise<Answer | null> => {
     const member = others().find((one) => one.node === node);
-    return member === undefined ? null : askNode<Answer>(life.engine, member, what, about);
+    return member === undefined ? null : askNode<Answer>(incarnation.engine, member, what, about);
   };
   return new ResourceFiles({
     self,
@@ -45,23 +45,23 @@ export function createResourceFiles(
     sealing: new Sealing(readKey(directory), clusterId),
     directory,
     isShared: host === undefined,
-    state: () => life.node.machine.state,
+    state: () => incarnation.node.machine.state,
     others: () => others().map(({ node }) => node),
-    record: (command) => commit(life, command),
+    record: (command) => commit(incarnation, command),
     askFor: (node, contents) => ask<string>(node, "files", contents),
     askToKeep: async (node, contents) =>
       (await ask<boolean>(node, "keepFiles", { ...contents, from: self.id })) === true,
   });
 }
 
-export function filesOfLife(files: ResourceFiles, nodeName: string, life: LifeOfFiles): FilesOfLife {
+export function incarnationFiles(files: ResourceFiles, nodeName: string, incarnation: FilesHost): IncarnationFiles {
   return {
     files,
     nodeName,
     // The state is as new as the last command of the files. An order that it still waits for is as good as one that it
     // gives now.
     mayStartUntilMs: ({ resource, generation, effect }) => {
-      const { node, member, over } = life;
+      const { node, member, over } = incarnation;
       const { groupRuntime, resourceRuntime } = node.machine.state.tables;
       const group = groupRuntime.get(resource.group);
       const isWanted =
@@ -76,14 +76,14 @@ export function filesOfLife(files: ResourceFiles, nodeName: string, life: LifeOf
 }
 
 /** Sends a command until it is known what became of it: what it says stays true. */
-async function commit(life: LifeOfFiles, command: Command): Promise<ErrorBody | null> {
-  while (!life.over) {
+async function commit(incarnation: FilesHost, command: Command): Promise<ErrorBody | null> {
+  while (!incarnation.over) {
     let ticket = 0;
     try {
-      const sent = new Promise<CommandOutcome>((resolve) => (ticket = life.node.command(command, resolve)));
+      const sent = new Promise<CommandOutcome>((resolve) => (ticket = incarnation.node.command(command, resolve)));
       const outcome = await withinMs(sent, COMMAND_LIMIT_MS, null);
       if (outcome !== null) return outcome.error;
-      life.node.forget(ticket);
+      incarnation.node.forget(ticket);
     } catch {
       // Too many are under way.
       await sleepMs(BUSY_PAUSE_MS);

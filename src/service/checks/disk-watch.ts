@@ -23,7 +23,7 @@ export interface DiskWatchOptions {
 
 const EVERY_MS = 1_000;
 /** The free space is looked at with every so many writes. */
-const ROOM_EVERY = 4;
+const FREE_SPACE_EVERY = 4;
 const TOGETHER_MS = 500;
 /** A disk that is slow for a moment is nothing to speak of. */
 const SLOW_MS = 3_000;
@@ -107,9 +107,9 @@ export class DiskWatch {
     this.#file ??= await open(this.#options.path, O_CREAT | O_WRONLY | O_DSYNC, 0o600);
     await this.#file.write("x", 0);
     // What is written in place succeeds on a full disk, too.
-    if (this.#writes++ % ROOM_EVERY !== 0) return;
-    const room = await statfs(dirname(this.#options.path)).catch(() => null);
-    if (room !== null) this.#freeBytes = room.bavail * room.bsize;
+    if (this.#writes++ % FREE_SPACE_EVERY !== 0) return;
+    const space = await statfs(dirname(this.#options.path)).catch(() => null);
+    if (space !== null) this.#freeBytes = space.bavail * space.bsize;
   }
 
   #answered(error: string | null): void {

@@ -17,21 +17,21 @@ export interface PeerWatchOptions {
   readonly ports: { readonly heartbeats: number; readonly datagrams: number };
 }
 
-/** Of the node whose life this is. */
+/** Of the node whose incarnation this is. */
 export function watchPeers(
   { node: self, engines }: { readonly node: { readonly id: NodeId }; readonly engines: Pick<EngineSource, "hears"> },
-  life: { readonly node: ClusterNode; readonly engine: Pick<Engine, "datagram"> },
+  incarnation: { readonly node: ClusterNode; readonly engine: Pick<Engine, "datagram"> },
   ports: PeerWatchOptions["ports"],
 ): PeerWatch {
   return new PeerWatch({
     self: self.id,
     members: () => {
-      const { status } = life.node.replica;
+      const { status } = incarnation.node.replica;
       return status.phase === "active" ? status.members : [];
     },
-    nameOf: (id) => life.node.machine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
+    nameOf: (id) => incarnation.node.machine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
     hears: (id) => engines.hears?.(id) ?? true,
-    send: (datagram) => life.engine.datagram?.(datagram),
+    send: (datagram) => incarnation.engine.datagram?.(datagram),
     ports,
   });
 }

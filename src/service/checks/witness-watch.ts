@@ -6,7 +6,7 @@ import type { ClusterNode } from "../../node/node.ts";
 import type { Witness, WitnessAnswer } from "../../quorum/witness.ts";
 import type { EngineSource } from "../engines/engines.ts";
 
-export interface WitnessSightOptions {
+export interface WitnessWatchOptions {
   /** The name of this node. */
   readonly node: string;
   /** The witness that has a vote and that another node looks after; null = there is none for this node to look at. */
@@ -17,7 +17,7 @@ export interface WitnessSightOptions {
 
 const LOOK_MS = 60_000;
 
-/** Of the node whose life this is. */
+/** Of the node whose incarnation this is. */
 export function watchWitness(
   {
     node,
@@ -28,12 +28,12 @@ export function watchWitness(
     readonly engines: Pick<EngineSource, "connectWitness">;
     readonly log: (line: string) => void;
   },
-  life: { readonly node: ClusterNode },
-): WitnessSight {
-  return new WitnessSight({
+  incarnation: { readonly node: ClusterNode },
+): WitnessWatch {
+  return new WitnessWatch({
     node: node.name,
     watched: () => {
-      const { replica, machine } = life.node;
+      const { replica, machine } = incarnation.node;
       return replica.status.phase === "active" && !replica.isOrderer && witnessState(machine.state)?.state === "online"
         ? configuredWitness(machine.state)
         : null;
@@ -47,12 +47,12 @@ export function watchWitness(
  * Whether this node sees the witness that the orderer says works (Windows: witnesses). A share that is mounted on one
  * node alone, or a store that one node cannot reach, would come to light only when its vote is needed.
  */
-export class WitnessSight {
-  readonly #options: WitnessSightOptions;
+export class WitnessWatch {
+  readonly #options: WitnessWatchOptions;
   #look: { readonly witness: string; readonly atMs: number; isAnswered: boolean } | null = null;
   #problem: string | null = null;
 
-  constructor(options: WitnessSightOptions) {
+  constructor(options: WitnessWatchOptions) {
     this.#options = options;
   }
 

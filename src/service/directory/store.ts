@@ -12,7 +12,7 @@ const STORE_KEY = "node.store";
 /** How epochs and indices make a generation (`model/identifiers.ts`); absent = as in the first release. */
 const NUMBERING_KEY = "log.numbering";
 const NUMBERING = "2";
-/** The first release had room for four times as many entries in an epoch: an epoch of then counts as four of now. */
+/** The first release had space for four times as many entries in an epoch: an epoch of then counts as four of now. */
 const OLD_EPOCHS = 4;
 
 export interface OpenedStore {
@@ -86,7 +86,7 @@ async function useStore(
 
 /** Later generations must be higher than those in the locks of roles that an earlier release started. */
 async function renumber(database: Database, before: number): Promise<number> {
-  // Also above the last entry that the newest epoch had room for.
+  // Also above the last entry that the newest epoch had space for.
   const promised = OLD_EPOCHS * (before + 1) - 1;
   await new Promise<void>((resolve, reject) => {
     database.write({ promised, metadata: { [NUMBERING_KEY]: NUMBERING } }, (error) =>
@@ -97,9 +97,9 @@ async function renumber(database: Database, before: number): Promise<number> {
 }
 
 /**
- * The newest life of a node that asked for something or was to be in a view, as far as its own copy knows; 0 = none. A
- * life with a lower number than one that served would be taken for one whose end is known, when the clock was set
- * back.
+ * The newest incarnation of a node that asked for something or was to be in a view, as far as its own copy knows; 0 =
+ * none. An incarnation with a lower number than one that served would be taken for one whose end is known, when the
+ * clock was set back.
  */
 export function lastIncarnation({ rows, metadata }: Pick<DurableState, "rows" | "metadata">, node: number): number {
   const row = rows.find(({ table, key }) => table === "requests" && key === String(node));

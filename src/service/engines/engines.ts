@@ -15,20 +15,20 @@ import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 /** What the log's clocks are set to, which depends on how soon the engine notices what. */
 export type LogTimes = Omit<LogOptions, "self" | "store" | "start" | "diskLimitMs">;
 
-/** Makes the engine of each life; what outlasts a life (a daemon, a configuration) is its own. */
+/** Makes the engine of each incarnation; what outlasts an incarnation (a daemon, a configuration) is its own. */
 export interface EngineSource {
   readonly times: LogTimes;
   /** How often the log is told of the time. */
   readonly loopMs: number;
-  /** Before the first life. @throws MusterError when there can be no engine as this machine is set up */
+  /** Before the first incarnation. @throws MusterError when there can be no engine as this machine is set up */
   start(): Promise<void>;
   create(self: Member): Engine;
   /**
-   * Keeps the lease of a life (docs/safety.md, "The lease"); absent = the machine proves that who was left out serves
-   * nothing.
+   * Keeps the lease of an incarnation (docs/safety.md, "The lease"); absent = the machine proves that who was left out
+   * serves nothing.
    */
   createLease?(self: Member, listener: LeaseListener): LeaseHost;
-  /** How the monitor of a life tells the others that nothing of it is left, should the service die. */
+  /** How the monitor of an incarnation tells the others that nothing of it is left, should the service die. */
   releaseOf?(self: Member): ReleaseOptions;
   /** Nodes that the engine hears through the adapter with these addresses; null = it does not use it. */
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;
@@ -46,7 +46,7 @@ export interface EngineSource {
   readonly isRealTime?: boolean | null;
   /** Nodes that came lately and could not become members, each with why. */
   refused?(): readonly { readonly node: NodeId; readonly problem: string }[];
-  /** After each change of what this life takes part in, before {@link EngineSource.onState}. */
+  /** After each change of what this incarnation takes part in, before {@link EngineSource.onState}. */
   onStatus?(status: LogStatus): void;
   /** After each step that may have changed who belongs to the cluster or who is in the view. */
   onState?(state: ClusterState, members: readonly Member[]): void;
@@ -58,7 +58,7 @@ export interface EngineSource {
   readonly adapters?: AdapterReader;
   /** A way to the witness; absent = there is none for any kind. */
   readonly connectWitness?: (record: WitnessRecord) => Witness | null;
-  /** After the last life. */
+  /** After the last incarnation. */
   stop(): Promise<void>;
 }
 

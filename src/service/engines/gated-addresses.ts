@@ -25,7 +25,7 @@ export class GatedAddresses {
   #kept: KeptAdapters | null = null;
   #lease: Pick<LeaseHost, "setClustered"> | null = null;
   #ofRoles: readonly string[] = [];
-  /** What the present gate was told last; null = nothing yet, and it waits for the state of its life. */
+  /** What the present gate was told last; null = nothing yet, and it waits for the state of its incarnation. */
   #told: string | null = null;
 
   constructor(links: () => readonly string[], log: (line: string) => void) {
@@ -37,7 +37,7 @@ export class GatedAddresses {
     neighboursOf: machineNeighbours,
     ask: async (adapter, neighbours, limitMs) => {
       const own = machineAdapters.adapters().find((one) => one.adapter === adapter)?.hardwareAddress;
-      // The kernel's doors are loaded when they are needed.
+      // The kernel's bindings are loaded when they are needed.
       const { isAnyThere } = await import("../../network/neighbours.ts");
       return own !== undefined && isAnyThere(adapter, own, neighbours, limitMs);
     },
@@ -68,11 +68,11 @@ export class GatedAddresses {
 
   async open(): Promise<void> {
     try {
-      // The kernel's doors are loaded where there is a gate alone.
+      // The kernel's bindings are loaded where there is a gate alone.
       const { AddressTable } = await import("../../network/addresses.ts");
       this.#table = await AddressTable.open();
       this.#table.subscribe(() => {
-        if (this.#told !== null) this.#tell();
+        if (this.#told !== null) this.#report();
       });
       const { KeptAdapters } = await import("../../network/kept-adapters.ts");
       this.#kept = new KeptAdapters();
@@ -105,7 +105,7 @@ export class GatedAddresses {
       return address === undefined || address.startsWith("127.") ? [] : [address];
     });
     this.#ofRoles = [...new Set(addresses)].sort();
-    this.#tell();
+    this.#report();
   }
 
   /** Whether an address of a role is still on this machine. */
@@ -123,7 +123,7 @@ export class GatedAddresses {
     return this.#ofRoles.filter((address) => !own.includes(address));
   }
 
-  #tell(): void {
+  #report(): void {
     const gated = this.#gated();
     const text = gated.join();
     if (text === this.#told) return;
@@ -137,14 +137,14 @@ export class GatedAddresses {
 }
 
 /** What the addresses of a role are told to while it is online here: the gate lets them pass. */
-export function addressesOf(life: {
+export function addressesOf(incarnation: {
   readonly connections: Pick<ConnectionWatch, "own">;
   readonly lease: LeaseHost | null;
 }): AddressOwner {
   return {
     own: (addresses) => {
-      life.connections.own(addresses);
-      return life.lease!.ownAddresses(addresses);
+      incarnation.connections.own(addresses);
+      return incarnation.lease!.ownAddresses(addresses);
     },
   };
 }

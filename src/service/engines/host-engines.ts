@@ -59,7 +59,7 @@ const REAL_TIME_PRIORITY = 10;
 
 /**
  * The engine of nodes that are machines: corosync, configured and supervised here, for as long as the service runs. It
- * outlasts the lives of the service, and follows the nodes of the configuration.
+ * outlasts the incarnations of the service, and follows the nodes of the configuration.
  */
 export class HostEngines implements EngineSource {
   readonly times: LogTimes;

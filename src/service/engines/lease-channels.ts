@@ -10,7 +10,7 @@ export function leasePortOf({ apiPort, transferPort }: Pick<HostSettings, "apiPo
   return Math.max(apiPort, transferPort) + 1;
 }
 
-/** How the lease of each life reaches the other nodes, followed while links come and go. */
+/** How the lease of each incarnation reaches the other nodes, followed while links come and go. */
 export class LeaseWays {
   readonly #clusterId: string;
   readonly #key: Uint8Array;

@@ -36,7 +36,7 @@ export class ChangeLog {
     if (state !== this.#state) return this.#begin(id, state);
     if (touched.length === 0) return;
     const changes = changesOf(state, touched).filter((change) => this.#isNew(change));
-    if (changes.length > 0) this.#tell({ id, changes, readAgain: false });
+    if (changes.length > 0) this.#report({ id, changes, readAgain: false });
   }
 
   /** With the state of another node comes what this one has not seen happen. */
@@ -62,7 +62,7 @@ export class ChangeLog {
     return true;
   }
 
-  #tell(change: ClusterChange): void {
+  #report(change: ClusterChange): void {
     this.#kept.push(change);
     this.#keptCount += change.changes.length;
     while (this.#keptCount > KEPT_MAX) {

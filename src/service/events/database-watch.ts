@@ -37,17 +37,17 @@ export class DatabaseWatch {
       .filter((change) => change.table === "keys")
       .map(({ key, value }) => ({ key, value: value === null ? null : (JSON.parse(value) as DatabaseValue) }));
     if (missed || keys.length > 0)
-      this.#tell({ at: { epoch: entry.epoch, index: entry.index }, keys, readAgain: missed });
+      this.#report({ at: { epoch: entry.epoch, index: entry.index }, keys, readAgain: missed });
   }
 
   /** A view began: what this node has by now may have come in a copy. */
   onView(epoch: number, committed: number): void {
     const missed = this.#lastSequence !== null && committed > this.#lastSequence;
     this.#lastSequence = committed;
-    if (missed) this.#tell({ at: { epoch, index: 0 }, keys: [], readAgain: true });
+    if (missed) this.#report({ at: { epoch, index: 0 }, keys: [], readAgain: true });
   }
 
-  #tell(change: DatabaseChange): void {
+  #report(change: DatabaseChange): void {
     for (const listener of this.#listeners) listener(change);
   }
 }

@@ -6,7 +6,7 @@ import type { EventPlace, EventQuery } from "../../history/events.ts";
 import { EventCatalogue, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent, OwnEventName } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
-import type { NodeAnswered, OtherNodes } from "../peers/rpc.ts";
+import type { NodeAnswered, Rpc } from "../peers/rpc.ts";
 import { EventFigures } from "./event-figures.ts";
 import { RepeatedChanges } from "./repeated-changes.ts";
 
@@ -28,9 +28,9 @@ export interface EventLogOptions {
   readonly store: Pick<HistoryStore, "recordEvents" | "events">;
   /** This node; its number is known when it first runs. */
   readonly self: () => { readonly id: number; readonly name: string };
-  /** null = between two lives of the service. */
+  /** null = between two incarnations of the service. */
   readonly state: () => ClusterState | null;
-  readonly questions: OtherNodes;
+  readonly rpc: Rpc;
   /** Of the cluster, or of this node alone; nobody else is asked for it. */
   readonly onEvent?: (event: ClusterEvent) => void;
 }
@@ -86,7 +86,7 @@ export class EventLog {
         for (const event of others.flatMap(({ answer }) => answer ?? [])) {
           if (this.#toldOfOthers.has(event.id)) continue;
           this.#toldOfOthers.add(event.id);
-          this.#tell(event);
+          this.#report(event);
         }
         if (triesLeft > 1 && others.some(({ answer }) => answer === null)) this.#askSoon(triesLeft - 1);
       });
@@ -120,10 +120,10 @@ export class EventLog {
   #happened(event: ClusterEvent): void {
     this.figures.onEvent(event, isOwnEvent(event.id) ? null : this.#state);
     this.#options.onEvent?.(event);
-    this.#tell(event);
+    this.#report(event);
   }
 
-  #tell(event: ClusterEvent): void {
+  #report(event: ClusterEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 
@@ -163,7 +163,7 @@ export class EventLog {
   }
 
   #askOthers(query: EventQuery): Promise<readonly NodeAnswered<readonly ClusterEvent[]>[]> {
-    return this.#options.questions.askOthers("events", query);
+    return this.#options.rpc.askOthers("events", query);
   }
 
   /** A node's own event bears its time in its id; that of the log is looked up. */

@@ -56,7 +56,7 @@ export interface ServiceHistoryOptions extends Omit<EventLogOptions, "store"> {
 /** Starts of a node that are looked through for the first one after a moment. */
 const STARTS_MAX = 1_000;
 
-/** What the service of a node remembers, over all its lives, and what the others remember with it. */
+/** What the service of a node remembers, over all its incarnations, and what the others remember with it. */
 export class ServiceHistory {
   readonly #options: ServiceHistoryOptions;
   readonly #store: HistoryStore;
@@ -94,7 +94,7 @@ export class ServiceHistory {
   async failovers(query: FailoverQuery): Promise<FailoverPage> {
     const [own, others] = await Promise.all([
       this.failoversHere(query),
-      this.#options.questions.askOthers<readonly Failover[]>("failovers", query),
+      this.#options.rpc.askOthers<readonly Failover[]>("failovers", query),
     ]);
     return {
       failovers: mergeFailovers(
@@ -128,13 +128,13 @@ export class ServiceHistory {
    * @throws MusterError MUSTER_HISTORY_BEFORE, and what `why` throws for an unknown name
    */
   async at(request: PastRequest): Promise<PastView> {
-    const { questions } = this.#options;
+    const { rpc } = this.#options;
     let best = { node: this.#options.self().name, entry: await this.lastEntry(request.atMs) };
-    for (const { node, answer } of await questions.askOthers<string>("lastEntry", request.atMs))
+    for (const { node, answer } of await rpc.askOthers<string>("lastEntry", request.atMs))
       if (answer !== null && (best.entry === null || compareOrdinalIds(answer, best.entry) > 0))
         best = { node, entry: answer };
     const isHere = best.node === this.#options.self().name;
-    const there = isHere ? null : await questions.ask<PastView | ErrorBody>(best.node, "past", request);
+    const there = isHere ? null : await rpc.ask<PastView | ErrorBody>(best.node, "past", request);
     const answer = there ?? (await this.pastHere(request));
     if ("code" in answer) throw MusterError.fromBody(answer);
     return answer;

@@ -1,6 +1,6 @@
 import type { OutputLine } from "../../model/history.ts";
 import { sleepMs } from "../../platform/clock.ts";
-import type { OtherNodes } from "../peers/rpc.ts";
+import type { Rpc } from "../peers/rpc.ts";
 import { newestOf, OUTPUT_LINES_MAX, readOutput } from "./role-log.ts";
 import type { OutputAnswer, OutputPlace, OutputRequest } from "./role-log.ts";
 
@@ -18,7 +18,7 @@ export interface OutputOptions {
   readonly directory: string;
   /** All nodes are this machine and write into the same files. */
   readonly isShared: boolean;
-  readonly questions: OtherNodes;
+  readonly rpc: Rpc;
 }
 
 export type OutputWanted = Pick<OutputRequest, "resources" | "lines" | "sinceMs">;
@@ -45,11 +45,11 @@ export class OutputOfNodes {
   async #newest(
     wanted: OutputWanted,
   ): Promise<{ readonly page: OutputPage; readonly places: Map<string, OutputPlace> }> {
-    const { node: self, isShared, questions } = this.#options;
+    const { node: self, isShared, rpc } = this.#options;
     const request: OutputRequest = { ...wanted, lines: Math.min(wanted.lines, OUTPUT_LINES_MAX), after: null };
     const [own, others] = await Promise.all([
       this.#ask(self, request),
-      isShared ? [] : questions.askOthers<OutputAnswer>("output", request),
+      isShared ? [] : rpc.askOthers<OutputAnswer>("output", request),
     ]);
     const answers = [{ node: self, answer: own }, ...others];
     const found = answers.flatMap(({ node, answer }) => (answer === null ? [] : [{ node, answer }]));
@@ -66,8 +66,8 @@ export class OutputOfNodes {
   }
 
   #ask(node: string, request: OutputRequest): Promise<OutputAnswer | null> {
-    const { node: self, directory, questions } = this.#options;
-    return node === self ? readOutput(directory, self, request) : questions.ask<OutputAnswer>(node, "output", request);
+    const { node: self, directory, rpc } = this.#options;
+    return node === self ? readOutput(directory, self, request) : rpc.ask<OutputAnswer>(node, "output", request);
   }
 
   /** The newest lines, then what is added, on whatever node the role is. @returns how to end it */

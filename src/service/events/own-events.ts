@@ -10,7 +10,7 @@ const LOST_AFTER_MS = 2_000;
 /** Machines that were switched on together are not ready together. */
 const MISSED_AFTER_MS = 30_000;
 
-/** The part of a life that hears the others. */
+/** The part of an incarnation that hears the others. */
 interface Listening {
   readonly silence: SilenceWatch;
   readonly node: { readonly machine: { readonly state: ClusterState } };

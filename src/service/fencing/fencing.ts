@@ -17,7 +17,7 @@ export interface FencingOptions {
   readonly status: () => LogStatus;
   /** Whether the node says something, in a view or not. */
   readonly hears: (node: NodeId) => boolean;
-  /** The machine is off, and with it everything that ran in this life. */
+  /** The machine is off, and with it everything that ran in this incarnation. */
   readonly onOff: (member: Member) => void;
   readonly log: (line: string) => void;
   readonly nowMs: () => number;

@@ -19,7 +19,7 @@ export const ANSWER_LIMITS_MS = {
   crash: 3_000,
 } as const;
 
-export type NodeQuestion = keyof typeof ANSWER_LIMITS_MS;
+export type RpcMethod = keyof typeof ANSWER_LIMITS_MS;
 
 /** What one node said; null = it does not answer. */
 export interface NodeAnswered<Answer> {
@@ -28,17 +28,17 @@ export interface NodeAnswered<Answer> {
 }
 
 /** The other nodes, as far as they are in the same view. */
-export interface OtherNodes {
-  ask<Answer>(nodeName: string, what: NodeQuestion, about?: unknown): Promise<Answer | null>;
+export interface Rpc {
+  ask<Answer>(nodeName: string, what: RpcMethod, about?: unknown): Promise<Answer | null>;
   /** All at once. */
-  askOthers<Answer>(what: NodeQuestion, about: unknown): Promise<readonly NodeAnswered<Answer>[]>;
+  askOthers<Answer>(what: RpcMethod, about: unknown): Promise<readonly NodeAnswered<Answer>[]>;
 }
 
 /** @param about what the question needs to be answered @returns null when it does not answer */
 export async function askNode<Answer>(
   engine: Engine,
   member: Member,
-  what: NodeQuestion,
+  what: RpcMethod,
   about?: unknown,
 ): Promise<Answer | null> {
   try {

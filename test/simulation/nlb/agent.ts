@@ -3,7 +3,7 @@ import type { NlbState } from "../../../src/nlb/core/convergence-state.ts";
 import { nextWakeMs, step } from "../../../src/nlb/core/convergence.ts";
 import type { Heartbeat } from "../../../src/nlb/core/heartbeat.ts";
 import type { Effect, Input, Mode } from "../../../src/nlb/core/inputs.ts";
-import type { HostLife, NlbMap } from "../../../src/nlb/core/map.ts";
+import type { HostLifecycle, NlbMap } from "../../../src/nlb/core/map.ts";
 import type { ClusterParameters, HostId, HostParameters } from "../../../src/nlb/core/parameters.ts";
 import { SlewedClock } from "../lease/host.ts";
 import type { Random } from "../random.ts";
@@ -54,7 +54,7 @@ export class Machine {
 /** One life of a host's agent: one thread, which may stand still between any two things it does. */
 export class Agent {
   readonly machine: Machine;
-  readonly life: HostLife;
+  readonly life: HostLifecycle;
   readonly state: NlbState;
   readonly #around: Surroundings;
   readonly #queue: Input[] = [];

@@ -1,6 +1,6 @@
 import { GateModel } from "../../../src/lease/rules/gate.ts";
 import type { FilterPlan, LeaseOrder } from "../../../src/nlb/core/filter-contract.ts";
-import type { HostLife } from "../../../src/nlb/core/map.ts";
+import type { HostLifecycle } from "../../../src/nlb/core/map.ts";
 import type { SlewedClock } from "../lease/host.ts";
 
 /** What outlives the agent: the rules that were loaded last, the lease, and the machine's clock. */
@@ -11,11 +11,11 @@ export class Kernel {
   served: ReadonlyMap<string, bigint> = new Map();
   /** What the last taking added, and the members of its map. */
   taken: ReadonlyMap<string, bigint> = new Map();
-  takenMembers: readonly HostLife[] = [];
+  takenMembers: readonly HostLifecycle[] = [];
   /** Whose rules these are. */
-  life: HostLife | null = null;
+  life: HostLifecycle | null = null;
   /** The members of the map whose evidence opened the lease. */
-  gateMembers: readonly HostLife[] = [];
+  gateMembers: readonly HostLifecycle[] = [];
   /** The machine is down. */
   isOff = false;
 
@@ -24,7 +24,7 @@ export class Kernel {
   }
 
   /** @param members of the map that the plan is for */
-  load(plan: FilterPlan, life: HostLife, members: readonly HostLife[]): void {
+  load(plan: FilterPlan, life: HostLifecycle, members: readonly HostLifecycle[]): void {
     const before = this.served;
     this.life = life;
     this.served = new Map(plan.isMember ? partsOf(plan) : []);
@@ -33,7 +33,7 @@ export class Kernel {
     this.takenMembers = members;
   }
 
-  lease(order: LeaseOrder, members: readonly HostLife[]): void {
+  lease(order: LeaseOrder, members: readonly HostLifecycle[]): void {
     if (order.do === "arm") this.#gate.arm(order.slot, order.lengthMs, this.#clock.exactMs);
     if (order.do === "close") this.#gate.close();
     if (order.do !== "point") return;

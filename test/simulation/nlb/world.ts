@@ -3,7 +3,7 @@ import { decodeHeartbeat, encodeHeartbeat } from "../../../src/nlb/core/heartbea
 import type { Heartbeat } from "../../../src/nlb/core/heartbeat.ts";
 import type { Command, Effect } from "../../../src/nlb/core/inputs.ts";
 import type { MapId, NlbMap } from "../../../src/nlb/core/map.ts";
-import { decodeMap, encodeMap, sameLife, sameMap } from "../../../src/nlb/core/map.ts";
+import { decodeMap, encodeMap, sameIncarnation, sameMap } from "../../../src/nlb/core/map.ts";
 import type {
   ClusterParameters,
   HostId,
@@ -386,7 +386,9 @@ function isFromOther(one: Machine, other: Machine): boolean {
 
 /** What the one took still passes on the other, by an echo of a member of the map in which it was taken. */
 function tookTooEarly(taker: Machine, other: Machine): boolean {
-  if (!taker.kernel.takenMembers.some((life) => other.kernel.gateMembers.some((member) => sameLife(life, member))))
+  if (
+    !taker.kernel.takenMembers.some((life) => other.kernel.gateMembers.some((member) => sameIncarnation(life, member)))
+  )
     return false;
   return [...other.kernel.serving()].some(([rule, parts]) => (parts & (taker.kernel.taken.get(rule) ?? 0n)) !== 0n);
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { holdOutcome, nodeOutcome, resourceOutcome, roleOutcome } from "../../../src/cli/outcome.ts";
 import type { Asked, Outcome } from "../../../src/cli/outcome.ts";
-import type { NodeAnswer } from "../../../src/client/questions.ts";
+import type { NodeAnswer } from "../../../src/client/queries.ts";
 import * as core from "../../../src/core/index.ts";
 import type { GroupView, HoldView, ResourceView } from "../../../src/model/views.ts";
 import { Driver } from "../core/driver.ts";

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { whyNowhere } from "../../../src/core/index.ts";
-import type { Finding } from "../../../src/core/index.ts";
+import type { ExaminationResult } from "../../../src/core/index.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const NO_PROGRAM = "there is no program 'shop'";
 
 /** What each node found; null = nothing against it, "down" = it did not answer. */
 function decide(after: readonly (string | null)[], before: readonly (string | null)[] = []): string | null {
-  const findings = after.flatMap((said, at): [string, Finding][] =>
+  const findings = after.flatMap((said, at): [string, ExaminationResult][] =>
     said === "down" ? [] : [[NODES[at]!, { before: before[at] ?? null, after: said }]],
   );
   return whyNowhere(NODES, new Map(findings));

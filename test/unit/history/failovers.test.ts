@@ -135,7 +135,7 @@ describe("what took the time of a failover", () => {
     const decision = all.find(({ code }) => code === EventCatalogue.GroupFailover.code)!;
     const cause = all.find(({ id }) => id === decision.cause)!;
     const events = all.slice(all.indexOf(decision) + 1).filter(({ group }) => group === decision.group);
-    const traces = { decision, cause, silence: null, before: null, events, hasHolds: null };
+    const traces = { decision, cause, silence: null, before: null, events, hasTakeoverWaits: null };
     const without = waterfall({ ...traces, entries: null });
     assert.deepEqual(
       without.steps.map(({ what, fromMs }) => [what, fromMs]),

@@ -110,7 +110,7 @@ describe("subscriptions of management tools", () => {
       // The clock of this cluster stands in the year 1970.
       known: async ({ level, limit }) => selectEvents(events(facade.state()), { level, limit }),
       command: async (command) => facade.command(command),
-      questions: { askOthers: async () => [] },
+      rpc: { askOthers: async () => [] },
       indicationOf,
     });
     facade.history.events.listen((event) => sender.onEvent(event));

@@ -51,7 +51,7 @@ class World {
       isActive: () => this.active.includes(id),
       known: async (query) => selectEvents([...events(this.driver.state), ...this.own], query),
       command: async (command) => this.driver.do(command),
-      questions: { askOthers: async () => [] },
+      rpc: { askOthers: async () => [] },
       deliver: async (_to, { id: event, sentBy }) => {
         if (this.isAway) return "example.com cannot be reached";
         this.sent.push(`${event} ${sentBy}`);

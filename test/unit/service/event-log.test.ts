@@ -7,7 +7,7 @@ import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
 import { EventLog } from "../../../src/service/events/event-log.ts";
 import { OwnEvents } from "../../../src/service/events/own-events.ts";
-import type { NodeQuestion, OtherNodes } from "../../../src/service/peers/rpc.ts";
+import type { RpcMethod, Rpc } from "../../../src/service/peers/rpc.ts";
 import { Driver } from "../core/driver.ts";
 
 /** Nodes that remember in memory, and ask each other by a call. */
@@ -23,7 +23,7 @@ class Nodes {
   #create(at: number): EventLog {
     const kept = this.kept[at]!;
     const others = [0, 1, 2].filter((other) => other !== at);
-    const askOthers = async (_what: NodeQuestion, about: unknown): Promise<unknown> =>
+    const askOthers = async (_what: RpcMethod, about: unknown): Promise<unknown> =>
       Promise.all(
         others.map(async (other) => ({
           node: `node${other + 1}`,
@@ -37,7 +37,7 @@ class Nodes {
       },
       self: () => ({ id: at + 1, name: `node${at + 1}` }),
       state: () => null,
-      questions: { ask: async () => null, askOthers } as OtherNodes,
+      rpc: { ask: async () => null, askOthers } as Rpc,
     });
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Finding } from "../../../src/core/index.ts";
+import type { ExaminationResult } from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { proposedBy, refuseNowhere } from "../../../src/service/admission/examination.ts";
@@ -27,7 +27,7 @@ async function outcome(driver: Driver, command: Command, down: readonly string[]
   const proposed = proposedBy(driver.state, command);
   if (proposed === null) return "not asked";
   try {
-    await refuseNowhere(proposed, async (node, { before, after }): Promise<Finding | null> => {
+    await refuseNowhere(proposed, async (node, { before, after }): Promise<ExaminationResult | null> => {
       asked.push(node);
       if (down.includes(node)) return null;
       const was = before === null ? null : find(node, before["CommandLine"]);

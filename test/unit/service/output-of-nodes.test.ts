@@ -8,7 +8,7 @@ import { outputPath } from "../../../src/monitor/runtime/role-output.ts";
 import { OutputOfNodes } from "../../../src/service/events/output-of-nodes.ts";
 import { readOutput } from "../../../src/service/events/role-log.ts";
 import type { OutputRequest } from "../../../src/service/events/role-log.ts";
-import type { NodeQuestion, OtherNodes } from "../../../src/service/peers/rpc.ts";
+import type { RpcMethod, Rpc } from "../../../src/service/peers/rpc.ts";
 import { until } from "../monitor/helpers.ts";
 
 const RESOURCES = [
@@ -34,13 +34,13 @@ class Machines {
 
   asking(node: string): OutputOfNodes {
     const other = node === "n1" ? "n2" : "n1";
-    const ask = async (name: string, _what: NodeQuestion, about: unknown): Promise<unknown> =>
+    const ask = async (name: string, _what: RpcMethod, about: unknown): Promise<unknown> =>
       this.isSilent ? null : readOutput(this.directory(name), name, about as OutputRequest);
-    const askOthers = async (what: NodeQuestion, about: unknown): Promise<unknown> => [
+    const askOthers = async (what: RpcMethod, about: unknown): Promise<unknown> => [
       { node: other, answer: await ask(other, what, about) },
     ];
-    const questions = { ask, askOthers } as OtherNodes;
-    return new OutputOfNodes({ node, directory: this.directory(node), isShared: false, questions });
+    const rpc = { ask, askOthers } as Rpc;
+    return new OutputOfNodes({ node, directory: this.directory(node), isShared: false, rpc });
   }
 }
 

@@ -14,7 +14,7 @@ test("short lives in a row: the pauses grow up to a bound; a steady one begins a
 
 test("whoever was ended by a forced start comes back at once, whoever has a sick disk later", () => {
   const rejoin = new Rejoin();
-  for (let life = 0; life < 10; life++) assert.equal(rejoin.after("forced", 1_000, 0), 200);
+  for (let incarnation = 0; incarnation < 10; incarnation++) assert.equal(rejoin.after("forced", 1_000, 0), 200);
   assert.equal(rejoin.after("disk", HOUR_MS, 0), 5_000);
 });
 

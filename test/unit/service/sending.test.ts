@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MusterError } from "../../../src/model/errors.ts";
-import type { Life } from "../../../src/service/incarnation.ts";
+import type { Incarnation } from "../../../src/service/incarnation.ts";
 import { sendCommand } from "../../../src/service/sending.ts";
 import type { ViewWatch } from "../../../src/service/view-watch.ts";
 
-function send(node: Partial<Life["node"]>, timeoutMs: number): Promise<unknown> {
+function send(node: Partial<Incarnation["node"]>, timeoutMs: number): Promise<unknown> {
   const view = { isHopeless: () => true } as unknown as ViewWatch;
   return sendCommand(
-    { node } as Life,
+    { node } as Incarnation,
     { verb: "database.batch", operations: [] },
     { timeoutMs, view, reason: () => "alone" },
   );

@@ -79,12 +79,12 @@ describe("a command without a majority", () => {
         return isQueued;
       },
     };
-    return { life: { node } as unknown as Parameters<typeof sendCommand>[0], forgotten, answer: () => done };
+    return { incarnation: { node } as unknown as Parameters<typeof sendCommand>[0], forgotten, answer: () => done };
   }
   const send = (one: ReturnType<typeof nodeWith>, status: ServiceStatus, timeoutMs: number) => {
     const view = new ViewWatch(() => DETECTION_MS);
     view.onStatus(status);
-    return sendCommand(one.life, command, { timeoutMs, view, reason: () => "too few nodes" });
+    return sendCommand(one.incarnation, command, { timeoutMs, view, reason: () => "too few nodes" });
   };
   const code =
     (wanted: string) =>

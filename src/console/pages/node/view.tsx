@@ -1,4 +1,4 @@
-import type { NodeAnswer } from "../../../client/questions.ts";
+import type { NodeAnswer } from "../../../client/queries.ts";
 import type { Plan } from "../../../model/explanations.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer, useFresh } from "../../data/answers.ts";

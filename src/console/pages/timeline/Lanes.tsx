@@ -91,19 +91,19 @@ interface Label {
   readonly text: string;
 }
 
-/** As many moments as there is room for, the day with the first of each. */
+/** As many moments as there is space for, the day with the first of each. */
 function labelsOf(pieces: readonly Piece[]): Label[] {
-  const room = Math.min(innerWidth, PAGE_MAX) - (innerWidth < PHONE_MAX ? BESIDE.phone : BESIDE.screen);
+  const space = Math.min(innerWidth, PAGE_MAX) - (innerWidth < PHONE_MAX ? BESIDE.phone : BESIDE.screen);
   const labels: Label[] = [];
   let lastDay = "";
   let free = 0;
   for (const { fromMs, untilMs, from, until, isIdle } of pieces) {
-    const count = isIdle ? 0 : Math.max(1, Math.floor(((until - from) * room) / LABEL_WITH_DAY));
+    const count = isIdle ? 0 : Math.max(1, Math.floor(((until - from) * space) / LABEL_WITH_DAY));
     for (let number = 0; number < count; number++) {
       const at = from + ((until - from) * number) / count;
       const ms = fromMs + ((untilMs - fromMs) * number) / count;
       const day = dayText(ms);
-      const width = (day === lastDay ? LABEL : LABEL_WITH_DAY) / room;
+      const width = (day === lastDay ? LABEL : LABEL_WITH_DAY) / space;
       if (at < free || at + width > 1) continue;
       labels.push({ ms, at, text: `${day === lastDay ? "" : `${day} `}${clockText(ms)}` });
       lastDay = day;

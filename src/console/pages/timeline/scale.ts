@@ -1,4 +1,4 @@
-/** Time as width: where nothing happens, hours take no more room than a gap. */
+/** Time as width: where nothing happens, hours take no more space than a gap. */
 
 /** A part of the picture, in shares of its width. */
 export interface Piece {

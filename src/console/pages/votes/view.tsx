@@ -1,4 +1,4 @@
-import type { NodeAnswer } from "../../../client/questions.ts";
+import type { NodeAnswer } from "../../../client/queries.ts";
 import type { LeaseView, QuorumView } from "../../../model/views.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { ask } from "../../data/api.ts";

@@ -1,5 +1,5 @@
-import { questions } from "../../../client/questions.ts";
-import type { AnswerOf, QuestionName } from "../../../client/questions.ts";
+import { queries } from "../../../client/queries.ts";
+import type { AnswerOf, QueryName } from "../../../client/queries.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { requestOf } from "../../../model/commands/request.ts";
 import type { Read, Request } from "../definition.ts";
@@ -7,8 +7,8 @@ import type { Read, Request } from "../definition.ts";
 /** The questions and commands that everybody has, as classes use them. */
 
 /** @param about the name of what the question is about; none for a list */
-export function ask<Name extends QuestionName>(read: Read, question: Name, about?: string): Promise<AnswerOf<Name>> {
-  return read<AnswerOf<Name>>(questions[question].path.replace(/:\w+/, () => encodeURIComponent(about ?? "")));
+export function ask<Name extends QueryName>(read: Read, question: Name, about?: string): Promise<AnswerOf<Name>> {
+  return read<AnswerOf<Name>>(queries[question].path.replace(/:\w+/, () => encodeURIComponent(about ?? "")));
 }
 
 export function command(one: Command): Request {

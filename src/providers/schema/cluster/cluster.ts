@@ -1,4 +1,4 @@
-import type { ClusterAnswer } from "../../../client/questions.ts";
+import type { ClusterAnswer } from "../../../client/queries.ts";
 import { clusterProperties } from "../../../model/properties.ts";
 import type { QuorumView } from "../../../model/views.ts";
 import type { CimClass, CimMethod } from "../definition.ts";

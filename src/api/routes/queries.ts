@@ -1,7 +1,7 @@
 import * as Type from "typebox";
 import type { TSchema } from "typebox";
-import { questions } from "../../client/questions.ts";
-import type { AnswerOf, ClusterAnswer, QuestionName } from "../../client/questions.ts";
+import { queries } from "../../client/queries.ts";
+import type { AnswerOf, ClusterAnswer, QueryName } from "../../client/queries.ts";
 import {
   describeAffinityRule,
   describeAffinityRules,
@@ -71,8 +71,8 @@ const one = <Answer>(schema: TSchema, read: (state: ClusterState, name: string) 
   answer: (facade, name) => read(facade.state(), name),
 });
 
-/** Who answers each question; the compiler asks for all of them. */
-const readings: { readonly [Name in QuestionName]: Reading<AnswerOf<Name>> } = {
+/** Who answers each query; the compiler asks for all of them. */
+const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "cluster show": { schema: ref(ClusterAnswerSchema), answer: clusterAnswer },
   "cluster export": { schema: ref(ClusterDocumentSchema), answer: (facade) => describeDocument(facade.state()) },
   "node list": {
@@ -127,10 +127,10 @@ const readings: { readonly [Name in QuestionName]: Reading<AnswerOf<Name>> } = {
   },
 };
 
-/** A route for every question that is declared. */
-export function questionRoutes(server: ApiServer, facade: ServiceFacade): void {
-  for (const [question, { path, words }] of Object.entries(questions)) {
-    const { schema, answer } = readings[question as QuestionName];
+/** A route for every query that is declared. */
+export function queryRoutes(server: ApiServer, facade: ServiceFacade): void {
+  for (const [question, { path, words }] of Object.entries(queries)) {
+    const { schema, answer } = readings[question as QueryName];
     const name = /:(\w+)/.exec(path)?.[1];
     server.get(
       path,

@@ -17,7 +17,7 @@ const LOOKING = ["status", "why", "who", "connections", "configuration", "events
 const CHANGING = { POST: ["command", "changes"], PATCH: ["host"] } as const;
 const ANSWER_LIMIT_MS = 20_000;
 
-export function balancingRoutes(server: ApiServer, facade: Pick<ServiceFacade, "directory">): void {
+export function nlbProxyRoutes(server: ApiServer, facade: Pick<ServiceFacade, "directory">): void {
   const add = (method: "GET" | "POST" | "PATCH", path: string): void => {
     const words = path.replaceAll("/", " ");
     server.route({

@@ -34,7 +34,7 @@ export type ClusterAnswer = ClusterView & {
 export type NodeAnswer = NodeView & { readonly information: NodeInformation | null };
 
 /** What can be asked, declared once: the API's route, the typed client and the reference follow from it. */
-export interface Question<Answer = unknown> {
+export interface Query<Answer = unknown> {
   /** Below /v1; a part with a colon is a name. */
   readonly path: string;
   /** What it answers: "All roles". */
@@ -43,10 +43,10 @@ export interface Question<Answer = unknown> {
   readonly Answer?: Answer;
 }
 
-const question = <Answer>(path: string, words: string): Question<Answer> => ({ path, words });
+const question = <Answer>(path: string, words: string): Query<Answer> => ({ path, words });
 
 /** By noun and verb, as people know them: "role list". */
-export const questions = {
+export const queries = {
   "cluster show": question<ClusterAnswer>("/cluster", "The cluster, and what is not healthy"),
   "cluster export": question<ClusterDocument>(
     "/document",
@@ -88,6 +88,5 @@ export const questions = {
   "lease show": question<LeaseView>("/lease", "The lease of the node that answers"),
 };
 
-export type QuestionName = keyof typeof questions;
-export type AnswerOf<Name extends QuestionName> =
-  (typeof questions)[Name] extends Question<infer Answer> ? Answer : never;
+export type QueryName = keyof typeof queries;
+export type AnswerOf<Name extends QueryName> = (typeof queries)[Name] extends Query<infer Answer> ? Answer : never;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { heldUntilMs } from "../../../src/core/roles/protection.ts";
+import { takeoverAtMs } from "../../../src/core/roles/protection.ts";
 import type { ProtectionClass } from "../../../src/model/states.ts";
 import type { Hold } from "../../../src/model/votes.ts";
 import { Driver } from "./driver.ts";
@@ -75,7 +75,7 @@ describe("a start waits for a node that was left out", () => {
       [[], 0],
     ];
     for (const [classes, untilMs] of table)
-      assert.equal(heldUntilMs(classes, { leaseUntilMs: 300, permitUntilMs: 900 }), untilMs, classes.join(" "));
+      assert.equal(takeoverAtMs(classes, { leaseUntilMs: 300, permitUntilMs: 900 }), untilMs, classes.join(" "));
   });
 
   test("until its hold has elapsed", () => {

@@ -134,12 +134,12 @@ export function mayBalance(group: GroupRecord): boolean {
 }
 
 /** A node has come up: what it can take comes when it has been steady for a while. */
-export function balanceAfterArrival(context: StepContext): void {
+export function rebalanceAfterArrival(context: StepContext): void {
   if (clusterNumber(context.state, "AutoBalancerMode") > 0) expectBalancing(context, STEADY_MS, false);
 }
 
 /** There may be something to even out from now on. */
-export function balanceRegularly(context: StepContext): void {
+export function rebalanceRegularly(context: StepContext): void {
   if (clusterNumber(context.state, "AutoBalancerMode") === 2 && !context.state.tables.balancing.has(ONLY))
     expectBalancing(context, AGAIN_MS, true);
 }
@@ -150,10 +150,10 @@ function expectBalancing(context: StepContext, waitMs: number, isRegular: boolea
     balancing.put(ONLY, { atMs: context.now + waitMs, isRegular });
 }
 
-export function balancingDue(context: StepContext): void {
+export function rebalancingDue(context: StepContext): void {
   context.state.tables.balancing.remove(ONLY);
   if (clusterHold(context.state) !== null) return;
   if (clusterNumber(context.state, "AutoBalancerMode") === 0) return;
   balance(context, { limit: LIMITS[clusterNumber(context.state, "AutoBalancerLevel")] ?? null, chosen: null });
-  balanceRegularly(context);
+  rebalanceRegularly(context);
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WitnessRecord } from "../../../src/model/objects.ts";
 import type { Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
-import { WitnessSight } from "../../../src/service/checks/witness-watch.ts";
+import { WitnessWatch } from "../../../src/service/checks/witness-watch.ts";
 
 /** Whether each node sees the witness that another one says works (Windows: witnesses). */
 
@@ -14,7 +14,7 @@ const SEEN: WitnessAnswer = {
 const share = (id: string): WitnessRecord => ({ id, kind: "fileShare", properties: { SharePath: "/srv/witness" } });
 
 interface Looking {
-  readonly sight: WitnessSight;
+  readonly sight: WitnessWatch;
   readonly looks: ((answer: WitnessAnswer) => void)[];
   readonly notices: string[];
   watched: WitnessRecord | null;
@@ -28,7 +28,7 @@ function looking(): Looking {
     looks,
     notices,
     watched: share("1.1"),
-    sight: new WitnessSight({
+    sight: new WitnessWatch({
       node: "n2",
       watched: () => made.watched,
       connect: () => witness,

@@ -1,12 +1,12 @@
 /**
- * The rooms of the house: each folder of `src/`, what may be imported there, and what lives there. `npm run lint`
- * checks it, and the table in docs/architecture.md is made from it. Rooms stand in an order in which imports run
- * upwards.
+ * The layers: each folder of `src/`, what it may import, and what it contains. `npm run lint`
+ * checks it, and the table in docs/architecture.md is made from it. Each layer imports only layers that are
+ * listed before it.
  */
-export interface Room {
-  /** The rooms that files of this one may import, beside their own. */
+export interface Layer {
+  /** The layers that files of this one may import, beside their own. */
   readonly uses: readonly string[];
-  /** For the table of the rooms. */
+  /** For the table of the layers. */
   readonly about: string;
   /** Decisions: they depend on neither clock, chance, locale, environment nor any module of Node. */
   readonly isPure?: true;
@@ -16,7 +16,7 @@ const CORE_STATE = ["model", "quorum", "core/state"];
 const CORE_ROLES = [...CORE_STATE, "core/context", "core/networks", "core/placement"];
 
 /** A file belongs to the longest name that its path begins with. */
-export const rooms: Readonly<Record<string, Room>> = {
+export const layers: Readonly<Record<string, Layer>> = {
   model: {
     uses: [],
     about: "what everything is called: objects, states, properties, commands, errors, events",
@@ -51,8 +51,12 @@ export const rooms: Readonly<Record<string, Room>> = {
     about: "who may have a role, and who gets it: criteria, capacity, affinity, sites",
     isPure: true,
   },
-  "core/roles": { uses: CORE_ROLES, about: "a role's life: start, move, fail, fail back, wait, be held", isPure: true },
-  "core/nodes": { uses: [...CORE_ROLES, "core/roles"], about: "a node's life: drain, quarantine", isPure: true },
+  "core/roles": {
+    uses: CORE_ROLES,
+    about: "a role's lifecycle: start, move, fail, fail back, wait, be held",
+    isPure: true,
+  },
+  "core/nodes": { uses: [...CORE_ROLES, "core/roles"], about: "a node's lifecycle: drain, quarantine", isPure: true },
   "core/votes": {
     uses: [...CORE_STATE, "core/placement", "core/networks"],
     about: "whose vote counts, and how soon a silent node is detected",
@@ -76,14 +80,14 @@ export const rooms: Readonly<Record<string, Room>> = {
   core: {
     uses: ["model", "quorum", "core/*"],
     about:
-      "every decision of the cluster. `step.ts`: one entry in, orders and events out; `index.ts`: the door for " +
-      "all others",
+      "every decision of the cluster. `step.ts`: one entry in, orders and events out; `index.ts`: the entry " +
+      "point for other layers",
     isPure: true,
   },
   log: { uses: ["model", "quorum"], about: "the replicated log", isPure: true },
   "lease/rules": {
     uses: ["model", "quorum"],
-    about: "who may still be serving: the lease, echoes, holds, a model of the kernel's gate",
+    about: "who may still be serving: the lease, echoes, takeover waits, a model of the kernel's gate",
     isPure: true,
   },
   history: {
@@ -137,7 +141,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   node: {
     uses: ["model", "quorum", "core", "log", "lease/rules", "database", "monitor", "network"],
-    about: "one life of a node without input and output: what the simulator plays",
+    about: "one incarnation of a node without input and output: what the simulator plays",
     isPure: true,
   },
   "service/directory": {
@@ -254,7 +258,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   client: {
     uses: ["model", "security"],
-    about: "the door for others: the typed client of the cluster's API, made from the declarations in `model`",
+    about: "the typed client of the cluster's API, made from the declarations in `model`",
   },
   http: { uses: ["model"], about: "what every web server here needs" },
   browser: {
@@ -271,7 +275,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     about: "what tools can ask, without a protocol: objects, methods, associations, queries",
     isPure: true,
   },
-  "providers/xml": { uses: ["model"], about: "reading XML from anybody, writing it for every tool", isPure: true },
+  "providers/xml": { uses: ["model"], about: "reading XML from any client, writing it for every tool", isPure: true },
   "providers/cim-xml": {
     uses: ["model", "providers/schema", "providers/core", "providers/xml"],
     about: "CIM-XML: requests in, answers out",
@@ -284,7 +288,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   providers: {
     uses: ["model", "http", "providers/schema", "providers/core", "providers/cim-xml", "providers/ws-management"],
-    about: "the doors for management tools in a web server that is there already",
+    about: "the endpoints for management tools in a web server that is there already",
   },
   api: {
     uses: [
@@ -305,7 +309,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   console: {
     uses: ["model", "quorum", "core", "client", "nlb/core"],
-    about: "the pages that administrators open in a browser; they run there, and ask the API like everybody else",
+    about: "the pages that administrators open in a browser; they run there, and ask the API like any other client",
   },
   launcher: {
     uses: ["model", "platform", "service", "service/*", "api", "client"],
@@ -381,22 +385,22 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
 };
 
-/** The room of a file, by its path below the repository; null = not in a room. */
-export function roomOf(path: string): string | null {
+/** The layer of a file, by its path below the repository; null = not in a layer. */
+export function layerOf(path: string): string | null {
   if (!path.startsWith("src/")) return null;
   const parts = path.slice("src/".length).split("/").slice(0, -1);
   for (let length = parts.length; length > 0; length--) {
     const name = parts.slice(0, length).join("/");
-    if (name in rooms) return name;
+    if (name in layers) return name;
   }
   return null;
 }
 
-/** Whether files of one room may import files of the other. */
-export function mayUse(room: string, other: string): boolean {
+/** Whether files of one layer may import files of the other. */
+export function mayUse(layer: string, other: string): boolean {
   return (
-    room === other ||
-    (rooms[room]?.uses ?? []).some(
+    layer === other ||
+    (layers[layer]?.uses ?? []).some(
       (allowed) => allowed === other || (allowed.endsWith("/*") && other.startsWith(allowed.slice(0, -1))),
     )
   );

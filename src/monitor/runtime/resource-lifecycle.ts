@@ -30,7 +30,7 @@ import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
 import { StartProgress } from "./start-progress.ts";
 
-export interface LifeOptions {
+export interface IncarnationOptions {
   readonly monitor: MonitorOptions;
   readonly type: ResourceType;
   readonly resource: ResourceRecord;
@@ -71,8 +71,8 @@ const CLEAR_PAUSE_MAX_MS = 30_000;
  * One life of a resource, from an order to bring it online to the proof that nothing of it is left. It has
  * its own context, lock and process tree, so that no life can disturb the next.
  */
-export class ResourceLife {
-  readonly #options: LifeOptions;
+export class ResourceLifecycle {
+  readonly #options: IncarnationOptions;
   readonly #programs: RolePrograms;
   readonly #calls: EntryCalls;
   readonly #abort = new AbortController();
@@ -100,7 +100,7 @@ export class ResourceLife {
   /** The limit that ended it; null = none did. */
   exceeded: ExceededLimit | null = null;
 
-  constructor(options: LifeOptions) {
+  constructor(options: IncarnationOptions) {
     this.#options = options;
     this.#resource = options.resource;
     this.#providers = options.providers;
@@ -408,7 +408,7 @@ interface ContextOptions {
 }
 
 /** What one life of a resource does for its type. What can change while it runs is asked for each time. */
-interface LifeOfContext {
+interface ContextHost {
   readonly resource: () => ResourceRecord;
   readonly values: () => PrivateValues;
   readonly providers: () => readonly ProviderRecord[];
@@ -427,7 +427,7 @@ function resourceContext(
   { monitor, groupName, generation, isHandover, onStatus }: ContextOptions,
   output: RoleOutput,
   signal: AbortSignal,
-  life: LifeOfContext,
+  life: ContextHost,
 ): ResourceContext {
   return {
     get resource() {

@@ -9,7 +9,7 @@ import type { FromBalancer } from "./messages.ts";
 /** As the thread of the failover cluster's lease: before every ordinary program, after the kernel's own threads. */
 const REAL_TIME_PRIORITY = 10;
 
-export interface LifeOptions {
+export interface IncarnationOptions {
   readonly directory: string;
   readonly log: (line: string) => void;
   readonly onMessage: (message: FromBalancer) => void;
@@ -18,12 +18,12 @@ export interface LifeOptions {
 }
 
 /** The balancer's thread, and the number of its life, which rises with each start. */
-export class BalancerLife {
-  readonly #options: LifeOptions;
+export class BalancerLifecycle {
+  readonly #options: IncarnationOptions;
   #incarnation = 0;
   #thread: BalancerThread | null = null;
 
-  constructor(options: LifeOptions) {
+  constructor(options: IncarnationOptions) {
     this.#options = options;
   }
 

@@ -3,21 +3,22 @@ import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts"
 import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
 import type { ProtectionClass } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import type { HoldRow } from "../state/records.ts";
+import type { TakeoverWaitRow } from "../state/records.ts";
 import { resourceTypes } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { heldUntilMs } from "./protection.ts";
+import { takeoverAtMs } from "./protection.ts";
 
 /**
- * Nodes that were left out and may still be serving (docs/safety.md, "The lease"): until their holds have elapsed
- * nothing is started that they may have. Where the machine proves more (the embedded engine) the log brings no holds.
+ * Nodes that were left out and may still be serving (docs/safety.md, "The lease"): until their takeover waits have
+ * elapsed nothing is started that they may have. Where the machine proves more (the embedded engine) the log brings no
+ * takeover waits.
  */
 
 /**
- * Why a start has to wait for somebody who was left out; null = it need not. *Every* hold counts, whoever the state
+ * Why a start has to wait for somebody who was left out; null = it need not. *Every* wait counts, whoever the state
  * takes for the last owner: a start that only the excluded node saw was lost with it.
  */
-export function whyHeld(context: StepContext, resource: ResourceId): string | null {
+export function whyTakeoverWaits(context: StepContext, resource: ResourceId): string | null {
   const { holds, holdFree, held, resources } = context.state.tables;
   if (holds.size === 0) return null;
   const group = resources.get(resource)?.group;
@@ -25,8 +26,8 @@ export function whyHeld(context: StepContext, resource: ResourceId): string | nu
   const protections = protectionsOf(context.state, group);
   let longest: { readonly node: NodeId; readonly untilMs: number } | null = null;
   for (const key of holds.keys()) {
-    const row = holds.get(key) as HoldRow;
-    const untilMs = heldUntilMs(protections, row);
+    const row = holds.get(key) as TakeoverWaitRow;
+    const untilMs = takeoverAtMs(protections, row);
     if (untilMs > context.now && untilMs > (longest?.untilMs ?? 0)) longest = { node: row.node, untilMs };
   }
   if (longest === null) return null;
