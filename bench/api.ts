@@ -10,6 +10,7 @@ import { LocalCluster } from "../src/launcher/local-cluster.ts";
 import { clusterPaths } from "../src/service/directory/cluster-files.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { pause } from "./support/wait.ts";
 
 /**
@@ -32,6 +33,7 @@ const TICKS_PER_SECOND = 100;
 
 const results: CaseResult[] = [];
 const goals: Goal[] = [];
+cleanUpAfterExit();
 process.env["XDG_RUNTIME_DIR"] = mkdtempSync(join(tmpdir(), "muster-bench-"));
 try {
   const cluster = await LocalCluster.start({

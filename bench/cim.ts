@@ -7,6 +7,7 @@ import { createApi } from "../src/api/server.ts";
 import { className, operation } from "../test/support/cim-requests.ts";
 import { FacadeOfCore } from "../test/unit/api/facade.ts";
 import { goal, print, summarize } from "./report.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 
 /**
  * How long a management tool waits for a list, and what that costs the node: `npm run bench:cim -- [--json] [--trials
@@ -39,6 +40,7 @@ for (let number = 0; number < roles; number++) {
 }
 const api = await createApi(facade, { token: TOKEN });
 const url = await api.listen({ host: "127.0.0.1", port: 0 });
+cleanUpAfterExit();
 const directory = mkdtempSync(join(tmpdir(), "muster-bench-"));
 const request = join(directory, "request.xml");
 writeFileSync(request, operation("EnumerateInstances", { ClassName: className("MSCluster_ResourceGroup") }));

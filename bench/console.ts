@@ -6,6 +6,7 @@ import type { Browser, CDPSession, Page } from "playwright-core";
 import { LEAN_NODE_OPTIONS } from "../src/platform/lean-process.ts";
 import { openBrowser } from "../test/console/support/browser.ts";
 import { goal, print, summarize } from "./report.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import type { Jobs } from "./support/console-node.ts";
 
 /**
@@ -35,6 +36,7 @@ const roles = Number(values.roles);
 const trials = Math.min(40, Math.max(3, Number(values.trials)));
 
 const talk = (text: string): void => void process.stderr.write(`${text}\n`);
+cleanUpAfterExit();
 talk(`making ${roles} roles`);
 const node = fork(new URL("./support/console-node.ts", import.meta.url), [String(NODES), String(roles), TOKEN], {
   execArgv: [...LEAN_NODE_OPTIONS],

@@ -9,7 +9,9 @@ import { withLab } from "../test/lab/support/with-lab.ts";
 import { ETCD_STORE, musterStore, stateFile } from "./database/stores.ts";
 import type { Store } from "./database/stores.ts";
 import { earlierBuild, THIS_BUILD } from "./support/builds.ts";
+import { DISK, cleanUpAfterExit, diskPrefix } from "./support/cleanup.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
+import { regressionGoal } from "./support/regression.ts";
 import { succeed } from "./support/run.ts";
 import { quantile, spreadOf } from "./support/statistics.ts";
 import { figure, goalLines, isMet, table } from "./support/table.ts";
@@ -18,7 +20,7 @@ import { pause } from "./support/wait.ts";
 
 /**
  * Updates of the Cluster Database beside etcd on the same machine in the same run: `sudo npm run bench:database`
- * [-- --trials 5] [-- --only etcd] [-- --against COMMIT] [-- --json]. See docs/benchmarks.md.
+ * [-- --trials 5] [-- --only etcd] [-- --against [COMMIT]] [-- --json]. See docs/benchmarks.md.
  *
  * They take turns, with a fresh cluster each time; one at a time has the machine.
  */
@@ -31,8 +33,6 @@ const WARM_UP_MS = { 1: 8_000, 64: 1_500 } as const;
 const MEASURE_MS = 6_000;
 const RUN_LIMIT_MS = 60_000;
 const LOAD = fileURLToPath(new URL("./database/programs/load.mjs", import.meta.url));
-/** A directory on a disk: /run and /tmp may be memory, where syncing costs nothing. */
-const DISK = "/var/tmp";
 /** Processor time is counted inside the measured time, which begins when the program of the writers has started. */
 const MARGIN_MS = 300;
 const US_PER_PERCENT = 10_000;
@@ -57,15 +57,19 @@ interface ProcessorTime {
 }
 
 needRoot();
+cleanUpAfterExit();
 const options = readOptions();
-const byRequests = musterStore(THIS_BUILD, "requests");
-const known = [musterStore(THIS_BUILD, "writer"), byRequests, ETCD_STORE];
+const SPEECHES = ["writer", "requests"] as const;
+const known = [...SPEECHES.map((speech) => musterStore(THIS_BUILD, speech)), ETCD_STORE];
 const wanted = chosen(
   known.map(({ name }) => name),
   options.only,
 );
 const stores = known.filter(({ name }) => wanted.includes(name));
-if (options.against !== null) stores.push(musterStore(earlierBuild(options.against), "requests"));
+const earlier = options.against === null ? null : earlierBuild(options.against);
+for (const speech of SPEECHES)
+  if (earlier !== null && wanted.includes(musterStore(THIS_BUILD, speech).name))
+    stores.push(musterStore(earlier, speech));
 const measured = new Map<string, Measured[]>();
 const syncs: number[] = [];
 const failures: string[] = [];
@@ -85,7 +89,7 @@ process.stdout.write(report());
 
 async function visit(store: Store): Promise<void> {
   mkdirSync(DISK, { recursive: true });
-  const directory = mkdtempSync(join(DISK, "muster-bench-"));
+  const directory = mkdtempSync(join(DISK, diskPrefix(process.pid)));
   try {
     await withLab({ hosts: HOSTS, networks: standardNetworks(1), directory, visible: [directory] }, async (lab) => {
       const { host, kind, where } = await store.start(lab);
@@ -235,22 +239,37 @@ function syncTable(): string {
   );
 }
 
-function report(): string {
-  const goals = ["muster", byRequests.name].flatMap((store): Goal[] => [
+function goalsOfRun(): readonly Goal[] {
+  const regression = (
+    speech: (typeof SPEECHES)[number],
+    what: string,
+    writers: number,
+    cost: (one: Measured) => number,
+  ): Goal => {
+    const own = musterStore(THIS_BUILD, speech).name;
+    const before = earlier === null ? [] : of(musterStore(earlier, speech).name, writers);
+    return regressionGoal(
+      `${own}: ${what}, median`,
+      median(of(own, writers).map(cost)),
+      earlier?.name ?? null,
+      median(before.map(cost)),
+    );
+  };
+  return [
     {
-      name: `${store}: updates a second with 64 writers, median to etcd's`,
-      value: ratio(64, (one) => one.perSecond, store),
+      name: "muster: updates a second with 64 writers, median to etcd's",
+      value: ratio(64, (one) => one.perSecond),
       unit: "",
       limit: MANY_WRITERS_TIMES,
       isAtLeast: true,
     },
-    {
-      name: `${store}: p50 with one writer, median to etcd's`,
-      value: ratio(1, (one) => one.p50Ms, store),
-      unit: "",
-      limit: 1,
-    },
-  ]);
+    regression("requests", "time for an update with 64 writers", 64, (one) => 1 / one.perSecond),
+    ...SPEECHES.map((speech) => regression(speech, "p50 with one writer", 1, (one) => one.p50Ms)),
+  ];
+}
+
+function report(): string {
+  const goals = goalsOfRun();
   if (options.json) return inJson(goals);
   return [
     stores.map(({ name, setup }) => `${name}: ${setup}\n`).join(""),

@@ -4,19 +4,21 @@ import { withLab } from "../test/lab/support/with-lab.ts";
 import { Asker } from "./failover/asker.ts";
 import { FAULTS } from "./failover/contender.ts";
 import type { Contender, ContenderKind, FaultName } from "./failover/contender.ts";
+import { failoverGoals } from "./failover/goals.ts";
 import { KINDS, withEarlier } from "./failover/kinds.ts";
 import { report } from "./failover/report.ts";
 import { Results } from "./failover/results.ts";
 import { SERVER } from "./failover/role.ts";
 import { trial } from "./failover/trial.ts";
 import { earlierBuild } from "./support/builds.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { busyPercent, memoryMb, processesOf } from "./support/cost.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
 import { pause, until } from "./support/wait.ts";
 
 /**
  * What a client sees of failures and moves, for Muster and its peers in one run: `sudo npm run bench:failover`
- * [-- --trials 10] [-- --only muster] [-- --only "link cut"] [-- --against COMMIT] [-- --json]. See
+ * [-- --trials 10] [-- --only muster] [-- --only "link cut"] [-- --against [COMMIT]] [-- --json]. See
  * docs/benchmarks.md.
  *
  * One contender at a time has the machine; they take turns, each round in another order, with a fresh cluster each
@@ -34,6 +36,7 @@ const IDLE_SECONDS = 15;
 const ATTEMPTS_MAX = 3;
 
 needRoot();
+cleanUpAfterExit();
 const options = readOptions();
 const trials = options.trials ?? TRIALS;
 const parts = chosen([...FAULTS, "cost"], options.only);
@@ -43,7 +46,8 @@ const wanted = KINDS.filter(({ name }) =>
     options.only,
   ).includes(name),
 );
-const kinds = options.against === null ? wanted : withEarlier(wanted, earlierBuild(options.against));
+const earlier = options.against === null ? null : earlierBuild(options.against);
+const kinds = earlier === null ? wanted : withEarlier(wanted, earlier);
 const faults = FAULTS.filter((fault) => parts.includes(fault));
 const results = new Results();
 const rounds = Math.ceil(trials / TRIALS_PER_VISIT);
@@ -53,7 +57,7 @@ for (let round = 0; round < rounds; round++) {
   const count = Math.min(TRIALS_PER_VISIT, trials - round * TRIALS_PER_VISIT);
   for (const kind of turn) for (const networks of [1, 2]) await visit(kind, networks, count, round);
 }
-process.stdout.write(report(results, kinds, faults, options.json));
+process.stdout.write(report(results, kinds, faults, failoverGoals(results, earlier?.name ?? null), options.json));
 
 /** A fresh cluster of one contender, and some trials with it. What fails is counted and does not end the run. */
 async function visit(kind: ContenderKind, networks: number, count: number, round: number): Promise<void> {

@@ -4,19 +4,22 @@ import { activityOf, sumOf } from "../test/lab/support/activity.ts";
 import type { HostActivity } from "../test/lab/support/activity.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
 import { SERVER } from "./failover/role.ts";
-import { COROSYNC_ALONE, EMBEDDED, IDLE_KINDS, musterKind } from "./idle/kinds.ts";
+import { IDLE_KINDS, embeddedKind, musterKind } from "./idle/kinds.ts";
 import type { IdleKind } from "./idle/kinds.ts";
 import { statusTimes } from "./idle/status-command.ts";
-import { earlierBuild } from "./support/builds.ts";
+import { THIS_BUILD, earlierBuild } from "./support/builds.ts";
+import type { Build } from "./support/builds.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { memoryMb, processesOf } from "./support/cost.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
+import { regressionGoal } from "./support/regression.ts";
 import { figure, goalLines, isMet, table } from "./support/table.ts";
 import type { Goal } from "./support/table.ts";
 import { pause } from "./support/wait.ts";
 
 /**
  * What a node costs when nothing happens, beside its peers in the same run: `sudo npm run bench:idle` [-- --only
- * muster] [-- --against COMMIT] [-- --json]. See docs/benchmarks.md.
+ * muster] [-- --against [COMMIT]] [-- --json]. See docs/benchmarks.md.
  */
 
 const HOSTS = 3;
@@ -34,16 +37,20 @@ interface Measured {
 }
 
 needRoot();
+cleanUpAfterExit();
 const options = readOptions();
 const names = chosen(
   IDLE_KINDS.map(({ name }) => name),
   options.only,
 );
 const kinds = IDLE_KINDS.filter(({ name }) => names.includes(name));
-if (options.against !== null) kinds.unshift(musterKind(earlierBuild(options.against)));
+const earlier = options.against === null ? null : earlierBuild(options.against);
+for (const kindOf of [musterKind, embeddedKind])
+  if (earlier !== null && names.includes(kindOf(THIS_BUILD).name)) kinds.unshift(kindOf(earlier));
 const measured = new Map<string, Measured>();
 const failures: string[] = [];
-let status: Awaited<ReturnType<typeof statusTimes>> | null = null;
+/** By the name of the build. */
+const status: Record<string, Awaited<ReturnType<typeof statusTimes>>> = {};
 await startAndMeasure(kinds, new Map());
 process.stdout.write(options.json ? json() : report());
 if (failures.length > 0) process.exitCode = 1;
@@ -74,8 +81,10 @@ async function measure(labs: ReadonlyMap<string, Lab>): Promise<void> {
       hosts: activities[place]!,
       memoryMb: lab.hosts.map((host) => memoryMb(processesOf(host, SERVER))),
     });
-  const node = labs.get("muster")?.hosts[0];
-  if (node !== undefined) status = await statusTimes(node);
+  for (const build of earlier === null ? [THIS_BUILD] : [THIS_BUILD, earlier]) {
+    const node = labs.get(build.name)?.hosts[0];
+    if (node !== undefined) status[build.name] = await statusTimes(node, build);
+  }
 }
 
 /** The last part of the program's name, without what only Node needs; the role's program is not the cluster's. */
@@ -102,28 +111,19 @@ function memoryOf(name: string): number | null {
 }
 
 function goals(): readonly Goal[] {
-  const ratio = (value: (name: string) => number | null): number | null => {
-    const [ours, alone] = [value("muster"), value(COROSYNC_ALONE)];
-    return ours === null || alone === null ? null : ours / alone;
-  };
-  const times = (name: string, value: (name: string) => number | null, limit: number): Goal => ({
-    name: `muster, ${name}, beside ${COROSYNC_ALONE}`,
-    value: ratio(value),
-    unit: " x",
-    limit,
-  });
+  const regression = (what: string, cost: (build: Build) => number | null): Goal =>
+    regressionGoal(what, cost(THIS_BUILD), earlier?.name ?? null, earlier === null ? null : cost(earlier));
   return [
-    times("processor time", (name) => average(name, ({ busyPercent }) => busyPercent), 1.6),
-    times("wake-ups", (name) => average(name, ({ wakeUps }) => wakeUps), 1.6),
-    times("packets on each link", packetsOf, 1.4),
-    { name: "muster, memory of a node", value: memoryOf("muster"), unit: " MB", limit: 170 },
-    { name: "muster, memory of a node on the embedded engine", value: memoryOf(EMBEDDED), unit: " MB", limit: 100 },
-    {
-      name: "muster status, processor time, beside an empty Node process",
-      value: status === null ? null : status.statusMs / status.emptyMs,
-      unit: " x",
-      limit: 1.6,
-    },
+    regression("processor time of a node", ({ name }) => average(name, ({ busyPercent }) => busyPercent)),
+    regression("wake-ups of a node", ({ name }) => average(name, ({ wakeUps }) => wakeUps)),
+    regression("packets on a link", ({ name }) => packetsOf(name)),
+    regression("memory of a node", ({ name }) => memoryOf(name)),
+    regression("memory of a node on the embedded engine", (build) => memoryOf(embeddedKind(build).name)),
+    // The builds are timed one after the other, so each is taken relative to the empty process of its turn.
+    regression("processor time of muster status", ({ name }) => {
+      const times = status[name];
+      return times === undefined ? null : times.statusMs / times.emptyMs;
+    }),
   ];
 }
 

@@ -11,6 +11,7 @@ import { quoteCommandLine } from "../src/model/command-line.ts";
 import type { GroupView, NodeView } from "../src/model/views.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 
 /**
  * Figures of a cluster on one machine: `npm run bench:local [-- --json] [-- --trials 15]`.
@@ -38,6 +39,7 @@ type Node = NodeView & {
 
 const results: CaseResult[] = [];
 const goals: Goal[] = [];
+cleanUpAfterExit();
 process.env["XDG_RUNTIME_DIR"] = mkdtempSync(join(tmpdir(), "muster-bench-"));
 try {
   await benchmark();

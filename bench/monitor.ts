@@ -2,6 +2,7 @@ import { parseArgs } from "node:util";
 import { musterStarts, pacemakerStarts } from "./monitor/agents.ts";
 import { applicationsCost } from "./monitor/applications.ts";
 import { goal, print, summarize } from "./report.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { needRoot, talk } from "./support/options.ts";
 
 /**
@@ -15,6 +16,7 @@ const AGENTS = 200;
 
 const { values } = parseArgs({ options: { json: { type: "boolean" }, seconds: { type: "string", default: "60" } } });
 needRoot();
+cleanUpAfterExit();
 talk(`${APPLICATIONS} applications`);
 const cost = await applicationsCost(APPLICATIONS, Number(values.seconds));
 talk(`${AGENTS} agents, started by Muster`);

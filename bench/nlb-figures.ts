@@ -1,5 +1,6 @@
 import { goal, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
+import { regressionGoal } from "./support/regression.ts";
 
 /** What the turns of the benchmark of load balancing add up to: pure. */
 
@@ -61,15 +62,21 @@ export function figuresOf(turns: readonly Turn[], earlier: Measured | null): { r
       for (const name of now.contenders)
         if (name !== "one server") row(`time added by ${name}`, "µs", now.addedUs(name));
       row("of the time of 3 hosts, in their services", "µs", now.servicesUs);
-      goals.push(goal(`${title}, to haproxy's`, now.ratio("3 hosts", "haproxy"), ">= 1.5"));
+      const regression = (what: string, cost: (series: Series) => number): void => {
+        const { name, value, limit } = regressionGoal(
+          `${title}, ${what}`,
+          cost(now),
+          earlier?.name ?? null,
+          cost(before),
+        );
+        goals.push(goal(name, value, `<= ${limit}`));
+      };
+      regression("time for each", (series) => series.ratio("one server", "3 hosts"));
+      regression("added processor time", (series) => series.addedPart("3 hosts"));
       if (earlier === null) continue;
       row(`processor time with one server, beside ${earlier.name}`, "µs", before.costUs("one server"));
       row(`time added by ${earlier.name}`, "µs", before.addedUs("3 hosts"));
       row(`of the time of ${earlier.name}, in its services`, "µs", before.servicesUs);
-      // Noise can make the earlier build seem to add nothing, and then there is no ratio.
-      const toEarlier = (name: Contender): number =>
-        before.addedPart("3 hosts") > 0 ? now.addedPart(name) / before.addedPart("3 hosts") : Number.NaN;
-      goals.push(goal(`${title}, added processor time, to that of ${earlier.name}`, toEarlier("3 hosts"), "<= 0.5"));
     }
   const errors = sum([...turns, ...(earlier?.turns ?? [])].map((turn) => turn.errors));
   return { results: [...results, summarize("errors of the client in all of these", "", [errors])], goals };

@@ -182,6 +182,8 @@ export class Stage {
         const order = round % 2 === 1 ? this.#contenders : this.#contenders.toReversed();
         for (const kind of kinds)
           for (const [contender, address] of order) {
+            // The client blocks this process, which handles Ctrl-C only between two turns.
+            await sleep(1);
             const outcome = this.#wrk(address, kind, seconds);
             if (outcome.requests === 0) throw new Error(`${contender}: no request was answered`);
             turns.push({ engine, kind, contender, ...outcome });

@@ -10,12 +10,14 @@ import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
 import { THIS_BUILD, commandOf, earlierBuild } from "./support/builds.ts";
 import type { Build } from "./support/builds.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { talk } from "./support/options.ts";
+import { withBaseline } from "./support/regression.ts";
 
 /**
  * Network load balancing: `sudo npm run bench:nlb [-- --json] [-- --rounds 5 --seconds 2 --kills 5 --changes 200]`.
- * `--against COMMIT` measures the rates of that build too, and `--only connections` nothing but new connections. Needs
- * clang, haproxy, wrk and nginx with its stream module. All of it is on one machine: hosts, client and dispatcher share
+ * `--against [COMMIT]` measures the rates of that build too, and `--only connections` nothing but new connections.
+ * Needs haproxy, wrk and nginx with its stream module. All of it is on one machine: hosts, client and dispatcher share
  * its processors.
  */
 
@@ -23,6 +25,7 @@ const MANY_RULES = 32;
 const CHANGES_TIMED = 10;
 
 const { values } = parseArgs({
+  args: withBaseline(process.argv.slice(2)),
   options: {
     json: { type: "boolean" },
     against: { type: "string" },
@@ -53,6 +56,7 @@ if (!isWhole && values.only !== "connections") {
   talk("--only: 'connections' is the only part that runs alone.");
   process.exit(1);
 }
+cleanUpAfterExit();
 const earlier = values.against === undefined ? null : await measureEarlier(earlierBuild(values.against));
 const cluster = await form(THIS_BUILD);
 try {

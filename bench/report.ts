@@ -1,3 +1,5 @@
+import { verdict } from "./support/table.ts";
+
 /** One shape for all benchmarks: a table for people, JSON for programs. */
 
 export interface CaseResult {
@@ -12,9 +14,10 @@ export interface CaseResult {
 
 export interface Goal {
   readonly name: string;
-  readonly value: number;
+  /** null = not measured in this run, and then neither met nor missed. */
+  readonly value: number | null;
   readonly goal: string;
-  readonly met: boolean;
+  readonly met: boolean | null;
 }
 
 export function summarize(name: string, unit: string, values: readonly number[]): CaseResult {
@@ -25,7 +28,8 @@ export function summarize(name: string, unit: string, values: readonly number[])
 }
 
 /** @param limit as "<= 300" or ">= 2000" */
-export function goal(name: string, value: number, limit: string): Goal {
+export function goal(name: string, value: number | null, limit: string): Goal {
+  if (value === null) return { name, value, goal: limit, met: null };
   const [comparison, bound] = limit.split(" ");
   return {
     name,
@@ -52,8 +56,8 @@ export function print(bench: string, results: readonly CaseResult[], goals: read
       .map((cell, column) => (column < 2 ? cell.padEnd(widths[column]!) : cell.padStart(widths[column]!)))
       .join("  ");
   process.stdout.write(`${bench}\n\n${[line(heading), ...rows.map(line)].join("\n")}\n\n`);
-  for (const one of goals)
-    process.stdout.write(`${one.met ? "met    " : "NOT MET"}  ${one.name}: ${one.value} (goal ${one.goal})\n`);
+  for (const { name, value, goal: limit, met } of goals)
+    process.stdout.write(`${verdict(met)}  ${name}: ${value === null ? "" : `${value} `}(goal ${limit})\n`);
 }
 
 function round(value: number): number {

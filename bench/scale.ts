@@ -1,6 +1,7 @@
 import { measureReal, noFigures } from "./scale/real.ts";
 import { measureSimulated } from "./scale/simulated.ts";
 import type { SimulatedFigures } from "./scale/simulated.ts";
+import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
 import { spreadOf } from "./support/statistics.ts";
 import { figure, table } from "./support/table.ts";
@@ -19,6 +20,7 @@ const options = readOptions();
 const trials = options.trials ?? TRIALS;
 const parts = chosen(["simulated", "real"], options.only);
 if (parts.includes("real")) needRoot();
+cleanUpAfterExit();
 const failures: string[] = [];
 const simulated: SimulatedFigures[] = [];
 const real = noFigures();

@@ -1,7 +1,7 @@
 import { spreadOf } from "../support/statistics.ts";
 import { figure, isMet, table, goalLines } from "../support/table.ts";
+import type { Goal } from "../support/table.ts";
 import type { ContenderKind, FaultName } from "./contender.ts";
-import { failoverGoals } from "./goals.ts";
 import { ratioOf } from "./results.ts";
 import type { Results } from "./results.ts";
 import { STEPS } from "./steps.ts";
@@ -19,9 +19,9 @@ export function report(
   results: Results,
   kinds: readonly ContenderKind[],
   faults: readonly FaultName[],
+  goals: readonly Goal[],
   asJson: boolean,
 ): string {
-  const goals = failoverGoals(results);
   const ratios = ratiosOf(results, kinds, faults);
   if (asJson) {
     const outages = kinds

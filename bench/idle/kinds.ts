@@ -25,12 +25,9 @@ const TOKEN_MS = PROFILES.standard;
 const PROGRAM = [process.execPath, SERVER, String(PORT)];
 const DETACHED = { detached: true, stdio: "ignore" } as const;
 
-export const COROSYNC_ALONE = "corosync alone";
-export const EMBEDDED = "muster embedded";
-
 export const IDLE_KINDS: readonly IdleKind[] = [
   {
-    name: COROSYNC_ALONE,
+    name: "corosync alone",
     setup: "corosync with the configuration that Muster writes for the profile standard, and no clients",
     start: (lab) => startCorosync(lab, TOKEN_MS),
   },
@@ -43,7 +40,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
       await muster(lab, "n1", "role", "create", "web", "--address", ADDRESS, "--", ...PROGRAM);
     },
   },
-  { name: EMBEDDED, setup: "one node of `muster try` with its role", hosts: 1, start: startEmbedded },
+  embeddedKind(THIS_BUILD),
   {
     name: "pacemaker",
     setup: "Pacemaker on corosync with the same token and link timers, without encryption and resources",
@@ -74,8 +71,18 @@ export function musterKind(build: Build): IdleKind {
   };
 }
 
-async function startEmbedded(lab: Lab): Promise<void> {
+/** One node on the embedded engine, of this build or of an earlier one. */
+export function embeddedKind(build: Build): IdleKind {
+  return {
+    name: `${build.name} embedded`,
+    setup: "one node of `muster try` with its role",
+    hosts: 1,
+    start: (lab) => startEmbedded(lab, build),
+  };
+}
+
+async function startEmbedded(lab: Lab, build: Build): Promise<void> {
   const host = lab.hosts[0]!;
-  host.spawn([...commandOf(THIS_BUILD), "try", "--nodes", "1", "--", ...PROGRAM], DETACHED).unref();
+  host.spawn([...commandOf(build), "try", "--nodes", "1", "--", ...PROGRAM], DETACHED).unref();
   await until("the role runs", LIMIT_MS, async () => host.processId(/^\S+ \S+server\.mjs/) !== null, 200);
 }

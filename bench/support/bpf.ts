@@ -4,10 +4,9 @@ import { fileURLToPath } from "node:url";
 const LIMIT_MS = 60_000;
 
 /** Compiles a program for the kernel. @throws Error with what clang said */
-export function compileBpf(source: URL, object: string, constants: Readonly<Record<string, number>> = {}): void {
-  const defined = Object.entries(constants).map(([name, value]) => `-D${name}=${value}`);
+export function compileBpf(source: URL, object: string): void {
   const headers = `-I/usr/include/${clang("-print-multiarch").trim()}`;
-  clang("-O2", "-g", "-target", "bpf", "-mcpu=v3", headers, ...defined, "-c", fileURLToPath(source), "-o", object);
+  clang("-O2", "-g", "-target", "bpf", "-mcpu=v3", headers, "-c", fileURLToPath(source), "-o", object);
 }
 
 function clang(...words: readonly string[]): string {

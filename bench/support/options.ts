@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { withBaseline } from "./regression.ts";
 
 /** What all of these benchmarks understand. */
 export interface BenchOptions {
@@ -14,6 +15,7 @@ export interface BenchOptions {
 /** @throws Error for an option that does not exist or a number that is none */
 export function readOptions(): BenchOptions {
   const { values } = parseArgs({
+    args: withBaseline(process.argv.slice(2)),
     options: {
       trials: { type: "string" },
       only: { type: "string", multiple: true },

@@ -14,6 +14,11 @@ export function isMet({ value, limit, isAtLeast = false }: Goal): boolean | null
   return isAtLeast ? value >= limit : value <= limit;
 }
 
+/** The first word of a goal's line, padded to one width. @param met null = not measured */
+export function verdict(met: boolean | null): string {
+  return (met === null ? "NOT MEASURED" : met ? "met" : "NOT MET").padEnd(12);
+}
+
 /** The first column is text, the others numbers. */
 export function table(title: string, heading: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = heading.map((text, column) => Math.max(text.length, ...rows.map((row) => row[column]!.length)));
@@ -27,11 +32,9 @@ export function table(title: string, heading: readonly string[], rows: readonly 
 export function goalLines(goals: readonly Goal[]): string {
   return goals
     .map((goal) => {
-      const met = isMet(goal);
-      const word = met === null ? "NOT MEASURED" : met ? "met" : "NOT MET";
       const value = goal.value === null ? "" : `${figure(goal.value)}${goal.unit} `;
       return (
-        `${word.padEnd(12)}  ${goal.name}: ${value}(goal ${goal.isAtLeast === true ? ">=" : "<="} ` +
+        `${verdict(isMet(goal))}  ${goal.name}: ${value}(goal ${goal.isAtLeast === true ? ">=" : "<="} ` +
         `${goal.limit}${goal.unit})\n`
       );
     })

@@ -44,7 +44,12 @@ export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) =
 /** A name that no other test has, and which says whose it is. */
 export function uniqueLabName(): string {
   made++;
-  return `${NAME_PREFIX}${process.pid}-${made}`;
+  return `${labPrefix(process.pid)}${made}`;
+}
+
+/** The start of the names of the labs that a process creates. */
+export function labPrefix(processId: number): string {
+  return `${NAME_PREFIX}${processId}-`;
 }
 
 /** Labs whose test process was killed have nobody else to take them down. */

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { failoverGoals } from "../../../bench/failover/goals.ts";
 import { outageMs } from "../../../bench/failover/outage.ts";
 import type { Reply } from "../../../bench/failover/outage.ts";
+import { Results } from "../../../bench/failover/results.ts";
 import { stepsOf } from "../../../bench/failover/steps.ts";
 import { chosen } from "../../../bench/support/options.ts";
+import { BASELINE_COMMIT, withBaseline } from "../../../bench/support/regression.ts";
 import { quantile, spreadOf } from "../../../bench/support/statistics.ts";
 import { goalLines, isMet } from "../../../bench/support/table.ts";
 
@@ -74,6 +77,30 @@ describe("goals", () => {
     assert.equal(isMet({ name: "x", value: 5, unit: "", limit: 5 }), true);
     assert.equal(isMet({ name: "x", value: 6, unit: "", limit: 5 }), false);
     assert.equal(isMet({ name: "x", value: 6, unit: "", limit: 5, isAtLeast: true }), true);
+  });
+});
+
+describe("regression limits", () => {
+  function memoryVerdict(megabytes: number, earlier: string | null): boolean | null {
+    const results = new Results();
+    results.cost("muster fast", [megabytes], []);
+    if (earlier !== null) results.cost(`${earlier} fast`, [100], []);
+    return isMet(failoverGoals(results, earlier).find(({ name }) => name.startsWith("muster fast, memory"))!);
+  }
+
+  test("allow 15 % more than the earlier build of the same run", () => {
+    assert.equal(memoryVerdict(115, "muster@1"), true);
+    assert.equal(memoryVerdict(116, "muster@1"), false);
+  });
+
+  test("are not measured without an earlier build", () => {
+    assert.equal(memoryVerdict(1, null), null);
+  });
+
+  test("--against without a value means the recorded commit", () => {
+    assert.deepEqual(withBaseline(["--against"]), ["--against", BASELINE_COMMIT]);
+    assert.deepEqual(withBaseline(["--against", "--json"]), ["--against", BASELINE_COMMIT, "--json"]);
+    assert.deepEqual(withBaseline(["--against", "HEAD"]), ["--against", "HEAD"]);
   });
 });
 

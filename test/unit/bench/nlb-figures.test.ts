@@ -22,20 +22,35 @@ const NOW = [
   ...turns("haproxy", 1_000, 200, 20),
 ];
 
-function verdicts(earlier: readonly Turn[]): (readonly [number, boolean])[] {
-  const { goals } = figuresOf(NOW, { name: "earlier", turns: earlier });
+function verdicts(earlier: readonly Turn[] | null): (readonly [number | null, boolean | null])[] {
+  const { goals } = figuresOf(NOW, earlier === null ? null : { name: "earlier", turns: earlier });
   return goals.filter(({ name }) => name.startsWith("XDP")).map(({ value, met }) => [value, met]);
 }
 
 test("the services count against the hosts alone, and a machine that was slower does not flatter this build", () => {
   const earlier = [...turns("one server", 1_000, 200, 50), ...turns("3 hosts", 500, 280, 120)];
   assert.deepEqual(verdicts(earlier), [
-    [1.4, false],
+    [0.55, true],
     [0.4, true],
   ]);
 });
 
 test("no goal is met against a build that seemed to add nothing", () => {
   const earlier = [...turns("one server", 1_000, 200, 0), ...turns("3 hosts", 500, 190, 0)];
-  assert.deepEqual(verdicts(earlier)[1], [Number.NaN, false]);
+  assert.deepEqual(verdicts(earlier)[1], [null, null]);
+});
+
+test("a build that is slower than the earlier one misses both limits", () => {
+  const earlier = [...turns("one server", 1_000, 100, 0), ...turns("3 hosts", 1_000, 120, 0)];
+  assert.deepEqual(verdicts(earlier), [
+    [1.36, false],
+    [2, false],
+  ]);
+});
+
+test("without an earlier build the limits are not measured", () => {
+  assert.deepEqual(verdicts(null), [
+    [null, null],
+    [null, null],
+  ]);
 });

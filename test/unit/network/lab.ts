@@ -47,7 +47,7 @@ export async function until<T>(
 }
 
 /** Removes namespaces of tests, with all that runs in them. Their names say which process they belong to. */
-function removeOf(isOver: (owner: number) => boolean): void {
+export function removeOf(isOver: (owner: number) => boolean): void {
   for (const [namespace, owner] of run(["ip", "netns", "list"]).matchAll(/^mt(\d+)x\w+/gm)) {
     if (!isOver(Number(owner))) continue;
     // Another test may be doing the same.
