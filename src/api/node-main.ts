@@ -1,9 +1,11 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo, ListenOptions, Server } from "node:net";
+import type { Server } from "node:http";
+import type { AddressInfo, ListenOptions } from "node:net";
 import { dirname } from "node:path";
 import { createLocalServer, createPublicServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
+import { listen } from "../http/listeners.ts";
 import { MusterError } from "../model/errors.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
 import { collectWhenCalm } from "../platform/garbage.ts";
@@ -63,7 +65,7 @@ export async function runNode(options: NodeProcessOptions): Promise<void> {
 
 class NodeProcess {
   readonly #options: NodeProcessOptions;
-  readonly #servers: (Server & { closeAllConnections(): void })[] = [];
+  readonly #servers: Server[] = [];
   readonly #lines = new LineWriter(process.stdout.fd);
   #service: ClusterService | null = null;
   #stopping = false;
@@ -80,7 +82,7 @@ class NodeProcess {
   }
 
   async start(): Promise<void> {
-    const { directory, node, workingDirectory, listen, start } = this.#options;
+    const { directory, node, workingDirectory, listen: tcp, start } = this.#options;
     const configuration = readCluster(directory);
     if (configuration === null) throw new MusterError("MUSTER_NOT_MEMBER", { path: directory });
     this.#service = new ClusterService({
@@ -105,8 +107,8 @@ class NodeProcess {
     await this.#listen(createLocalServer(api), { path: socket });
     chmodSync(socket, 0o600);
     let url: string | null = null;
-    if (listen !== null) {
-      const { address, port } = (await this.#listen(createServer(api.routing), listen)).address() as AddressInfo;
+    if (tcp !== null) {
+      const { address, port } = (await this.#listen(createServer(api.routing), tcp)).address() as AddressInfo;
       url = `http://${address}:${port}`;
     }
     if (configuration.host !== undefined) {
@@ -134,21 +136,9 @@ class NodeProcess {
     process.exit();
   }
 
-  #listen(server: Server & { closeAllConnections(): void }, where: ListenOptions): Promise<Server> {
+  #listen(server: Server, where: ListenOptions): Promise<Server> {
     this.#servers.push(server);
-    return new Promise((resolve, reject) => {
-      server.once("error", (error: NodeJS.ErrnoException) => {
-        const address = where.path ?? `${where.host ?? ""}:${where.port}`;
-        reject(
-          new MusterError(
-            "MUSTER_INVALID_ARGUMENT",
-            { field: "listen", problem: `${address}: ${error.message}` },
-            { cause: error },
-          ),
-        );
-      });
-      server.listen(where, () => resolve(server));
-    });
+    return listen(server, where, "listen");
   }
 
   /** A new certificate is shown from the next connection on. */

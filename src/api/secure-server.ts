@@ -1,16 +1,13 @@
 import { readFileSync } from "node:fs";
 import type { RequestListener, Server } from "node:http";
-import { createServer } from "node:https";
 import { createSecureContext } from "node:tls";
+import { createTlsServer } from "../http/listeners.ts";
 import { readApiCertificate } from "../security/api-certificate.ts";
 import { CLUSTER_SERVER_NAME } from "../security/pinned.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 
-/** Who connects and says nothing is not waited for. */
-const HANDSHAKE_LIMIT_MS = 10_000;
-
 export interface SecureServer {
-  readonly server: Server & { closeAllConnections(): void };
+  readonly server: Server;
   /** From now on others than nodes see this certificate; "" = the cluster's own. Connections that are open stay. */
   show(certificate: string): void;
 }
@@ -27,19 +24,16 @@ export function createSecureServer(directory: string, handler: RequestListener):
   };
   const ownContext = createSecureContext(own);
   let context = ownContext;
-  const server = createServer(
+  const server = createTlsServer(
     {
       ...own,
       SNICallback: (name, done) => done(null, name === CLUSTER_SERVER_NAME ? ownContext : context),
-      handshakeTimeout: HANDSHAKE_LIMIT_MS,
       // Whose certificate it is, users say: any authority may have signed it.
       requestCert: true,
       rejectUnauthorized: false,
     },
     handler,
   );
-  // Whoever breaks off the handshake is no concern of anybody's.
-  server.on("tlsClientError", (_error, socket) => socket.destroy());
   return {
     server,
     show: (certificate) => {

@@ -1,15 +1,13 @@
-import { chmodSync, readFileSync, rmSync, writeSync } from "node:fs";
-import { createServer as createSecureServer } from "node:https";
-import type { ListenOptions, Server } from "node:net";
+import { chmodSync, readFileSync, rmSync } from "node:fs";
+import type { Server } from "node:http";
 import { createLocalServer } from "../../http/http-server.ts";
+import { createTlsServer, listen } from "../../http/listeners.ts";
 import { MusterError } from "../../model/errors.ts";
+import { LineWriter } from "../../platform/line-writer.ts";
 import { preferThisProcess } from "../../platform/priority.ts";
 import { NlbAgent } from "../host/agent.ts";
 import { balancedHost, hostPaths, peerToken, readSecrets } from "../host/files.ts";
 import { createNlbApi } from "./server.ts";
-
-/** Until the handshake of TLS is done, a caller may be anybody. */
-const HANDSHAKE_LIMIT_MS = 10_000;
 
 /** Who wants to know how it goes: what supervises the process. */
 export interface NlbObserver {
@@ -18,21 +16,14 @@ export interface NlbObserver {
   stopping(reason: string): void;
 }
 
-type Listener = Server & { closeAllConnections(): void };
-
 /**
  * Makes this process a host of a balancing cluster, until SIGTERM or SIGINT. When the thread of its balancer ends, so
  * does the process: its lease in the kernel runs out, and whatever supervises it starts it again.
  */
 export async function runBalancedHost(directory: string, observer: NlbObserver | null): Promise<void> {
   preferThisProcess();
-  const log = (line: string): void => {
-    try {
-      writeSync(process.stdout.fd, `${new Date().toISOString()} ${line}\n`);
-    } catch {
-      // A full disk must not end the host.
-    }
-  };
+  const lines = new LineWriter(process.stdout.fd);
+  const log = (line: string): void => lines.line(`${new Date().toISOString()} ${line}`);
   try {
     await run(directory, observer, log);
   } catch (error) {
@@ -45,7 +36,7 @@ export async function runBalancedHost(directory: string, observer: NlbObserver |
 async function run(directory: string, observer: NlbObserver | null, log: (line: string) => void): Promise<void> {
   const file = balancedHost(directory);
   const secrets = readSecrets(directory);
-  const listeners: Listener[] = [];
+  const listeners: Server[] = [];
   const socket = hostPaths.socket(directory);
   let isStopping = false;
   const agent = await NlbAgent.start({
@@ -75,19 +66,17 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
   process.on("SIGTERM", () => void stop("it was asked to stop"));
   process.on("SIGINT", () => void stop("it was interrupted"));
   rmSync(socket, { force: true });
-  listeners.push(await listen(createLocalServer(api), { path: socket }));
+  listeners.push(await listen(createLocalServer(api), { path: socket }, "--directory"));
   chmodSync(socket, 0o600);
   const text = (path: string): string => readFileSync(path, "utf8");
-  const secure = createSecureServer(
+  const secure = createTlsServer(
     {
       key: text(hostPaths.certificateKey(directory)),
       cert: `${text(hostPaths.certificate(directory)).trim()}\n${secrets.authority}`,
-      handshakeTimeout: HANDSHAKE_LIMIT_MS,
     },
     api.routing,
   );
-  secure.on("tlsClientError", (_error, connection) => connection.destroy());
-  listeners.push(await listen(secure, { port: file.apiPort }));
+  listeners.push(await listen(secure, { port: file.apiPort }, "apiPort"));
   log(
     `started: host ${file.host.id} of ${file.cluster.name} on ${file.adapter}; ` +
       `API at ${socket} and port ${file.apiPort}`,
@@ -106,19 +95,4 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
           () => undefined,
         ),
     );
-}
-
-function listen(server: Listener, where: ListenOptions): Promise<Listener> {
-  return new Promise((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) =>
-      reject(
-        new MusterError(
-          "MUSTER_INVALID_ARGUMENT",
-          { field: "apiPort", problem: `${where.path ?? where.port}: ${error.message}` },
-          { cause: error },
-        ),
-      ),
-    );
-    server.listen(where, () => resolve(server));
-  });
 }
