@@ -163,6 +163,10 @@ export class Lab {
     return this.#record.stateBytesMax;
   }
 
+  get hasSystemd(): boolean {
+    return this.#record.hasSystemd === true;
+  }
+
   /** False when the switch is gone: then the lab can only be taken down. */
   get isWhole(): boolean {
     return readProcess(labPaths.switchProcess(this.name)) !== null;
@@ -326,8 +330,7 @@ export class Lab {
       for (const processId of left) sendSignal(processId, "SIGKILL");
       return left.length === 0;
     }, DOWN_LIMIT_MS);
-    if (this.#record.hasSystemd === true)
-      await Promise.all(this.#record.hosts.map((host) => removeGroups(this.name, host.name)));
+    if (this.hasSystemd) await Promise.all(this.#record.hosts.map((host) => removeGroups(this.name, host.name)));
     // Another lab may have the name by now, when this one was taken down before.
     if (readId(this.name) !== this.#record.id) return;
     rmSync(this.#record.stateRoot, { recursive: true, force: true });

@@ -97,11 +97,8 @@ cd /
 exec unshare --pid --fork sh -c "$INIT" muster-lab "$LAB" "$HOST"
 `;
 
-/**
- * The first process of a host. With SIGCHLD ignored, which outlives exec, the kernel reaps every orphan by
- * itself, and the smallest program there is can be the init. dash cannot ignore it; env can.
- */
-export const INIT_SCRIPT = `
+/** How every first process begins: it sets `number`, and mounts a /proc through which the machine cannot be reset. */
+export const INIT_PRELUDE = `
 set -eu
 read -r number rest < /proc/self/stat
 mount -n -t proc muster-lab /proc
@@ -109,7 +106,14 @@ if [ -e /proc/sysrq-trigger ]; then
   mkdir -p /run/muster-lab
   : > /run/muster-lab/sysrq-trigger
   mount -n --bind /run/muster-lab/sysrq-trigger /proc/sysrq-trigger
-fi
+fi`;
+
+/**
+ * The first process of a host. With SIGCHLD ignored, which outlives exec, the kernel reaps every orphan by
+ * itself, and the smallest program there is can be the init. dash cannot ignore it; env can.
+ */
+export const INIT_SCRIPT = `
+${INIT_PRELUDE}
 echo "ready $number" >&3
 exec 3>&- >/dev/null 2>&1
 exec env --ignore-signal=CHLD sleep infinity

@@ -160,7 +160,8 @@ function failed(what: string, problem: string): LabError {
   return new LabError(
     "MUSTER_INTERNAL",
     `${what} cannot be started: ${problem}`,
-    "The kernel must support namespaces, veth, bridge, nf_tables and overlayfs. A container must be privileged.",
+    "The kernel must support namespaces, veth, bridge, nf_tables and overlayfs. A container must be privileged. " +
+      "If systemd is the cause, add --no-systemd.",
     { problem },
   );
 }

@@ -1,6 +1,7 @@
-import { existsSync, readFileSync, readdirSync, rmdirSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync, readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "./commands.ts";
+import { INIT_PRELUDE } from "./scripts.ts";
 
 /** Hosts whose first process is systemd, with the units of this machine's packages, none of which starts by itself. */
 
@@ -11,9 +12,7 @@ const GROUPS_LIMIT_MS = 5_000;
  * name of its control group. Inside, systemd sees a machine with version 2 of control groups alone.
  */
 export const SYSTEMD_SCRIPT = `
-set -eu
-read -r number rest < /proc/self/stat
-mount -n -t proc muster-lab /proc
+${INIT_PRELUDE}
 while read -r source at type rest; do
   [ "$type" != cgroup2 ] || groups=$at
 done < /proc/self/mounts
@@ -45,8 +44,9 @@ mount -n --move /run/devices /dev
 # Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
 : > /etc/machine-id
 : > /etc/fstab
-rm -rf /etc/systemd/system /etc/tmpfiles.d
+[ -e /etc/systemd/system/.muster-lab ] || rm -rf /etc/systemd/system /etc/tmpfiles.d
 mkdir -p /etc/systemd/system /etc/tmpfiles.d
+: > /etc/systemd/system/.muster-lab
 for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local-fs.target.wants/* \
     /lib/systemd/system/multi-user.target.wants/* /lib/systemd/system/timers.target.wants/*; do
   case "\${unit##*/}" in
@@ -64,6 +64,22 @@ exec env -i PATH="$PATH" MUSTER_LAB="$MUSTER_LAB" container=muster-lab /lib/syst
 /** A command that ends when such a host has been started. */
 export const UNTIL_BOOTED = "until systemctl --quiet is-active multi-user.target 2>/dev/null; do sleep 0.1; done";
 
+/** @returns why hosts cannot run systemd on this machine, and what to do; null = they can */
+export function whyNoSystemd(): string | null {
+  if (!existsSync("/lib/systemd/systemd")) return "it is not installed (apt install systemd)";
+  if (!existsSync("/lib/systemd/system/dbus.socket")) return "D-Bus is not installed (apt install dbus)";
+  try {
+    accessSync(groupsRoot() ?? "", constants.W_OK);
+    return null;
+  } catch {
+    return "cgroup v2 is not mounted, or is read-only (a container must be privileged)";
+  }
+}
+
+function groupsRoot(): string | undefined {
+  return /^\S+ (\S+) cgroup2 /m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
+}
+
 /** The control group of a host. */
 export function groupOf(lab: string, host: string): string {
   return `muster-lab-${lab}-${host}`;
@@ -71,7 +87,7 @@ export function groupOf(lab: string, host: string): string {
 
 /** Takes away the groups that systemd made, when all its processes have ended. */
 export async function removeGroups(lab: string, host: string): Promise<void> {
-  const mounted = /^\S+ (\S+) cgroup2 /m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
+  const mounted = groupsRoot();
   if (mounted === undefined) return;
   const group = join(mounted, groupOf(lab, host));
   await until(() => {

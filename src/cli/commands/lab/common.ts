@@ -13,6 +13,7 @@ export interface LabCommandOptions {
 export interface StatusView {
   readonly name: string;
   readonly whole: boolean;
+  readonly hasSystemd: boolean;
   readonly hosts: readonly {
     readonly name: string;
     readonly state: "on" | "off" | "paused";
@@ -46,7 +47,7 @@ export async function change(
 }
 
 export async function viewOf(lab: Lab): Promise<StatusView> {
-  const { isWhole } = lab;
+  const { name, isWhole, hasSystemd } = lab;
   const hosts = [...lab.hosts, lab.client].map((host) => ({
     name: host.name,
     state: host.isPaused ? ("paused" as const) : host.isOn ? ("on" as const) : ("off" as const),
@@ -54,7 +55,7 @@ export async function viewOf(lab: Lab): Promise<StatusView> {
     addresses: host.addresses,
     stateDirectory: isWhole ? host.stateDirectory : null,
   }));
-  return { name: lab.name, whole: isWhole, hosts, ...(isWhole ? await lab.damage() : { cuts: [], cables: [] }) };
+  return { name, whole: isWhole, hasSystemd, hosts, ...(isWhole ? await lab.damage() : { cuts: [], cables: [] }) };
 }
 
 export function statusText(view: StatusView): string {

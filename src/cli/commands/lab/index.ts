@@ -19,6 +19,7 @@ interface UpOptions extends LabCommandOptions {
   readonly directory?: string;
   readonly profile: string;
   readonly cluster: boolean;
+  readonly systemd: boolean;
 }
 
 const NETWORKS_MAX = 8;
@@ -82,6 +83,7 @@ function upCommand(lab: Program): void {
     .option("--directory <dir>", "keep the hosts' state there while the lab lives; default: in /run")
     .option("--profile <profile>", "of the cluster: standard or fast", "standard")
     .option("--no-cluster", "hosts alone: they form no cluster")
+    .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
 }
 
@@ -119,6 +121,8 @@ function listCommand(lab: Program): void {
 async function up(options: UpOptions): Promise<void> {
   const { Lab } = await import("../../../lab/lab.ts");
   const { standardNetworks } = await import("../../../lab/plan.ts");
+  const { whyNoSystemd } = await import("../../../lab/systemd.ts");
+  const obstacle = options.systemd ? whyNoSystemd() : null;
   const names = options.names ?? options.hosts;
   const made = await Lab.up({
     name: options.name,
@@ -127,7 +131,9 @@ async function up(options: UpOptions): Promise<void> {
     stateBytesMax:
       options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, /^(\d+)(|[kmg])b?$/),
     directory: options.directory ?? null,
+    hasSystemd: options.systemd && obstacle === null,
   });
+  if (obstacle !== null) talk(`The hosts run without systemd, so roles cannot use --unit: ${obstacle}.`);
   try {
     if (options.cluster) await formCluster(made, options.profile);
   } catch (error) {
