@@ -27,6 +27,16 @@ const HEADINGS: Readonly<Record<PropertyOwner, string>> = {
   groupSet: "Properties of a group set",
 };
 
+const answers = globSync(join(root, "src/core/answers/*.ts"))
+  .map((file) => readFileSync(file, "utf8"))
+  .join("\n");
+
+/** The state of a property that the code defines. */
+function stateOf({ name, stored }: { readonly name: string; readonly stored?: boolean }): string {
+  if (stored === true) return "kept";
+  return answers.includes(` ${name}: PROTOCOL_VERSION,`) ? "constant" : "works";
+}
+
 /** Cells of the table under a heading, without its head. */
 function rows(heading: string): string[][] {
   const [, section] = page.split(`\n## ${heading}\n`);
@@ -84,8 +94,7 @@ for (const owner of Object.keys(HEADINGS) as PropertyOwner[]) {
     for (const [cell = "", state, named = ""] of found) {
       const name = cell.replaceAll("`", "");
       const definition = commonProperties[owner].find((property) => property.name === name);
-      const expected =
-        definition === undefined ? ["planned", "will not"] : definition.stored === true ? ["kept"] : ["works"];
+      const expected = definition === undefined ? ["planned", "will not"] : [stateOf(definition)];
       assert.ok(expected.includes(state ?? ""), `${name} is called "${state}", the code says ${expected.join(" or ")}`);
       if (state === "works")
         assert.match(textOf(named, name), new RegExp(`\\b${name}\\b`), `${named} does not speak of ${name}`);
