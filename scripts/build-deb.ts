@@ -43,6 +43,7 @@ const COMPLETIONS = {
 };
 const CACHE = "var/cache/muster";
 const NEEDRESTART = "etc/needrestart/conf.d/muster.conf";
+/** The package for arm64 is untested (docs/install.md). */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
 /** Of a package of Node what is for reading and for other compilers only. */
 const LEFT_OUT = [

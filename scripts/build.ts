@@ -1,12 +1,14 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, globSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import type { BuildOptions, Metafile, Plugin } from "esbuild";
 import { programs } from "../src/platform/programs.ts";
 import { buildConsole } from "./build-console.ts";
+import { SBOM_FILE, librariesOf, noticesOf, sbomOf } from "./bundled-packages.ts";
+import { withoutUnused } from "./unused-modules.ts";
 
 /**
  * Compiles src/ to dist/, what the published package runs. Its parts are joined to few files: a service that is loaded
@@ -49,6 +51,7 @@ cpSync(
   join(root, "src", "network", "connections", "list.bpf.o"),
   join(output, "src", "network", "connections", "list.bpf.o"),
 );
+const unused = withoutUnused(UNUSED);
 const OPTIONS = {
   absWorkingDir: root,
   bundle: true,
@@ -57,7 +60,7 @@ const OPTIONS = {
   external: EXTERNAL,
   legalComments: "none",
   define: { SOURCE_DIGEST: JSON.stringify(sourceDigest()) },
-  plugins: [places(), withoutUnused()],
+  plugins: [places(), unused.plugin],
   logLevel: "warning",
 } as const satisfies BuildOptions;
 const joined: Metafile["inputs"] = {};
@@ -84,8 +87,9 @@ for (const entries of ENTRIES) {
   Object.assign(joined, metafile.inputs);
 }
 // One file of the older kind: Node finds and loads it in half the time, and its rarer parts when they are needed.
-await build({
+const quick = await build({
   ...OPTIONS,
+  metafile: true,
   entryPoints: [`src/${QUICK}.ts`],
   outfile: `dist/src/${QUICK}.cjs`,
   format: "cjs",
@@ -93,8 +97,12 @@ await build({
   define: { ...OPTIONS.define, "import.meta.url": "moduleUrl" },
   banner: { js: `const moduleUrl = require("node:url").pathToFileURL(__filename).href;` },
 });
+unused.check();
 const { inputs } = await buildConsole(join(output, "console"), true);
-writeFileSync(join(output, NOTICES), notices({ inputs: { ...joined, ...inputs } }));
+const bundled = Object.keys({ ...joined, ...quick.metafile.inputs, ...inputs });
+writeFileSync(join(output, NOTICES), noticesOf(root, librariesOf(root, bundled)));
+const shipped = librariesOf(root, [...bundled, ...EXTERNAL.map((name) => `node_modules/${name}`)]);
+writeFileSync(join(output, SBOM_FILE), sbomOf(root, shipped));
 
 /** Identifies the build (`build` in src/model/version.ts). Equal sources and dependencies give equal digests. */
 function sourceDigest(): string {
@@ -149,41 +157,4 @@ function withoutFacades(source: string): string {
       (_, names: string, module: string) =>
         `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
     );
-}
-
-/** An empty module stands in for each of {@link UNUSED}. */
-function withoutUnused(): Plugin {
-  return {
-    name: "without unused",
-    setup(context) {
-      context.onResolve({ filter: /.*/ }, ({ importer, path }) =>
-        UNUSED[/\/node_modules\/([^/]+)\/lib\//.exec(importer)?.[1] ?? ""]?.includes(path)
-          ? { path: "none", namespace: "unused" }
-          : null,
-      );
-      context.onLoad({ filter: /.*/, namespace: "unused" }, () => ({ contents: "module.exports = {};" }));
-    },
-  };
-}
-
-/** The licences of what was joined. @throws Error for a package that has none to show */
-function notices({ inputs }: Pick<Metafile, "inputs">): string {
-  const packages = new Set(
-    Object.keys(inputs).flatMap((path) => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []),
-  );
-  const texts = [...packages].sort().map((place) => {
-    const { name, version, license, author } = JSON.parse(readFileSync(join(root, place, "package.json"), "utf8")) as {
-      name: string;
-      version: string;
-      license?: string;
-      author?: string | { name: string };
-    };
-    const file = readdirSync(join(root, place)).find((one) => /^(licen[cs]e|copying)/i.test(one));
-    if (file === undefined && license === undefined) throw new Error(`${place} says nothing of its licence`);
-    const by = typeof author === "string" ? author : author?.name;
-    const short = `Licence ${license}${by === undefined ? "" : `, by ${by}`}.`;
-    const text = file === undefined ? short : readFileSync(join(root, place, file), "utf8").trim();
-    return `${name} ${version} (${license ?? "see below"})\n\n${text}\n`;
-  });
-  return `Muster contains parts of these packages.\n\n${texts.join(`\n${"-".repeat(72)}\n\n`)}`;
 }

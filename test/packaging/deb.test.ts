@@ -166,6 +166,7 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
       (await insideWell("dpkg-query -W -f '${Version} ${db:Status-Status}' muster")).stdout,
       `${OLD} installed`,
     );
+    assert.ok(has(`${LIBRARY}/dist/sbom.cdx.json`));
     assert.ok(wanted("muster.service"));
     assert.ok(wanted("muster-nlb.service"));
     assert.ok(!wanted("muster-witness.service"));

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import type { Sbom } from "../../scripts/bundled-packages.ts";
 
 /** The doors of the package, as another project finds them: with types, and nothing beside them. */
 
@@ -71,6 +72,33 @@ test("nothing else can be imported", () => {
     'await import("muster-cluster/dist/src/cli/main.js")',
   );
   assert.match(output, /ERR_PACKAGE_PATH_NOT_EXPORTED/);
+});
+
+test("the package has an SBOM of the libraries in it, with versions and licences", () => {
+  const packed = spawnSync("npm", ["pack", "--dry-run", "--json"], { cwd: root, encoding: "utf8" });
+  assert.match(packed.stdout, /"dist\/sbom\.cdx\.json"/);
+  const text = (path: string): string => readFileSync(join(root, path), "utf8");
+  const { bomFormat, components } = JSON.parse(text("dist/sbom.cdx.json")) as Sbom;
+  assert.equal(bomFormat, "CycloneDX");
+  const names = components.map(({ name }) => name);
+  // The source maps are a second record of what is in the bundles of the node and the command.
+  const mapped = globSync("dist/src/**/*.map", { cwd: root }).flatMap((file) =>
+    (JSON.parse(text(file)) as { sources: string[] }).sources.flatMap(
+      (source) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(source)?.[1] ?? [],
+    ),
+  );
+  assert.ok(mapped.includes("fastify"));
+  for (const name of [...mapped, "preact", "koffi", "node"]) assert.ok(names.includes(name), name);
+  for (const name of ["esbuild", "typescript", "pino"]) assert.ok(!names.includes(name), name);
+  const { packages } = JSON.parse(text("package-lock.json")) as {
+    packages: Record<string, { version: string; license?: string }>;
+  };
+  for (const { name, purl, licenses, evidence } of components) {
+    const locked = packages[evidence!.occurrences[0]!.location]!;
+    assert.equal(decodeURIComponent(purl), `pkg:npm/${name}@${locked.version}`);
+    const declared = licenses.map((one) => ("expression" in one ? one.expression : one.license.id));
+    assert.deepEqual(declared, [locked.license], name);
+  }
 });
 
 test("every package is for Node 20 as well: npm says so aloud otherwise", () => {
