@@ -83,7 +83,8 @@ export function sbomOf(root: string, libraries: readonly Library[]): string {
     evidence: { occurrences: copies.map(({ location }) => ({ location })) },
   }));
   const metadata = { component: { type: "application", ...componentOf(readPackage(root, ".")) } };
-  return `${JSON.stringify({ bomFormat: "CycloneDX", specVersion: "1.5", version: 1, metadata, components }, null, 2)}\n`;
+  const sbom = { bomFormat: "CycloneDX", specVersion: "1.5", version: 1, metadata, components };
+  return `${JSON.stringify(sbom, null, 2)}\n`;
 }
 
 function componentOf(library: Library): Component {
@@ -96,7 +97,7 @@ function purlOf({ name, version }: Library): string {
   return `pkg:npm/${name.replace("@", "%40")}@${version}`;
 }
 
-/** One line for each advisory about a package of the SBOM. Another installed copy of the same package does not count. */
+/** One line for each advisory about a package of the SBOM. Other installed copies of it do not count. */
 export function advisoriesOf({ components }: Sbom, { vulnerabilities }: AuditReport): readonly string[] {
   return components.flatMap(({ name, version, evidence }) => {
     const { nodes = [], via = [] } = vulnerabilities[name] ?? {};

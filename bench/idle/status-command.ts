@@ -9,7 +9,7 @@ const ROUNDS = 25;
 const LIMIT_MS = 60_000;
 const SCRIPT = `set -e; TIMEFORMAT='%3U %3S'; : >/run/empty.cjs
 for _ in $(seq ${ROUNDS}); do
-  time sh -c 'exec "$@"' sh "$1" "$2" status >/dev/null
+  time MUSTER_BUILT=1 sh -c 'exec "$@"' sh "$1" "$2" status >/dev/null
   time "$1" /run/empty.cjs
 done 2>&1`;
 

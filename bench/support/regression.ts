@@ -1,6 +1,6 @@
 import type { Goal } from "./table.ts";
 
-/** Figures that are close to what the machine allows are not compared with a fixed number, but with an earlier build. */
+/** Figures that are close to what the machine allows are compared with an earlier build, not with a fixed number. */
 
 /** What `--against` measures when it has no value. Change it only on purpose, and say why in the commit. */
 export const BASELINE_COMMIT = "85beae52";
