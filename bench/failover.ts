@@ -73,7 +73,7 @@ async function visit(kind: ContenderKind, networks: number, count: number, round
         await contender.start();
         await until("the cluster is whole for the first time", START_LIMIT_MS, () => contender.isWhole(), 200);
         if (!isCostMeasured) {
-          await measureCost(lab, kind);
+          await measureCost(lab, kind, contender);
           isCostMeasured = true;
         }
         if (waiting.length > 0) await measureFaults(lab, kind, contender, waiting);
@@ -106,11 +106,13 @@ async function measureFaults(lab: Lab, kind: ContenderKind, contender: Contender
 }
 
 /** With nobody asking: what the cluster costs when nothing happens. */
-async function measureCost(lab: Lab, kind: ContenderKind): Promise<void> {
+async function measureCost(lab: Lab, kind: ContenderKind, contender: Contender): Promise<void> {
   await pause(QUIET_MS);
   const lists = (): readonly (readonly number[])[] => lab.hosts.map((host) => processesOf(host, SERVER));
   const busy = await busyPercent(lists, IDLE_SECONDS);
   const memory = lists().map(memoryMb);
+  // A node that has stopped would look cheap.
+  if (!(await contender.isWhole())) throw new Error("the cluster was incomplete after its cost was measured");
   results.cost(kind.name, memory, busy);
   talk(
     `  a node: ${memory.map((mb) => mb.toFixed(0)).join(", ")} MB; idle ` +

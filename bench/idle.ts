@@ -81,9 +81,17 @@ async function measure(labs: ReadonlyMap<string, Lab>): Promise<void> {
       hosts: activities[place]!,
       memoryMb: lab.hosts.map((host) => memoryMb(processesOf(host, SERVER))),
     });
+  for (const [name, lab] of labs) {
+    try {
+      await kinds.find((kind) => kind.name === name)!.check?.(lab);
+    } catch (error) {
+      failures.push(`${name}: ${(error as Error).message}`);
+      measured.delete(name);
+    }
+  }
   for (const build of earlier === null ? [THIS_BUILD] : [THIS_BUILD, earlier]) {
     const node = labs.get(build.name)?.hosts[0];
-    if (node !== undefined) status[build.name] = await statusTimes(node, build);
+    if (node !== undefined && measured.has(build.name)) status[build.name] = await statusTimes(node, build);
   }
 }
 

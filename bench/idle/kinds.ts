@@ -2,7 +2,7 @@ import type { Lab } from "../../src/lab/lab.ts";
 import { PROFILES } from "../../src/model/heartbeat.ts";
 import { ETCD_STORE } from "../database/stores.ts";
 import { Keepalived } from "../failover/keepalived.ts";
-import { formCluster, muster } from "../failover/muster.ts";
+import { formCluster, muster, viewOf } from "../failover/muster.ts";
 import { Pacemaker } from "../failover/pacemaker.ts";
 import { ADDRESS, PORT, SERVER } from "../failover/role.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
@@ -17,6 +17,8 @@ export interface IdleKind {
   /** Default 3. */
   readonly hosts?: number;
   start(lab: Lab): Promise<void>;
+  /** Called after the measurement, because a node that has stopped looks cheap. @throws Error if one has */
+  check?(lab: Lab): Promise<void>;
 }
 
 const LIMIT_MS = 60_000;
@@ -39,6 +41,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
       await formCluster(lab, "standard");
       await muster(lab, "n1", "role", "create", "web", "--address", ADDRESS, "--", ...PROGRAM);
     },
+    check: checkNodesUp,
   },
   embeddedKind(THIS_BUILD),
   {
@@ -68,6 +71,7 @@ export function musterKind(build: Build): IdleKind {
     name: build.name,
     setup: `Muster, profile standard (token ${TOKEN_MS} ms), without roles`,
     start: (lab) => formCluster(lab, "standard", build),
+    check: checkNodesUp,
   };
 }
 
@@ -79,6 +83,12 @@ export function embeddedKind(build: Build): IdleKind {
     hosts: 1,
     start: (lab) => startEmbedded(lab, build),
   };
+}
+
+async function checkNodesUp(lab: Lab): Promise<void> {
+  for (const { name } of lab.hosts)
+    if ((await viewOf(lab, name))?.nodesUp !== lab.hosts.length)
+      throw new Error(`${name} does not report all nodes as up, so the figures are discarded`);
 }
 
 async function startEmbedded(lab: Lab, build: Build): Promise<void> {
