@@ -48,7 +48,7 @@ function isOptional({ command }: { readonly command: Method["command"] }, field:
 /** @returns src/automation/model.ts */
 export function typescriptModel(): string {
   const text = [
-    `import type { AnswerOf } from "../client/questions.ts";`,
+    `import type { AnswerOf } from "../client/queries.ts";`,
     `import type { FieldsOf } from "../model/commands/index.ts";`,
     `import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";`,
     "",

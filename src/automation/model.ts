@@ -1,4 +1,4 @@
-import type { AnswerOf } from "../client/questions.ts";
+import type { AnswerOf } from "../client/queries.ts";
 import type { FieldsOf } from "../model/commands/index.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
 
