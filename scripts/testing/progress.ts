@@ -13,6 +13,8 @@ interface Note {
   readonly depth: number;
   /** Only of one that ends. */
   readonly hasFailed?: boolean;
+  /** It failed by itself, not because a subtest did. */
+  readonly isOwnFailure?: boolean;
 }
 
 export default async function* report(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
@@ -21,7 +23,9 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
     const what = type === "test:dequeue" ? "begins" : "ends";
     const { file = "", name, nesting: depth } = data;
     const hasFailed = type === "test:complete" && !data.details.passed;
-    yield `${JSON.stringify({ what, file, name, depth, hasFailed } satisfies Note)}\n`;
+    const error = hasFailed ? (data.details.error as { failureType?: string } | undefined) : undefined;
+    const isOwnFailure = hasFailed && error?.failureType !== "subtestsFailed";
+    yield `${JSON.stringify({ what, file, name, depth, hasFailed, isOwnFailure } satisfies Note)}\n`;
   }
 }
 
@@ -43,9 +47,18 @@ export function runningTests(path: string): readonly string[] {
   return [...running].map(([file, names]) => [file, ...names].join(" › "));
 }
 
-/** @returns the files in which a test failed */
-export function failedFiles(path: string): readonly string[] {
-  return [...new Set(readNotes(path).flatMap(({ file, hasFailed }) => (hasFailed === true ? [file] : [])))];
+export interface FailedTest {
+  /** An absolute path. */
+  readonly file: string;
+  readonly name: string;
+}
+
+/** @returns the tests that failed, without those that failed only because a subtest did */
+export function failedTests(path: string): readonly FailedTest[] {
+  const failed = readNotes(path).filter(({ hasFailed }) => hasFailed === true);
+  const isCause = (note: Note): boolean =>
+    note.isOwnFailure === true || !failed.some(({ file, isOwnFailure }) => file === note.file && isOwnFailure === true);
+  return failed.filter(isCause).map(({ file, name }) => ({ file, name }));
 }
 
 function remove(names: string[], name: string): void {

@@ -5,7 +5,8 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { endedSeconds, endProcesses, findOrphans, processesOf, removeOrphans, SUITE_VARIABLE } from "./leftovers.ts";
-import { failedFiles, notesLength, runningTests } from "./progress.ts";
+import { failedTests, notesLength, runningTests } from "./progress.ts";
+import type { FailedTest } from "./progress.ts";
 
 /** Runs one suite to its end, or to its limit, and leaves nothing of it. */
 
@@ -27,11 +28,11 @@ export interface SuiteRun {
 }
 
 export interface SuiteResult {
-  readonly isWell: boolean;
+  readonly hasPassed: boolean;
   readonly output: string;
   readonly processorSeconds: number;
-  /** Of node:test, with their whole paths; none when it was ended. */
-  readonly failedFiles: readonly string[];
+  /** Of node:test; none when the suite was stopped. */
+  readonly failedTests: readonly FailedTest[];
 }
 
 const LOOK_MS = 1_000;
@@ -62,12 +63,12 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
     ...labs.filter((name) => !before.labs.includes(name)),
   ];
   await removeOrphans({ namespaces, labs });
-  const failed = isEnded ? [] : failedFiles(notes);
+  const failed = isEnded ? [] : failedTests(notes);
   rmSync(directory, { recursive: true, force: true });
   // One that was ended could not clean up.
   const leftovers = isEnded ? [] : [...left, ...made];
   if (leftovers.length > 0) say(`\nIt left behind:\n${linesOf(leftovers)}`);
-  return { isWell: reason === 0 && leftovers.length === 0, output, processorSeconds, failedFiles: failed };
+  return { hasPassed: reason === 0 && leftovers.length === 0, output, processorSeconds, failedTests: failed };
 }
 
 function linesOf(texts: readonly string[]): string {

@@ -1,6 +1,5 @@
 import { globSync } from "node:fs";
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { Random } from "../../test/simulation/random.ts";
 import { ROOT } from "./run-suite.ts";
 
 /** The suites, in the order in which a failure says most. */
@@ -20,8 +19,6 @@ export interface Suite {
   readonly isBesideLab?: true;
   /** It starts Muster as it is installed: from dist/. */
   readonly isBuilt?: true;
-  /** Its command has some of these files, others each time. */
-  readonly choosesFrom?: readonly string[];
 }
 
 /** Tests that `npm test` has in suites of their own. */
@@ -36,26 +33,7 @@ function nodeTest(concurrency: number, ...patterns: string[]): string[] {
   return ["node", "--disable-warning=ExperimentalWarning", "--test", `--test-concurrency=${concurrency}`, ...others];
 }
 
-const labSeed = (process.env["LAB_SEED"] ??= String(Date.now() % 1_000_000));
-
-/**
- * Real clusters take minutes: each run plays some files, others each time. `EVERY_FILE=1` plays all; so does `npm run
- * lab` those of the lab, with all their scenarios.
- */
-function someOf(pattern: string, count: number): Pick<Suite, "command" | "choosesFrom"> {
-  const all = globSync(pattern, { cwd: ROOT })
-    .filter((file) => !QUICK_FILES.includes(file))
-    .sort();
-  const chosen = process.env["EVERY_FILE"] === undefined ? count : all.length;
-  const files = new Random(Number(labSeed)).shuffle(all).slice(0, chosen);
-  return { command: nodeTest(2, ...files), choosesFrom: all };
-}
-
-const LAB_FILES = 6;
-const WIRE_FILES = 7;
-const END_TO_END_FILES = 13;
-
-const MACHINES = ["corosync", "ip", "nft", "openssl", "ping"];
+export const MACHINES = ["corosync", "ip", "nft", "openssl", "ping"];
 /** From systemctl on, they are for services of systemd as roles. */
 const LAB_PROGRAMS = [
   "fence_dummy",
@@ -133,7 +111,7 @@ export const QUICK: readonly Suite[] = [
   },
   {
     name: "runner",
-    covers: "a suite that hangs is ended, says which test was running, and leaves nothing",
+    covers: "the test runner and the hunt: hangs, leftovers, second attempts, safety violations",
     command: nodeTest(1, "test/runner/*.test.ts"),
     needs: ["ip"],
   },
@@ -159,7 +137,7 @@ export const QUICK: readonly Suite[] = [
   },
 ];
 
-/** `npm run test:all` has these after the quick ones. */
+/** `npm run test:all`. CI runs a part of them: sample.ts. */
 export const SUITES: readonly Suite[] = [
   ...QUICK,
   {
@@ -171,8 +149,8 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "simulation",
-    covers: "600 seeds of whole clusters",
-    command: ["node", `${SIMULATION}/main.ts`, "--seeds", "600", "--from", "21"],
+    covers: "whole clusters, 1500 seeds",
+    command: ["node", `${SIMULATION}/main.ts`, "--seeds", "1500", "--from", "21"],
     processorSecondsMax: 3_000,
     isComputing: true,
   },
@@ -200,7 +178,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "models",
     covers: "log, lease and load-balancing map in every order of steps",
-    command: ["node", "test/models/check.ts"],
+    command: ["node", "test/models/check.ts", "--all"],
     needs: ["spin", "cc"],
     processorSecondsMax: 3_000,
     isComputing: true,
@@ -245,8 +223,8 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "load balancing on a wire",
-    covers: `hosts, rules and changes with the real command: ${WIRE_FILES} files (LAB_SEED=${labSeed})`,
-    ...someOf("test/nlb/*.test.ts", WIRE_FILES),
+    covers: "hosts, rules and changes with the real command",
+    command: nodeTest(2, "test/nlb/*.test.ts"),
     needs: [...WIRE, "curl"],
     isBuilt: true,
   },
@@ -257,9 +235,9 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "agents",
-    covers: `OCF agents, those that lie, and some real ones (LAB_SEED=${labSeed})`,
+    covers: "OCF agents, those that lie, and real ones",
     command: nodeTest(1, "test/ocf/*.test.ts"),
-    needs: ["ocf-tester", "ip", ...chosenCases().flatMap(({ needs }) => needs)],
+    needs: ["ocf-tester", "ip", ...chosenCases(false).flatMap(({ needs }) => needs)],
   },
   {
     name: "shells",
@@ -303,15 +281,15 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "end to end",
-    covers: `whole clusters that are started, killed and stopped: ${END_TO_END_FILES} files (LAB_SEED=${labSeed})`,
-    ...someOf("test/endtoend/*.test.ts", END_TO_END_FILES),
+    covers: "whole clusters that are started, killed and stopped",
+    command: nodeTest(2, "test/endtoend/*.test.ts"),
     needs: ["ansible-playbook", "python3", "nginx", "named", "nsupdate"],
     isBuilt: true,
   },
   {
     name: "lab",
-    covers: `clusters of machines that are cut, killed and switched off: ${LAB_FILES} files (LAB_SEED=${labSeed})`,
-    ...someOf("test/lab/*.test.ts", LAB_FILES),
+    covers: "clusters of machines that are cut, killed and switched off",
+    command: nodeTest(2, "test/lab/*.test.ts"),
     needs: [...MACHINES, ...LAB_PROGRAMS],
     isBuilt: true,
   },

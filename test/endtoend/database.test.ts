@@ -9,6 +9,7 @@ import type { DatabaseOperation } from "../../src/model/inputs.ts";
 import type { DatabaseValue } from "../../src/model/objects.ts";
 import type { GroupView, NodeView, QuorumView } from "../../src/model/views.ts";
 import { failsWith } from "../support/errors.ts";
+import { checkSafety } from "../support/safety.ts";
 import { Launcher } from "./support/launcher.ts";
 import type { NodeAnswer } from "./support/launcher.ts";
 import { kill } from "./support/processes.ts";
@@ -63,24 +64,27 @@ test("kill -9 of the whole cluster in a stream of updates: every acknowledged on
       program: ["sleep", "100000"],
     });
   const acknowledged = new Map<string, string>();
+  const assertKept = async (launcher: Launcher, node: string): Promise<void> => {
+    for (const [key, value] of acknowledged) {
+      const found = await read(launcher, node, key);
+      checkSafety("lost write", () => assert.equal(found, value, `${key} is ${found}, but ${value} was acknowledged`));
+    }
+  };
   let total = 0;
   for (let round = 1; round <= 3; round++) {
     const launcher = await start();
     // All nodes agree on what is there, and it is what was promised.
-    for (const [key, value] of acknowledged)
-      assert.equal(
-        await read(launcher, ["n1", "n2", "n3"][total % 3]!, key),
-        value,
-        `${key}, acknowledged before the power failed`,
-      );
+    await assertKept(launcher, ["n1", "n2", "n3"][total % 3]!);
     if (acknowledged.size > 0) {
       const keys = await Promise.all(
         launcher.nodeNames.map(
           async (node) => (await read(launcher, node, "round"), launcher.client(node).get<string[]>("/v1/database")),
         ),
       );
-      assert.deepEqual(keys[1], keys[0]);
-      assert.deepEqual(keys[2], keys[0]);
+      checkSafety("lost write", () => {
+        assert.deepEqual(keys[1], keys[0]);
+        assert.deepEqual(keys[2], keys[0]);
+      });
     }
     let over = false;
     const writers = Array.from({ length: 18 }, async (_, writer) => {
@@ -110,7 +114,7 @@ test("kill -9 of the whole cluster in a stream of updates: every acknowledged on
   }
   assert.ok(acknowledged.size > 20);
   const last = await start();
-  for (const [key, value] of acknowledged) assert.equal(await read(last, "n2", key), value);
+  await assertKept(last, "n2");
   assert.equal(await last.interrupt(), 0);
   await sandbox.assertNothingLeft();
 });
@@ -142,13 +146,15 @@ async function agreeOnWrites(launcher: Launcher): Promise<void> {
     ]),
     failsWith("MUSTER_CONDITION_FAILED", { key: "b" }),
   );
-  assert.deepEqual([await read(launcher, "n3", "a"), await read(launcher, "n3", "b")], ["1", "1"]);
+  const refused = [await read(launcher, "n3", "a"), await read(launcher, "n3", "b")];
+  checkSafety("non-linearizable history", () => assert.deepEqual(refused, ["1", "1"]));
   await put(launcher, "n3", [
     { operation: "equal", key: "b", value: { type: "string", value: "1" } },
     set("b", "2"),
     { operation: "delete", key: "a" },
   ]);
-  assert.deepEqual([await read(launcher, "n1", "a"), await read(launcher, "n2", "b")], [null, "2"]);
+  const applied = [await read(launcher, "n1", "a"), await read(launcher, "n2", "b")];
+  checkSafety("non-linearizable history", () => assert.deepEqual(applied, [null, "2"]));
   const ifEqual = await launcher.muster("database", "set", "b", "3", "--if-equal", "1", "--json");
   assert.equal(ifEqual.exitCode, 113);
   assert.equal(ifEqual.error().code, "MUSTER_CONDITION_FAILED");
@@ -156,7 +162,8 @@ async function agreeOnWrites(launcher: Launcher): Promise<void> {
   // Whoever reads consistently sees what was acknowledged before, at whichever node.
   for (let number = 0; number < 30; number++) {
     await put(launcher, launcher.nodeNames[number % 3]!, [set("number", String(number))]);
-    assert.equal(await read(launcher, launcher.nodeNames[(number + 1) % 3]!, "number"), String(number));
+    const found = await read(launcher, launcher.nodeNames[(number + 1) % 3]!, "number");
+    checkSafety("non-linearizable history", () => assert.equal(found, String(number)));
   }
   // Two who want the same: one gets it.
   const claims = await Promise.allSettled(
@@ -164,7 +171,9 @@ async function agreeOnWrites(launcher: Launcher): Promise<void> {
       put(launcher, node, [{ operation: "notExists", key: "claim" }, set("claim", node)]),
     ),
   );
-  assert.equal(claims.filter((claim) => claim.status === "fulfilled").length, 1);
+  const winners = claims.filter((claim) => claim.status === "fulfilled").length;
+  checkSafety("non-linearizable history", () => assert.ok(winners <= 1, `${winners} nodes created the same key`));
+  assert.equal(winners, 1);
   await until("all copies are equal", async () => new Set(await tag()).size === 1);
 }
 

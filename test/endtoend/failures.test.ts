@@ -5,6 +5,7 @@ import type { ClusterEvent } from "../../src/model/events.ts";
 import { stepMs, totalMs } from "../../src/model/failovers.ts";
 import type { Failover, FailoverStepKind } from "../../src/model/failovers.ts";
 import type { ResourceView } from "../../src/model/views.ts";
+import { checkSafety } from "../support/safety.ts";
 import { Appender } from "./support/appender.ts";
 import { Launcher } from "./support/launcher.ts";
 import type { NodeAnswer } from "./support/launcher.ts";
@@ -177,7 +178,7 @@ async function stopAndContinue(
   for (const processId of processIds) kill(processId, "SIGCONT");
   // The stale one has every chance to do harm now.
   await sleep(1_000);
-  assert.ok(appender.copies().length <= 1, "at most one copy");
+  checkSafety("two owners", () => assert.ok(appender.copies().length <= 1, "at most one copy"));
   await recovers(hit, gone);
   assert.ok(role > 0);
 }

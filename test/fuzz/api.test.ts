@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import { createApi } from "../../src/api/server.ts";
+import * as fc from "../support/fast-check.ts";
 import { FacadeOfCore } from "../unit/api/facade.ts";
 
 /**

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import * as core from "../../src/core/index.ts";
 import type { Field, Fields } from "../../src/model/commands/field.ts";
 import { commands } from "../../src/model/commands/index.ts";
 import type { Command, Verb } from "../../src/model/commands/index.ts";
 import { commonProperties } from "../../src/model/properties.ts";
+import * as fc from "../support/fast-check.ts";
 import { Driver } from "../unit/core/driver.ts";
 
 /**

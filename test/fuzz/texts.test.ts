@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import * as fc from "fast-check";
 import { readYaml, writeYaml } from "../../src/cli/cluster-yaml.ts";
 import { parseHypotheses } from "../../src/cli/hypotheses.ts";
 import { lengthMs, parseTime } from "../../src/cli/times.ts";
@@ -10,6 +9,7 @@ import { closest, readDuration, readProperties } from "../../src/model/commands/
 import { NO_TYPES, readCommands } from "../../src/model/commands/words.ts";
 import { MusterError } from "../../src/model/errors.ts";
 import { groupProperties } from "../../src/model/properties.ts";
+import * as fc from "../support/fast-check.ts";
 
 /** Whatever people type or write in files: it is read, or refused with a sentence, soon. */
 

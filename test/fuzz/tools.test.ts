@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
-import * as fc from "fast-check";
 import { createApi } from "../../src/api/server.ts";
 import type { ApiServer } from "../../src/http/http-server.ts";
 import { MusterError } from "../../src/model/errors.ts";
@@ -8,6 +7,7 @@ import { parseQuery } from "../../src/providers/core/wql.ts";
 import { readXml } from "../../src/providers/xml/reader.ts";
 import { className, instance, instanceName, method, operation, property, value } from "../support/cim-requests.ts";
 import { checkCimXml } from "../support/cim-rules.ts";
+import * as fc from "../support/fast-check.ts";
 import { invocation, message, WMI, wsen, wxf } from "../support/wsman-requests.ts";
 import { checkWsManagement } from "../support/wsman-rules.ts";
 import { FacadeOfCore } from "../unit/api/facade.ts";

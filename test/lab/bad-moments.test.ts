@@ -3,10 +3,10 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
+import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import { nowMs } from "./support/clock.ts";
 import { MOMENTS, whatIsSeen, withPlaces } from "./support/moments.ts";
 import type { Moment } from "./support/moments.ts";
-import { sampleOf } from "./support/sample.ts";
 import { Scene, sleep } from "./support/scene.ts";
 
 /**
@@ -26,7 +26,7 @@ const isWriting = process.env["UPDATE_GOLDEN"] !== undefined;
 const only = process.env["MOMENTS"]?.split(",");
 const chosen = only === undefined ? MOMENTS : MOMENTS.filter(({ name }) => only.includes(name));
 /** Clusters that mostly wait play side by side. A run that plays some moments has one. */
-const CLUSTERS = process.env["LAB_SHORT"] === undefined ? Math.min(2, Math.ceil(chosen.length / 4)) : 1;
+const CLUSTERS = IS_SAMPLE ? 1 : Math.min(2, Math.ceil(chosen.length / 4));
 
 async function play(scene: Scene, moment: Moment): Promise<void> {
   const file = goldenOf(moment);
@@ -91,7 +91,7 @@ describe("bad moments", { concurrency: CLUSTERS }, () => {
   for (let number = 0; number < CLUSTERS; number++)
     test(`what is seen on every node, cluster ${number + 1}`, async (context) => {
       // Whoever is free takes the next one, the longest first.
-      waiting ??= (only === undefined ? sampleOf(context, chosen, 4) : chosen).toSorted(
+      waiting ??= (only === undefined ? sampleOf(chosen) : chosen).toSorted(
         (left, right) => (right.restMs ?? REST_MS) - (left.restMs ?? REST_MS),
       );
       const before = isMade;

@@ -1,5 +1,6 @@
 import { describe, test } from "node:test";
 import type { QuorumView } from "../../src/model/views.ts";
+import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import { nowMs } from "./support/clock.ts";
 import * as faults from "./support/faults.ts";
 import { Scene, sleep } from "./support/scene.ts";
@@ -55,12 +56,14 @@ const NOTICED_MS = 1_200;
 const DOUBLE: readonly Scenario[] = [
   {
     name: "the owner and another node lose power at once",
+    isSampled: true,
     on: "owner",
     fault: together(faults.poweredOff, faults.poweredOff),
     expect: "moves",
   },
   {
     name: "the owner loses power, and who takes the role, too",
+    isSampled: true,
     on: "owner",
     fault: then(faults.poweredOff, NOTICED_MS, onTaker(faults.poweredOff)),
     expect: "moves",
@@ -73,6 +76,7 @@ const DOUBLE: readonly Scenario[] = [
   },
   {
     name: "the owner stands still, the taker loses power, the owner goes on",
+    isSampled: true,
     on: "owner",
     fault: then(
       then(faults.paused, 2 * NOTICED_MS, onTaker(faults.poweredOff)),
@@ -186,19 +190,15 @@ async function withoutVote(scene: Scene, left: readonly string[]): Promise<strin
   return left.find((name) => votes.find(({ node }) => node === name)!.vote === 0)!;
 }
 
-/** Those that matter most are played with every change; all of them by `npm run lab`. */
-const OFTEN: readonly string[] = [DOUBLE[0]!, DOUBLE[1]!, DOUBLE[3]!].map(({ name }) => name);
-const IS_SHORT = process.env["LAB_SHORT"] !== undefined;
-
 describe("five nodes", () => {
   test("profile standard", async (context) => {
     await Scene.with({ hosts: 5, profile: "standard" }, async (scene) => {
       const workload = scene.workload();
       workload.start();
-      for (const scenario of [...DOUBLE, ...PARTIAL].filter(({ name }) => !IS_SHORT || OFTEN.includes(name)))
+      for (const scenario of sampleOf([...DOUBLE, ...PARTIAL]))
         await context.test(scenario.name, (inner) => scene.scenario(inner, scenario).then(() => undefined));
 
-      if (!IS_SHORT)
+      if (!IS_SAMPLE)
         await context.test("one after the other loses power, until one is left, and all come back", async (inner) => {
           await scene.untilWhole();
           for (let left = scene.names; left.length > 1;) {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { GroupView, ResourceView } from "../../src/model/views.ts";
+import { sampleOf } from "../support/sample.ts";
 import * as faults from "./support/faults.ts";
-import { sampleOf } from "./support/sample.ts";
 import { Scene } from "./support/scene.ts";
 import type { Scenario } from "./support/scene.ts";
 
 const TAKEN = "10.77.0.101";
 /** What fails between nodes. */
 const SCENARIOS: readonly Scenario[] = [
-  { name: "the owner is cut off", on: "owner", fault: faults.cutOff, expect: "moves" },
-  { name: "another node is cut off", on: "other", fault: faults.cutOff, expect: "stays" },
+  { name: "the owner is cut off", isSampled: true, on: "owner", fault: faults.cutOff, expect: "moves" },
+  { name: "another node is cut off", isSampled: true, on: "other", fault: faults.cutOff, expect: "stays" },
   {
     name: "the owner is cut off on the network without clients",
     on: "owner",
@@ -19,6 +19,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "the owner is cut off on the network of the clients",
+    isSampled: true,
     on: "owner",
     fault: faults.cutOnFirst,
     expect: "moves",
@@ -60,11 +61,12 @@ const SCENARIOS: readonly Scenario[] = [
     expect: "stays",
   },
   { name: "the owner hears nobody", on: "owner", fault: faults.deaf, expect: "moves", isStable: true },
-  { name: "nobody hears the owner", on: "owner", fault: faults.mute, expect: "moves", isStable: true },
+  { name: "nobody hears the owner", isSampled: true, on: "owner", fault: faults.mute, expect: "moves", isStable: true },
   { name: "another node hears nobody", on: "other", fault: faults.deaf, expect: "stays", isStable: true },
   { name: "nobody hears another node", on: "other", fault: faults.mute, expect: "stays", isStable: true },
   {
     name: "the owner and another node do not reach each other, the third node reaches both",
+    isSampled: true,
     on: "owner",
     fault: faults.cutFromOne,
     expect: "either",
@@ -90,7 +92,14 @@ const SCENARIOS: readonly Scenario[] = [
     fault: faults.datagramsBlocked,
     expect: "stays",
   },
-  { name: "the link of the owner flaps", on: "owner", fault: faults.flapping, expect: "either", watchMs: 0 },
+  {
+    name: "the link of the owner flaps",
+    isSampled: true,
+    on: "owner",
+    fault: faults.flapping,
+    expect: "either",
+    watchMs: 0,
+  },
 ];
 
 describe("a network fails", () => {
@@ -98,7 +107,7 @@ describe("a network fails", () => {
     await Scene.with({ hosts: 3, profile: "standard" }, async (scene) => {
       const workload = scene.workload();
       workload.start();
-      for (const scenario of sampleOf(context, SCENARIOS, 11))
+      for (const scenario of sampleOf(SCENARIOS))
         await context.test(scenario.name, (inner) => scene.scenario(inner, scenario).then(() => undefined));
 
       await context.test("an address that somebody else has is not brought online", async (inner) => {

@@ -1,6 +1,6 @@
 import { describe, test } from "node:test";
+import { sampleOf } from "../support/sample.ts";
 import * as faults from "./support/faults.ts";
-import { sampleOf } from "./support/sample.ts";
 import { Scene } from "./support/scene.ts";
 import type { Scenario } from "./support/scene.ts";
 
@@ -9,8 +9,20 @@ import type { Scenario } from "./support/scene.ts";
  * for all, because making one costs more than breaking it.
  */
 const SCENARIOS: readonly Scenario[] = [
-  { name: "the service of the owner is killed", on: "owner", fault: faults.serviceKilled, expect: "moves" },
-  { name: "the service of the owner stands still", on: "owner", fault: faults.serviceStopped, expect: "moves" },
+  {
+    name: "the service of the owner is killed",
+    isSampled: true,
+    on: "owner",
+    fault: faults.serviceKilled,
+    expect: "moves",
+  },
+  {
+    name: "the service of the owner stands still",
+    isSampled: true,
+    on: "owner",
+    fault: faults.serviceStopped,
+    expect: "moves",
+  },
   {
     name: "the service of another node stands still until its lease worker ends it",
     on: "other",
@@ -19,7 +31,13 @@ const SCENARIOS: readonly Scenario[] = [
     watchMs: 4_000,
   },
   // What the program of a role was is not known any more when its monitor is gone: it is started again where it was.
-  { name: "the monitor of the owner is killed", on: "owner", fault: faults.monitorKilled, expect: "either" },
+  {
+    name: "the monitor of the owner is killed",
+    isSampled: true,
+    on: "owner",
+    fault: faults.monitorKilled,
+    expect: "either",
+  },
   {
     name: "the monitor of the owner stands still",
     on: "owner",
@@ -29,11 +47,24 @@ const SCENARIOS: readonly Scenario[] = [
   },
   // It may be back before the others have missed it.
   { name: "corosync of the owner is killed", on: "owner", fault: faults.corosyncKilled, expect: "either" },
-  { name: "corosync of the owner stands still", on: "owner", fault: faults.corosyncStopped, expect: "moves" },
-  { name: "all processes of the owner stand still and go on late", on: "owner", fault: faults.paused, expect: "moves" },
+  {
+    name: "corosync of the owner stands still",
+    isSampled: true,
+    on: "owner",
+    fault: faults.corosyncStopped,
+    expect: "moves",
+  },
+  {
+    name: "all processes of the owner stand still and go on late",
+    isSampled: true,
+    on: "owner",
+    fault: faults.paused,
+    expect: "moves",
+  },
   { name: "the owner loses power", on: "owner", fault: faults.poweredOff, expect: "moves" },
   {
     name: "the firewall of the owner is flushed, and the gate with it",
+    isSampled: true,
     on: "owner",
     fault: faults.gateFlushed,
     expect: "either",
@@ -45,7 +76,7 @@ const SCENARIOS: readonly Scenario[] = [
     fault: faults.unplugged,
     expect: "moves",
   },
-  { name: "the role is moved", on: "owner", fault: faults.movedAway, expect: "moves" },
+  { name: "the role is moved", isSampled: true, on: "owner", fault: faults.movedAway, expect: "moves" },
 ];
 
 describe("a node fails", () => {
@@ -53,7 +84,7 @@ describe("a node fails", () => {
     await Scene.with({ hosts: 3, profile: "fast" }, async (scene) => {
       const workload = scene.workload();
       workload.start();
-      for (const scenario of sampleOf(context, SCENARIOS, 7))
+      for (const scenario of sampleOf(SCENARIOS))
         await context.test(scenario.name, (inner) => scene.scenario(inner, scenario).then(() => undefined));
       await context.test("all nodes are restarted one after the other", async (inner) => {
         for (const name of scene.names) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { checkSafety } from "../support/safety.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { UnitCopies, installUnit } from "./support/units.ts";
 import { withLab } from "./support/with-lab.ts";
@@ -62,7 +63,7 @@ describe("services of systemd as roles", () => {
         const last = lab.hosts.find(({ name }) => name !== third)!.name;
         const { ownerNode: fourth } = await cluster.untilOnline(last, "web", { notOn: third! });
         assert.deepEqual(copies.now(), [fourth]);
-        assert.equal(copies.most, 1, "never two copies");
+        checkSafety("two owners", () => assert.equal(copies.most, 1, "never two copies"));
       } finally {
         copies.stop();
       }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BUCKETS } from "../../src/nlb/core/filter-contract.ts";
+import { checkSafety } from "../support/safety.ts";
 import { CANNOT, until } from "../unit/network/lab.ts";
 import { Balanced } from "./support/balanced.ts";
 import { FOUR, SIX, broken, byHost, sources } from "./support/traffic.ts";
@@ -27,7 +28,7 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
   afterEach(() => {
     const doubles = cluster.doubleAnswers();
     cluster.forgetAnswers();
-    assert.deepEqual(doubles, []);
+    checkSafety("two owners", () => assert.deepEqual(doubles, []));
   });
 
   /** What became of connections while something was done. */

@@ -6,6 +6,7 @@ import { BUCKETS } from "../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../src/nlb/core/hash.ts";
 import type { NlbMap } from "../../src/nlb/core/map.ts";
 import { ruleKey, ruleSeed } from "../../src/nlb/core/parameters.ts";
+import { checkSafety } from "../support/safety.ts";
 import { CANNOT, until } from "../unit/network/lab.ts";
 import { Balanced } from "./support/balanced.ts";
 import { CHI_SQUARE_MAX, FOUR, chiSquare } from "./support/traffic.ts";
@@ -135,8 +136,8 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
       all,
       protocol === "tcp" ? AT_ONCE : WAIT_MS,
     );
+    checkSafety("two owners", () => assert.equal(tally.twice, 0, what));
     assert.deepEqual(tally.failed.slice(0, 3), [], `${what}: ${tally.failed.length} were not answered`);
-    assert.equal(tally.twice, 0, what);
     const { map, mapParameters } = await cluster.snapshot();
     const key = protocol === "tcp" ? TCP : UDP;
     const position = mapParameters!.rules.findIndex((rule) => ruleKey(rule) === key);

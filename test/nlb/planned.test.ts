@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { checkSafety } from "../support/safety.ts";
 import { CANNOT } from "../unit/network/lab.ts";
 import { describePlanned, formPlanned, plannedChanges } from "./support/planned.ts";
 
@@ -20,10 +21,12 @@ test(
         talk: () => undefined,
       });
       for (const line of describePlanned(outcome).split("\n")) context.diagnostic(line);
+      checkSafety("two owners", () => {
+        assert.deepEqual(outcome.doubles, []);
+        assert.equal(outcome.datagrams.twice, 0);
+      });
       assert.deepEqual(outcome.broken, []);
       assert.deepEqual(outcome.talks.problems, []);
-      assert.deepEqual(outcome.doubles, []);
-      assert.equal(outcome.datagrams.twice, 0);
       assert.ok(
         outcome.connections > 200 && outcome.talks.answers > 500,
         `${outcome.connections} connections, ${outcome.talks.answers} answers`,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, describe, test } from "node:test";
+import { checkSafety } from "../support/safety.ts";
 import { CANNOT, until } from "../unit/network/lab.ts";
 import { Balanced } from "./support/balanced.ts";
 import { CHI_SQUARE_MAX, FOUR, SIX, byHost, broken, chiSquare, sources } from "./support/traffic.ts";
@@ -26,7 +27,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
   afterEach(() => {
     const doubles = cluster.doubleAnswers();
     cluster.forgetAnswers();
-    assert.deepEqual(doubles, []);
+    checkSafety("two owners", () => assert.deepEqual(doubles, []));
   });
 
   const set = async (...words: readonly string[]): Promise<void> => {

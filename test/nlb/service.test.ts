@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
+import { checkSafety } from "../support/safety.ts";
 import { CANNOT } from "../unit/network/lab.ts";
 import { Balanced } from "./support/balanced.ts";
 import { CHI_SQUARE_MAX, FOUR, SIX, broken, byHost, chiSquare, sources } from "./support/traffic.ts";
@@ -23,7 +24,7 @@ describe("a service of three hosts", { skip: CANNOT }, () => {
   afterEach(() => {
     const doubles = cluster.doubleAnswers();
     cluster.forgetAnswers();
-    assert.deepEqual(doubles, []);
+    checkSafety("two owners", () => assert.deepEqual(doubles, []));
   });
 
   test("every connection is answered by one host, all hosts answer, in equal parts", async () => {

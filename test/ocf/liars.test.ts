@@ -5,6 +5,7 @@ import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import { typeOfAgent } from "../../src/resources/ocf/metadata.ts";
+import { checkSafety } from "../support/safety.ts";
 import { CLEAR_ENVIRONMENT, Workbench, runs, until, untilGone } from "../unit/monitor/helpers.ts";
 import type { StateReport, TestHost } from "../unit/monitor/helpers.ts";
 
@@ -114,9 +115,9 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
       const processId = await until(`the server of ${lie}`, () => server(lie));
       assert.ok(runs(processId));
       await stop(lie, generation);
-      assert.ok(!runs(processId), "the old copy runs on");
+      checkSafety("two owners", () => assert.ok(!runs(processId), "the old copy runs on"));
     }
-    assert.equal(read(lie, "two"), "");
+    checkSafety("two owners", () => assert.equal(read(lie, "two"), ""));
   }
 
   test("one that is honest is told to start, to stop, and nothing else without need", async () => {
@@ -177,7 +178,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     const { reason } = await node.reaches("always-well", "failed");
     assert.equal(reason, "its processes are gone, although the agent says that it runs");
     await start("always-well", 2);
-    assert.equal(read("always-well", "two"), "");
+    checkSafety("two owners", () => assert.equal(read("always-well", "two"), ""));
     await stop("always-well", 2);
   });
 

@@ -34,8 +34,8 @@ describe("a suite", { concurrency: true }, () => {
     assert.ok(existsSync(`/run/netns/${namespace}`));
     assert.ok(!hasEnded(processId));
     interrupted.abort();
-    const { isWell, output } = await running;
-    assert.equal(isWell, false);
+    const { hasPassed, output } = await running;
+    assert.equal(hasPassed, false);
     assert.match(output, /test\/runner\/hangs\.ts › hangs › with a namespace and a process\n/);
     assert.doesNotMatch(output, /› ends at once/);
     assert.ok(!existsSync(`/run/netns/${namespace}`));
@@ -43,31 +43,31 @@ describe("a suite", { concurrency: true }, () => {
   });
 
   test("that only computes is ended by its processor time", async () => {
-    const { isWell, output } = await runSuite({
+    const { hasPassed, output } = await runSuite({
       command: nodeTest("computes"),
       stillSecondsMax: STILL_SECONDS_MAX,
       processorSecondsMax: 2,
     });
-    assert.equal(isWell, false);
+    assert.equal(hasPassed, false);
     assert.match(output, /it may take 2 s of processor time\. Running then:\n {2}\S+computes\.ts/);
   });
 
-  test("that fails names its files in which a test failed", async () => {
-    const { isWell, failedFiles } = await runSuite({
+  test("that fails names the tests that failed", async () => {
+    const { hasPassed, failedTests } = await runSuite({
       command: [...nodeTest("fails"), "test/runner/passes.ts"],
       stillSecondsMax: STILL_SECONDS_MAX,
     });
-    assert.equal(isWell, false);
-    assert.deepEqual(failedFiles, [join(ROOT, "test/runner/fails.ts")]);
+    assert.equal(hasPassed, false);
+    assert.deepEqual(failedTests, [{ file: join(ROOT, "test/runner/fails.ts"), name: "fails" }]);
   });
 
   test("that passes and leaves a process has failed", async () => {
-    const { isWell, output } = await runSuite({
+    const { hasPassed, output } = await runSuite({
       command: nodeTest("leaves"),
       stillSecondsMax: STILL_SECONDS_MAX,
       graceSeconds: 0,
     });
-    assert.equal(isWell, false);
+    assert.equal(hasPassed, false);
     assert.match(output, /It left behind:\n {2}process \d+: sleep 100000\n/);
   });
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
+import { checkSafety, reportViolation } from "../../support/safety.ts";
 import { commandLine, listProcesses, readProcess } from "./processes.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { until } from "./until.ts";
@@ -52,7 +53,10 @@ export class Appender {
     this.#timer = setInterval(() => {
       this.#looks++;
       const copies = this.copies();
-      if (copies.length > 1) this.#doubles.push(`processes ${copies.join(" and ")} at the same time`);
+      if (copies.length <= 1) return;
+      const double = `processes ${copies.join(" and ")} at the same time`;
+      // At once: the test may fail for another reason before it calls assertSingle().
+      if (this.#doubles.push(double) === 1) reportViolation("two owners", double);
     }, LOOK_MS);
     this.#timer.unref();
   }
@@ -86,12 +90,14 @@ export class Appender {
 
   /** Neither the file nor /proc has ever shown two copies: once another one writes, the former is silent for ever. */
   assertSingle(): void {
-    assert.deepEqual(this.#doubles, [], "two copies were alive");
+    checkSafety("two owners", () => assert.deepEqual(this.#doubles, [], "two copies were alive"));
     const finished = new Set<number>();
     let current = 0;
     for (const { processId } of this.lines()) {
       if (processId === current) continue;
-      assert.ok(!finished.has(processId), `process ${processId} wrote again after ${current} had begun`);
+      checkSafety("two owners", () =>
+        assert.ok(!finished.has(processId), `process ${processId} wrote again after ${current} had begun`),
+      );
       finished.add(current);
       current = processId;
     }

@@ -6,6 +6,7 @@ import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { claimUnit, claimedUnits, endRoleUnits } from "../../../src/monitor/processes/role-units.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
+import { checkSafety } from "../../support/safety.ts";
 import { Workbench, runs, until } from "../../unit/monitor/helpers.ts";
 import type { TestHost } from "../../unit/monitor/helpers.ts";
 import { ServiceProcess } from "../../unit/monitor/service.ts";
@@ -261,8 +262,10 @@ describe("when its monitor or its service is gone", () => {
       assert.ok(process_ === 0 || !runs(process_));
       await second.started();
       await second.online(bench.online(resource, ++generation));
+      checkSafety("two owners", () =>
+        assert.ok(!existsSync(OVERLAP), existsSync(OVERLAP) ? readFileSync(OVERLAP, "utf8") : ""),
+      );
       const next = mainProcess(name);
       assert.ok(runs(next));
-      assert.ok(!existsSync(OVERLAP), existsSync(OVERLAP) ? readFileSync(OVERLAP, "utf8") : "");
     });
 });

@@ -5,11 +5,12 @@ import { fileURLToPath } from "node:url";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import type { QuorumView } from "../../../src/model/views.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
+import type { Sampled } from "../../support/sample.ts";
 import * as faults from "./faults.ts";
 import type { Fault, Scene } from "./scene.ts";
 
 /** What an administrator may find at night, each with how it comes about and how it is mended. */
-export interface Moment {
+export interface Moment extends Sampled {
   /** Name of its golden text. */
   readonly name: string;
   /** What it is, for the table of the troubleshooting page. */
@@ -117,6 +118,7 @@ const witnessGone: Fault = async (scene) => {
 export const MOMENTS: readonly Moment[] = [
   {
     name: "no-majority",
+    isSampled: true,
     is: "Most nodes are lost",
     why: "quorum",
     begin: mostLost,
@@ -133,7 +135,13 @@ export const MOMENTS: readonly Moment[] = [
     why: "quorum",
     begin: faults.partitioned((names) => names.map((one) => [one])),
   },
-  { name: "lost-node", is: "A machine has lost power, or stands still", why: "n3", begin: faults.poweredOff },
+  {
+    name: "lost-node",
+    isSampled: true,
+    is: "A machine has lost power, or stands still",
+    why: "n3",
+    begin: faults.poweredOff,
+  },
   {
     name: "two-do-not-hear-each-other",
     is: "Two nodes do not hear each other, and a third hears both",
@@ -178,6 +186,7 @@ export const MOMENTS: readonly Moment[] = [
   { name: "wrong-clock", restMs: 50_000, is: "The clock of a machine is wrong", why: "n3", begin: clockAhead },
   {
     name: "other-version",
+    isSampled: true,
     restMs: 45_000,
     is: "A node has another version of Muster",
     why: "n3",
@@ -190,7 +199,7 @@ export const MOMENTS: readonly Moment[] = [
     begin: evicted,
   },
   { name: "dead-witness", restMs: 25_000, is: "The witness does not work", why: "quorum", begin: witnessGone },
-  { name: "failed-role", is: "The program of a role cannot run", why: "broken", begin: brokenRole },
+  { name: "failed-role", isSampled: true, is: "The program of a role cannot run", why: "broken", begin: brokenRole },
   {
     name: "no-node-for-a-role",
     is: "No node that is up may have the role",

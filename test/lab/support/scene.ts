@@ -9,6 +9,8 @@ import type { ApiClient } from "../../../src/client/api-client.ts";
 import type { Lab } from "../../../src/lab/lab.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
+import { RETRY_MARKER, checkSafety } from "../../support/safety.ts";
+import type { Sampled } from "../../support/sample.ts";
 import { checkAnswers, lastGenerations, longestOutageMs } from "./answers.ts";
 import { Client } from "./client.ts";
 import { nowMs } from "./clock.ts";
@@ -106,9 +108,11 @@ export class Scene {
             try {
               await body(scene);
             } finally {
+              // Also after a failure: a timeout may be retried, and must not hide a violation.
               await Promise.all([scene.client.stop(), ...scene.#workloads.map((workload) => workload.stop())]);
+              scene.check();
+              for (const workload of scene.#workloads) workload.check();
             }
-            scene.check();
           } catch (error) {
             if (evidenceTo !== undefined) scene.#keepEvidence(evidenceTo);
             throw error;
@@ -271,7 +275,7 @@ export class Scene {
   /**
    * One fault, from a healthy cluster to a healthy cluster: what the client saw of it is measured and all that was
    * seen so far is checked. A machine that stands still for a part of the token looks like a second fault: then the
-   * scenario is played once more. What must never be is never forgiven.
+   * scenario is played once more, and listed in the summary of the run. A safety violation is never retried.
    */
   async scenario(context: Pick<TestContext, "diagnostic">, scenario: Scenario): Promise<Outcome> {
     const stalls = monitorEventLoopDelay({ resolution: ASK_EVERY_MS });
@@ -283,7 +287,7 @@ export class Scene {
       if (!(error instanceof OutOfPatience) || stalledMs < STALL_MS) throw error;
       this.check();
       context.diagnostic(
-        `${scenario.name}: played again, as this machine stood still for ${stalledMs.toFixed(0)} ms. ${error.message}`,
+        `${RETRY_MARKER}: ${scenario.name} (this machine stalled for ${stalledMs.toFixed(0)} ms): ${error.message}`,
       );
       return await this.#play(context, scenario);
     } finally {
@@ -372,13 +376,13 @@ export class Scene {
     assert.ok(last === null || last.begunMs < sinceMs, `${last?.node} answers although no view is active`);
   }
 
-  /** Everything that was seen so far. @throws AssertionError with what must not be */
+  /** Everything that was seen so far. @throws SafetyViolation */
   check(): void {
     const problems = [
       ...checkAnswers(this.client.answers),
       ...checkHeartbeats(existsSync(this.beatsFile) ? parseHeartbeats(readFileSync(this.beatsFile, "utf8")) : []),
     ];
-    assert.deepEqual(problems, []);
+    checkSafety("two owners", () => assert.deepEqual(problems, []));
   }
 
   /** Lets go of answers that were checked, but for the newest: a long run shall not fill the memory. */
@@ -398,9 +402,8 @@ export class Scene {
   /** Ends the clients of the database and judges what they saw. */
   async judge(context: Pick<TestContext, "diagnostic">, workload: Workload): Promise<void> {
     await workload.stop();
-    const { operations, unknown, objects, problems } = await this.through((api) => workload.judge(api));
+    const { operations, unknown, objects } = await this.through((api) => workload.judge(api));
     context.diagnostic(`database: ${operations} operations on ${objects} objects, ${unknown} of unknown outcome`);
-    assert.deepEqual(problems, []);
     assert.ok(operations > 0);
   }
 
@@ -415,7 +418,7 @@ export class Scene {
   }
 }
 
-export interface Scenario {
+export interface Scenario extends Sampled {
   readonly name: string;
   /** Which node is hit: the owner of the role, or one that is not. */
   readonly on: "owner" | "other";

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { reportViolation } from "../../support/safety.ts";
 
 const HERE = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const LOOK_MS = 10;
@@ -31,7 +32,11 @@ export class UnitCopies {
   constructor(lab: Lab, unit: string) {
     this.#hosts = lab.hosts;
     this.#unit = unit;
-    this.#timer = setInterval(() => (this.most = Math.max(this.most, this.now().length)), LOOK_MS);
+    this.#timer = setInterval(() => {
+      const hosts = this.now();
+      if (hosts.length > Math.max(1, this.most)) reportViolation("two owners", `${unit} runs on ${hosts.join(", ")}`);
+      this.most = Math.max(this.most, hosts.length);
+    }, LOOK_MS);
   }
 
   now(): readonly string[] {

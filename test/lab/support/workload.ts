@@ -1,6 +1,10 @@
+import assert from "node:assert/strict";
 import { ApiClient } from "../../../src/client/api-client.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { DatabaseValue } from "../../../src/model/objects.ts";
+import { Random } from "../../simulation/random.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { SEED } from "../../support/seed.ts";
 import { nowMs } from "./clock.ts";
 import { checkLinearizable, list, register } from "./linearizability.ts";
 import type { ListInput, Operation, RegisterInput, RegisterOutput } from "./linearizability.ts";
@@ -9,8 +13,6 @@ export interface WorkloadSummary {
   readonly operations: number;
   readonly unknown: number;
   readonly objects: number;
-  /** Sentences; empty = every object was linearizable. */
-  readonly problems: readonly string[];
 }
 
 /** A history that long, with few at a time, is judged in milliseconds. */
@@ -56,9 +58,10 @@ export class Workload {
   #values = 0;
 
   /** @param sockets of the nodes' APIs @param random from 0 to 1 */
-  constructor(sockets: readonly string[], random: () => number = Math.random, name = "workload") {
+  constructor(sockets: readonly string[], random?: () => number, name = "workload") {
     this.#clients = sockets.map((socket) => new ApiClient({ socket }));
-    this.#random = random;
+    const seeded = new Random(SEED);
+    this.#random = random ?? (() => seeded.next());
     this.#name = name;
   }
 
@@ -74,23 +77,33 @@ export class Workload {
   /**
    * Reads every object once more, now that all is well, and judges all histories.
    *
-   * @throws MusterError when the cluster does not answer
+   * @throws MusterError when the cluster does not answer; SafetyViolation
    */
   async judge(client: ApiClient): Promise<WorkloadSummary> {
     for (const history of this.#registers) await this.#readRegister(client, history, true);
     for (const history of this.#lists) await this.#readList(client, history, true);
+    return this.check();
+  }
+
+  /**
+   * Checks the histories as they are, after `stop()`. A search that is given up counts as a violation.
+   *
+   * @throws SafetyViolation
+   */
+  check(): WorkloadSummary {
     const judged = [
       ...this.#registers.map((history) => ({ history, verdict: checkLinearizable(register, history.operations) })),
       ...this.#lists.map((history) => ({ history, verdict: checkLinearizable(list, history.operations) })),
     ];
+    const problems = judged
+      .filter(({ verdict }) => verdict !== "linearizable")
+      .map(({ history, verdict }) => `${history.key} is ${verdict}: ${JSON.stringify(history.operations)}`);
+    checkSafety("non-linearizable history", () => assert.deepEqual(problems, []));
     const histories = judged.map(({ history }) => history);
     return {
       operations: histories.reduce((sum, history) => sum + history.operations.length, 0),
       unknown: histories.reduce((sum, history) => sum + history.unknown, 0),
       objects: histories.length,
-      problems: judged
-        .filter(({ verdict }) => verdict !== "linearizable")
-        .map(({ history, verdict }) => `${history.key} is ${verdict}: ${JSON.stringify(history.operations)}`),
     };
   }
 

@@ -1,7 +1,8 @@
-import { Random } from "../../simulation/random.ts";
+import { IS_SAMPLE, sampleOf } from "../../support/sample.ts";
+import type { Sampled } from "../../support/sample.ts";
 
 /** Agents that run here with Debian's own packages, and what each needs for that. */
-export interface AgentCase {
+export interface AgentCase extends Sampled {
   /** Its type, as people write it. */
   readonly type: string;
   /** Programs that its packages bring. */
@@ -20,6 +21,7 @@ const port = (number: number): string => `bash -c 'exec 3<>/dev/tcp/127.0.0.1/${
 export const CASES: readonly AgentCase[] = [
   {
     type: "ocf:Dummy",
+    isSampled: true,
     needs: [],
     values: ["state=$PLACE/state"],
     serves: "test -e $PLACE/state",
@@ -47,6 +49,7 @@ export const CASES: readonly AgentCase[] = [
   },
   {
     type: "ocf:IPaddr2",
+    isSampled: true,
     needs: ["ip"],
     values: ["ip=10.77.0.50", "nic=v0", "cidr_netmask=24"],
     serves: "ip -o address show | grep -q 10.77.0.50/24",
@@ -99,6 +102,7 @@ X`,
   },
   {
     type: "ocf:nginx",
+    isSampled: true,
     needs: ["nginx", "curl"],
     prepare: `cat > $PLACE/nginx.conf <<X
 pid /run/nginx.pid;
@@ -178,6 +182,7 @@ install -d /var/lib/dhcp`,
   },
   {
     type: "ocf:rsyncd",
+    isSampled: true,
     needs: ["rsync"],
     prepare: "printf 'pid file = /run/rsyncd.pid\\nport = 8730\\naddress = 127.0.0.1\\n' > $PLACE/rsyncd.conf",
     values: ["conffile=$PLACE/rsyncd.conf"],
@@ -235,13 +240,9 @@ X`,
   },
 ];
 
-/** With every change some of them are played, others each time; AGENTS=all plays all, AGENTS=redis,nginx these. */
-const SAMPLE = 4;
-
-export function chosenCases(): readonly AgentCase[] {
-  const wanted = process.env["AGENTS"];
-  if (wanted === "all") return CASES;
-  if (wanted !== undefined) return CASES.filter(({ type }) => wanted.split(",").includes(type.replace(/^ocf:/, "")));
-  const seed = Number((process.env["LAB_SEED"] ??= String(Date.now() % 1_000_000)));
-  return new Random(seed).shuffle(CASES).slice(0, SAMPLE);
+/** All cases, or the sample of CI. `AGENTS=redis,nginx` chooses by name. */
+export function chosenCases(isSample = IS_SAMPLE): readonly AgentCase[] {
+  const wanted = process.env["AGENTS"]?.split(",");
+  if (wanted === undefined) return sampleOf(CASES, isSample);
+  return CASES.filter(({ type }) => wanted.includes(type.replace(/^ocf:/, "")));
 }

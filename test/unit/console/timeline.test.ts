@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { array, assert as holds, integer, property } from "fast-check";
 import { hearingOf } from "../../../src/console/pages/networks/hearing.ts";
 import { lanesOf } from "../../../src/console/pages/timeline/lanes.ts";
 import { momentAt, placeOf, squeezed } from "../../../src/console/pages/timeline/scale.ts";
@@ -8,6 +7,7 @@ import { askedText, readAsked } from "../../../src/model/asked.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent, EventName } from "../../../src/model/events.ts";
 import type { NetworkInterfaceView } from "../../../src/model/views.ts";
+import { array, assert as holds, integer, property } from "../../support/fast-check.ts";
 
 const HOUR = 3_600_000;
 

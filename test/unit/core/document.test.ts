@@ -12,10 +12,10 @@ import type { ClusterDocument } from "../../../src/model/cluster-document.ts";
 import { writeCommand } from "../../../src/model/commands/words.ts";
 import { createAdministrator } from "../../simulation/administrator.ts";
 import { Random } from "../../simulation/random.ts";
+import { SEED } from "../../support/seed.ts";
 import { Driver } from "./driver.ts";
 
 const WORLDS = 150;
-const FIRST = Number(process.env["DOCUMENT_SEED"] ?? Date.now() % 1_000_000);
 
 /** A cluster at which administrators have done all sorts of things; what was refused is as if it had not been asked. */
 function usedCluster(seed: number): Driver {
@@ -47,14 +47,14 @@ function apply(driver: Driver, document: ClusterDocument, deletes: boolean): str
 
 test("a cluster that is made from the document of another one has the same document", () => {
   let roles = 0;
-  for (let seed = FIRST; seed < FIRST + WORLDS; seed++) {
+  for (let seed = SEED; seed < SEED + WORLDS; seed++) {
     const document = describeDocument(usedCluster(seed).state);
     roles += Object.keys(document.roles ?? {}).length;
     // A section that is not there is left alone.
     const whole = { properties: {}, sites: {}, roles: {}, orders: {}, rules: {}, users: {}, ...document };
     for (const driver of [Driver.started(3), usedCluster(seed + 1_000_000)]) {
       const refused = apply(driver, JSON.parse(JSON.stringify(whole)) as ClusterDocument, true);
-      assert.deepEqual(describeDocument(driver.state), document, `DOCUMENT_SEED=${seed}\n${refused.join("\n")}`);
+      assert.deepEqual(describeDocument(driver.state), document, `SEED=${seed}\n${refused.join("\n")}`);
       assert.deepEqual(changesTo(driver.state, whole, true), { commands: [], others: [] }, `seed ${seed}`);
     }
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { LossOutcome } from "../../../src/core/index.ts";
-import { processorMs } from "../../support/processor-time.ts";
+import { SEED } from "../../support/seed.ts";
 import { Dice } from "./driver.ts";
 import type { Driver } from "./driver.ts";
 import { build, worldOf } from "./placement-worlds.ts";
@@ -10,11 +10,10 @@ import { build, worldOf } from "./placement-worlds.ts";
 /**
  * What is told beforehand is what then happens: in small random clusters each node is really lost, and the witness.
  * What was called well survives that, what was said to be at risk does not, and a role goes where "why" said.
- * `HEALTH_SEED` plays other worlds.
+ * `SEED` plays other worlds.
  */
 
-const PROCESSOR_MS = 8_000;
-const FIRST = Number(process.env["HEALTH_SEED"] ?? Date.now() % 1_000_000_000);
+const WORLDS = 350;
 
 /** A cluster in which something may be out of the ordinary already. */
 function begin(dice: Dice): Driver {
@@ -62,21 +61,19 @@ function online({ state }: Driver): ReadonlyMap<string, string | null> {
 
 test("what is called well survives every single loss, and roles go where 'why' said", (context) => {
   const counts = { worlds: 0, well: 0, atRisk: 0, stops: 0, stranded: 0, moved: 0 };
-  for (let spentMs = 0; spentMs < PROCESSOR_MS; counts.worlds++) {
-    const seed = FIRST + counts.worlds;
-    spentMs += processorMs(() => {
-      const driver = begin(new Dice(seed));
-      const outcomes = core.lossesOf(driver.state).map((loss) => core.checkLoss(driver.state, loss));
-      const risks = core.risksOf(driver.state, outcomes);
-      counts[risks.risks.length === 0 ? "well" : "atRisk"]++;
-      assert.equal(
-        risks.risks.length === 0,
-        outcomes.every((one) => !one.stops && one.stranded.length === 0),
-      );
-      for (const outcome of outcomes) if (outcome.loss !== "witness") checkNode(driver, outcome, seed, counts);
-    });
+  for (; counts.worlds < WORLDS; counts.worlds++) {
+    const seed = SEED + counts.worlds;
+    const driver = begin(new Dice(seed));
+    const outcomes = core.lossesOf(driver.state).map((loss) => core.checkLoss(driver.state, loss));
+    const risks = core.risksOf(driver.state, outcomes);
+    counts[risks.risks.length === 0 ? "well" : "atRisk"]++;
+    assert.equal(
+      risks.risks.length === 0,
+      outcomes.every((one) => !one.stops && one.stranded.length === 0),
+    );
+    for (const outcome of outcomes) if (outcome.loss !== "witness") checkNode(driver, outcome, seed, counts);
   }
-  context.diagnostic(`from seed ${FIRST}: ${JSON.stringify(counts)}`);
+  context.diagnostic(`from seed ${SEED}: ${JSON.stringify(counts)}`);
   for (const [what, count] of Object.entries(counts)) assert.ok(count > 0, what);
 });
 

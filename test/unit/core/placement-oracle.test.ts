@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { processorMs } from "../../support/processor-time.ts";
+import { SEED } from "../../support/seed.ts";
 import { Dice } from "./driver.ts";
 import type { Driver } from "./driver.ts";
 import { build, worldOf } from "./placement-worlds.ts";
@@ -9,12 +9,10 @@ import type { Role, World } from "./placement-worlds.ts";
 
 /**
  * Small random worlds, and an exhaustive search that shares no code with the core: if there is a place for all roles
- * that need one, all have one afterwards. `PLACEMENT_WORLDS=1000000` plays more, `PLACEMENT_SEED` others.
+ * that need one, all have one afterwards. `PLACEMENT_WORLDS=1000000` plays more, `SEED` others.
  */
 
-const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? 0);
-const PROCESSOR_MS = WORLDS === 0 ? 8_000 : Infinity;
-const FIRST = Number(process.env["PLACEMENT_SEED"] ?? Date.now() % 1_000_000_000);
+const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? 1_300);
 
 type Places = ReadonlyMap<string, string>;
 
@@ -79,74 +77,71 @@ test("a place for all that need one is found whenever there is one", (context) =
   let possible = 0;
   let rearranged = 0;
   let left = 0;
-  let spentMs = 0;
-  for (; WORLDS > 0 ? worlds < WORLDS : spentMs < PROCESSOR_MS; worlds++) {
-    const seed = FIRST + worlds;
-    spentMs += processorMs(() => {
-      const dice = new Dice(seed);
-      const world = worldOf(dice);
-      const driver = build(world);
-      const say = (what: string): string =>
-        `seed ${seed}: ${what}\n${JSON.stringify([world, [...world.capacity], [...world.sites]])}`;
-      const look = (what: string, before: Places, nodes: readonly string[]): void => {
-        const without = world.roles.filter(({ name }) => !before.has(name));
-        const after = placesOf(driver);
-        for (const role of world.roles) {
-          const node = after.get(role.name);
-          const others = new Map([...after].filter(([name]) => name !== role.name));
-          if (node !== undefined && before.get(role.name) !== node)
-            assert.ok(fits(world, others, role, node), say(`${what}: ${role.name} may not be on ${node}`));
-        }
-        const isPossible = canPlaceAll(world, before, without, nodes);
-        const moved = [...before].filter(([name, node]) => after.has(name) && after.get(name) !== node);
-        const isUnit = ([name]: readonly [string, string]): boolean =>
-          world.rules.some(({ type, groups }) => type.startsWith("Same") && groups.includes(name));
-        assert.ok(moved.length === 0 || (!isPossible && moved.every(isUnit)), say(`${what}: moved ${moved.join()}`));
-        left += moved.length > 0 ? 1 : 0;
-        if (!isPossible) return;
-        possible++;
-        const waiting = world.roles.filter(({ name }) => !after.has(name)).map(({ name }) => name);
-        assert.deepEqual(
-          waiting,
-          [],
-          say(`${what}: was ${JSON.stringify([...before])}, is ${JSON.stringify([...after])}`),
-        );
-      };
-      const all = world.nodes.map((_node, position) => position + 1);
-      driver.down(...all);
-      for (const node of all) driver.up.add(node);
-      driver.view();
-      driver.settle();
-      look("the cluster started", new Map(), world.nodes);
-      const lost = dice.pick(all);
-      const survivors = new Map([...placesOf(driver)].filter(([, node]) => node !== `node${lost}`));
-      driver.down(lost);
-      driver.settle();
-      look(
-        `node${lost} was lost`,
-        survivors,
-        world.nodes.filter((node) => node !== `node${lost}`),
-      );
-      const still = placesOf(driver);
-      const waiting = world.roles.filter(({ name }) => !still.has(name));
-      if (waiting.length !== 1) return;
-      const nodes = world.nodes.filter((node) => node !== `node${lost}`);
-      driver.do({ verb: "cluster.set", properties: { PlacementMayMove: 1 } });
-      driver.settle();
-      const places = placesOf(driver);
-      const moved = [...still].filter(([name, node]) => places.get(name) !== node).length;
-      const what = `${waiting[0]!.name} waited, was ${JSON.stringify([...still])}, is ${JSON.stringify([...places])}`;
-      if (moved === 0) assert.ok(!canPlaceMoving(world, still, waiting, nodes, 3), say(`none was moved: ${what}`));
-      else {
-        rearranged++;
-        assert.equal(places.size, world.roles.length, say(what));
-        assert.ok(!canPlaceMoving(world, still, waiting, nodes, moved - 1), say(`${moved} moved: ${what}`));
+  for (; worlds < WORLDS; worlds++) {
+    const seed = SEED + worlds;
+    const dice = new Dice(seed);
+    const world = worldOf(dice);
+    const driver = build(world);
+    const say = (what: string): string =>
+      `seed ${seed}: ${what}\n${JSON.stringify([world, [...world.capacity], [...world.sites]])}`;
+    const look = (what: string, before: Places, nodes: readonly string[]): void => {
+      const without = world.roles.filter(({ name }) => !before.has(name));
+      const after = placesOf(driver);
+      for (const role of world.roles) {
+        const node = after.get(role.name);
+        const others = new Map([...after].filter(([name]) => name !== role.name));
+        if (node !== undefined && before.get(role.name) !== node)
+          assert.ok(fits(world, others, role, node), say(`${what}: ${role.name} may not be on ${node}`));
       }
-    });
+      const isPossible = canPlaceAll(world, before, without, nodes);
+      const moved = [...before].filter(([name, node]) => after.has(name) && after.get(name) !== node);
+      const isUnit = ([name]: readonly [string, string]): boolean =>
+        world.rules.some(({ type, groups }) => type.startsWith("Same") && groups.includes(name));
+      assert.ok(moved.length === 0 || (!isPossible && moved.every(isUnit)), say(`${what}: moved ${moved.join()}`));
+      left += moved.length > 0 ? 1 : 0;
+      if (!isPossible) return;
+      possible++;
+      const waiting = world.roles.filter(({ name }) => !after.has(name)).map(({ name }) => name);
+      assert.deepEqual(
+        waiting,
+        [],
+        say(`${what}: was ${JSON.stringify([...before])}, is ${JSON.stringify([...after])}`),
+      );
+    };
+    const all = world.nodes.map((_node, position) => position + 1);
+    driver.down(...all);
+    for (const node of all) driver.up.add(node);
+    driver.view();
+    driver.settle();
+    look("the cluster started", new Map(), world.nodes);
+    const lost = dice.pick(all);
+    const survivors = new Map([...placesOf(driver)].filter(([, node]) => node !== `node${lost}`));
+    driver.down(lost);
+    driver.settle();
+    look(
+      `node${lost} was lost`,
+      survivors,
+      world.nodes.filter((node) => node !== `node${lost}`),
+    );
+    const still = placesOf(driver);
+    const waiting = world.roles.filter(({ name }) => !still.has(name));
+    if (waiting.length !== 1) continue;
+    const nodes = world.nodes.filter((node) => node !== `node${lost}`);
+    driver.do({ verb: "cluster.set", properties: { PlacementMayMove: 1 } });
+    driver.settle();
+    const places = placesOf(driver);
+    const moved = [...still].filter(([name, node]) => places.get(name) !== node).length;
+    const what = `${waiting[0]!.name} waited, was ${JSON.stringify([...still])}, is ${JSON.stringify([...places])}`;
+    if (moved === 0) assert.ok(!canPlaceMoving(world, still, waiting, nodes, 3), say(`none was moved: ${what}`));
+    else {
+      rearranged++;
+      assert.equal(places.size, world.roles.length, say(what));
+      assert.ok(!canPlaceMoving(world, still, waiting, nodes, moved - 1), say(`${moved} moved: ${what}`));
+    }
   }
   assert.ok(possible > worlds / 10);
   context.diagnostic(
-    `${worlds} worlds from seed ${FIRST}; in ${possible} events there was a place for all, and ${rearranged} times ` +
+    `${worlds} worlds from seed ${SEED}; in ${possible} events there was a place for all, and ${rearranged} times ` +
       `others made one; ${left} times a unit left its fault domain`,
   );
 });

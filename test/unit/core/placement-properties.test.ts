@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import { contextOf } from "../../../src/core/answers/looking.ts";
 import * as core from "../../../src/core/index.ts";
 import type { StepResult } from "../../../src/core/index.ts";
 import { violationsOf } from "../../../src/core/placement/affinity.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import * as fc from "../../support/fast-check.ts";
 import { Driver } from "./driver.ts";
 
 /**

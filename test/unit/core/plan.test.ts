@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import * as fc from "fast-check";
 import * as core from "../../../src/core/index.ts";
 import type { Hypothesis, Plan } from "../../../src/model/explanations.ts";
 import { failsWith } from "../../support/errors.ts";
+import * as fc from "../../support/fast-check.ts";
 import { Driver } from "./driver.ts";
 
 /** "What if?" answers with what then happens: the same code decides, and resources do as they are told. */

@@ -5,7 +5,12 @@ import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
 import type { DurableState } from "../../../src/database/contract.ts";
 import { Store } from "../../../src/database/store.ts";
+import { Random } from "../../simulation/random.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { SEED } from "../../support/seed.ts";
 import { reopen, update, withDirectory, withStore, write } from "./fixture.ts";
+
+const random = new Random(SEED);
 
 /** A damaged file is found at the start, set aside, and replaced by a new, empty store that says so. */
 
@@ -89,11 +94,11 @@ test("a changed bit anywhere is found, or does not matter: never another state",
       const copy = join(directory, `c${trial}`);
       const hurt = Buffer.from(good);
       // Every fourth in the header of the file, where it is richest in meaning.
-      const at = Math.floor(Math.random() * (trial % 4 === 0 ? 100 : hurt.length));
-      hurt[at] = (hurt[at] ?? 0) ^ (1 << Math.floor(Math.random() * 8));
+      const at = Math.floor(random.next() * (trial % 4 === 0 ? 100 : hurt.length));
+      hurt[at] = (hurt[at] ?? 0) ^ (1 << Math.floor(random.next() * 8));
       writeFileSync(copy, hurt);
       const state = open(copy);
-      if (state.damage === null) assert.deepEqual(state, expected, `byte ${at}`);
+      if (state.damage === null) checkSafety("lost write", () => assert.deepEqual(state, expected, `byte ${at}`));
       else found++;
     }
     t.diagnostic(`${trials} changed bits: ${found} found, ${trials - found} in bytes without meaning`);

@@ -8,8 +8,13 @@ import { fileURLToPath } from "node:url";
 import type { DurableState } from "../../../src/database/contract.ts";
 import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
 import { Store } from "../../../src/database/store.ts";
+import { Random } from "../../simulation/random.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { SEED } from "../../support/seed.ts";
 import { reopen, update, withDirectory, write } from "./fixture.ts";
+
+const random = new Random(SEED);
 
 /** An answer means: on the disk. */
 
@@ -95,14 +100,18 @@ for (const outstanding of [1, 8]) {
         const answer = calls.find((call) => call.name === "write" && call.argument.includes(`"ack ${sequence}\\n"`));
         assert.ok(answer !== undefined, `answer ${sequence}`);
         const data = written.find((call) => call.argument.includes(`<entry ${sequence}>`));
-        assert.ok(
-          data !== undefined && data.returned < answer.began,
-          `entry ${sequence} is in the log before its answer`,
+        checkSafety("lost write", () =>
+          assert.ok(
+            data !== undefined && data.returned < answer.began,
+            `entry ${sequence} is in the log before its answer`,
+          ),
         );
-        const sync = synced.find((call) => call.began > data.returned && call.returned < answer.began);
-        assert.ok(
-          sync !== undefined,
-          `a sync begins after entry ${sequence} was written and returns before its answer`,
+        const sync = synced.find((call) => call.began > data!.returned && call.returned < answer.began);
+        checkSafety("lost write", () =>
+          assert.ok(
+            sync !== undefined,
+            `a sync begins after entry ${sequence} was written and returns before its answer`,
+          ),
         );
       }
       t.diagnostic(`40 answers, ${synced.length} syncs of the write-ahead log`);
@@ -129,16 +138,18 @@ test("kill -9 in the middle of a stream: every acknowledged write is there", asy
         if (word === "ack") acknowledged = Math.max(acknowledged, Number(number));
         if (isArmed) return;
         isArmed = true;
-        setTimeout(() => child.kill("SIGKILL"), Math.random() * 150);
+        setTimeout(() => child.kill("SIGKILL"), random.next() * 150);
       });
       await Promise.all([exited, drained]);
       const state = await reopen(path);
-      assert.equal(state.damage, null);
-      assert.ok(
-        state.applied >= acknowledged,
-        `round ${round}: ${acknowledged} was acknowledged, ${state.applied} is there`,
-      );
-      assert.equal(state.entries.length, state.applied);
+      checkSafety("lost write", () => {
+        assert.equal(state.damage, null);
+        assert.ok(
+          state.applied >= acknowledged,
+          `round ${round}: ${acknowledged} was acknowledged, ${state.applied} is there`,
+        );
+        assert.equal(state.entries.length, state.applied);
+      });
       for (const entry of state.entries) assert.ok(entry.payload.startsWith(`<entry ${entry.sequence}>x`));
       for (const row of state.rows)
         assert.ok(
@@ -187,14 +198,16 @@ test("a torn last transaction is forgotten, and nothing before it", async () => 
     for (let trial = 0; trial < 40; trial++) {
       // What the disk makes of a transaction that was not synced: cut off, or with pages missing or torn.
       let torn = Buffer.from(log);
-      const at = acknowledged + Math.floor(Math.random() * (end - acknowledged));
+      const at = acknowledged + Math.floor(random.next() * (end - acknowledged));
       if (trial % 3 === 0) torn = torn.subarray(0, at);
       else if (trial % 3 === 1) torn.fill(0, at, Math.min(end, at + 512));
       else torn.fill(trial, at, end);
       const found = openCopy(directory, path, torn, `torn-${trial}`);
-      assert.equal(found.damage, null, `trial ${trial} at ${at}`);
-      assert.ok(found.applied === 5 || found.applied === 6, `trial ${trial}`);
-      assert.deepEqual(found.entries, state.entries.slice(0, found.applied));
+      checkSafety("lost write", () => {
+        assert.equal(found.damage, null, `trial ${trial} at ${at}`);
+        assert.ok(found.applied === 5 || found.applied === 6, `trial ${trial}`);
+        assert.deepEqual(found.entries, state.entries.slice(0, found.applied));
+      });
     }
   });
 });
@@ -205,7 +218,7 @@ test("damage in the middle of the write-ahead log is not taken for a torn end", 
     const log = readFileSync(`${path}-wal`);
     for (let trial = 0; trial < 40; trial++) {
       const hurt = Buffer.from(log);
-      const at = Math.floor(Math.random() * (ends.at(-3) ?? 0)); // in the head or in one of the first four writes
+      const at = Math.floor(random.next() * (ends.at(-3) ?? 0)); // in the head or in one of the first four writes
       hurt[at] = (hurt[at] ?? 0) ^ (1 << (trial % 8));
       const name = `hurt-${trial}`;
       const found = openCopy(directory, path, hurt, name);

@@ -7,6 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
+import { checkSafety } from "../../support/safety.ts";
 import { reopen, update, withDirectory, withStore, write } from "./fixture.ts";
 
 /** Directories that cannot be written, a second process, a full disk, a thread that dies. */
@@ -146,8 +147,10 @@ test("a full disk, for real: a file system of 1 MiB", async (t) => {
     };
     assert.equal(result.code, "MUSTER_DISK_FULL");
     assert.ok(result.written > 50);
-    assert.equal(result.applied, result.written, "all that was acknowledged, and no more");
-    assert.equal(result.entries, result.written);
+    checkSafety("lost write", () => {
+      assert.equal(result.applied, result.written, "all that was acknowledged, and no more");
+      assert.equal(result.entries, result.written);
+    });
     assert.equal(result.whileFull, "MUSTER_DISK_FULL", "opening on a full disk says so");
     assert.equal(result.afterwards, "written");
     return Promise.resolve();

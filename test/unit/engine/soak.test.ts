@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { checkSafety } from "../../support/safety.ts";
+import { SEED } from "../../support/seed.ts";
 import { pause, TestCluster } from "./cluster.ts";
 import type { MemberEvent, TestMember } from "./cluster.ts";
 
@@ -10,7 +12,6 @@ import type { MemberEvent, TestMember } from "./cluster.ts";
  */
 
 const SOAK_MS = Number(process.env["MUSTER_SOAK_MS"] ?? 5_000);
-const SEED = Number(process.env["MUSTER_SOAK_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
 
 /** Mulberry32: small and repeatable. */
 function randomFrom(seed: number): () => number {
@@ -91,11 +92,13 @@ function compareAll(members: readonly TestMember[]): { readonly common: number; 
   let common = 0;
   let stretches = 0;
   for (const left of members) {
-    assertFifo(left);
+    checkSafety("non-linearizable history", () => assertFifo(left));
     for (const right of members) {
       if (left === right) continue;
-      common += assertSameOrder(left, right);
-      stretches += assertSameStretches(left, right);
+      checkSafety("non-linearizable history", () => {
+        common += assertSameOrder(left, right);
+        stretches += assertSameStretches(left, right);
+      });
     }
     assert.equal(
       left.events.some((event) => event.event === "lost"),

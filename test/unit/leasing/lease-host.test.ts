@@ -6,6 +6,7 @@ import { LEASE_EXIT_CODE } from "../../../src/lease/thread/exit-code.ts";
 import type { LeaseStatus } from "../../../src/lease/thread/host.ts";
 import type { Hold } from "../../../src/model/votes.ts";
 import { gateTable } from "../../../src/network/gate-rules.ts";
+import { checkSafety } from "../../support/safety.ts";
 import type { Remote } from "../network/lab.ts";
 import { CANNOT, Lab, until } from "../network/lab.ts";
 
@@ -176,7 +177,8 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await sleep(200);
     nodes[0]!.signal("SIGCONT");
     const untilMs = now() + 700;
-    while (now() < untilMs) assert.equal(lab.pings(4, ADDRESS), false, "the gate opened late");
+    while (now() < untilMs)
+      checkSafety("two owners", () => assert.equal(lab.pings(4, ADDRESS), false, "the gate opened late"));
     for (const number of [2, 3]) nodes[number - 1]!.signal("SIGCONT");
     const isOver = await Promise.race([
       nodes[0]!.exited.then(() => true),

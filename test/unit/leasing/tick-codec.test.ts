@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import type { LeaseTick } from "../../../src/lease/rules/steps.ts";
 import { TICK_BYTES_MAX, TickCodec } from "../../../src/lease/thread/tick-codec.ts";
 import { NODES_MAX } from "../../../src/model/identifiers.ts";
+import * as fc from "../../support/fast-check.ts";
 
 const codec = new TickCodec("one");
 const whole = fc.nat({ max: Number.MAX_SAFE_INTEGER });

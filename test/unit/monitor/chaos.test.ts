@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { sleepMs } from "../../../src/platform/clock.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { SEED } from "../../support/seed.ts";
 import { CLEAR_ENVIRONMENT, Workbench, runs, until } from "./helpers.ts";
 import { ServiceProcess } from "./service.ts";
 
-/** `MUSTER_TEST_SEED=n` repeats a run's choices, `MUSTER_TEST_ROUNDS=n` makes it longer. */
-const SEED = Number(process.env["MUSTER_TEST_SEED"] ?? Date.now() % 1_000_000);
+/** `SEED=n` makes other choices, `MUSTER_TEST_ROUNDS=n` makes it longer. */
 const ROUNDS = Number(process.env["MUSTER_TEST_ROUNDS"] ?? 12);
 const NODES = 3;
 
@@ -103,14 +104,16 @@ describe("faults and new owners, at random", () => {
       const next = await taker
         .online(bench.online(resource, 2 * round + 1))
         .catch((error: unknown) => assert.fail(`round ${round}, ${fault}: ${String(error)}`));
-      assert.ok(runs(next), `round ${round}, ${fault}`);
-      assert.ok(!runs(role), `round ${round}, ${fault}: the old copy is gone`);
+      checkSafety("two owners", () => assert.ok(!runs(role), `round ${round}, ${fault}: the old copy is gone`));
       act(current.processId, "SIGCONT");
-      assert.ok(
-        !existsSync(bench.path("overlap.txt")),
-        `round ${round}, ${fault}: ` +
-          `${existsSync(bench.path("overlap.txt")) ? readFileSync(bench.path("overlap.txt"), "utf8") : ""}`,
+      checkSafety("two owners", () =>
+        assert.ok(
+          !existsSync(bench.path("overlap.txt")),
+          `round ${round}, ${fault}: ` +
+            `${existsSync(bench.path("overlap.txt")) ? readFileSync(bench.path("overlap.txt"), "utf8") : ""}`,
+        ),
       );
+      assert.ok(runs(next), `round ${round}, ${fault}`);
     }
     const seen = readFileSync(bench.path("all.txt"), "utf8").trim().split("\n").map(Number);
     assert.ok(seen.length >= 2 * ROUNDS);

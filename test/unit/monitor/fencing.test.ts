@@ -6,6 +6,7 @@ import { lockPath, takeRoleLock } from "../../../src/monitor/processes/role-lock
 import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { hasEnded, readProcesses } from "../../../src/platform/process-table.ts";
+import { checkSafety } from "../../support/safety.ts";
 import { CLEAR_ENVIRONMENT, Workbench, runs, until, untilGone } from "./helpers.ts";
 import { ServiceProcess } from "./service.ts";
 
@@ -172,13 +173,18 @@ describe("nothing outlives its monitor", () => {
     await taker.online(bench.online(address, 11));
     const second = await taker.online(bench.online(resource, 11));
     console.log(`# taken over from a stopped node after ${Math.round(monotonicMs() - startedMs)} ms`);
-    assert.ok(!runs(first) && runs(second));
-    assert.ok(!runs(old.monitorProcessId), "it held the address");
+    checkSafety("two owners", () => {
+      assert.ok(!runs(first), "the old copy still runs");
+      assert.ok(!runs(old.monitorProcessId), "it held the address");
+    });
+    assert.ok(runs(second));
     process.kill(old.processId, "SIGCONT");
     await until("the old service to notice", () => old.deaths.length > 0);
     assert.ok(runs(second), "which does not touch the new owner's tree");
     const beats = readFileSync(bench.path("beats.txt"), "utf8").trim().split("\n");
-    assert.ok(beats.lastIndexOf(String(first)) < beats.indexOf(String(second)), "never two at a time");
+    checkSafety("two owners", () =>
+      assert.ok(beats.lastIndexOf(String(first)) < beats.indexOf(String(second)), "never two at a time"),
+    );
     await until("its log", () => /process\D* \d+/.test(bench.output("t1-address")));
   });
 
@@ -193,7 +199,7 @@ describe("nothing outlives its monitor", () => {
     writeFileSync(lockPath(bench.directory, "t2"), "");
     const taker = await service(2);
     assert.ok(runs(await taker.online(bench.online(resource, 2))));
-    assert.ok(!runs(old.monitorProcessId));
+    checkSafety("two owners", () => assert.ok(!runs(old.monitorProcessId)));
   });
 
   test("an order of a lower generation is refused, whether the higher one still runs or not", async () => {

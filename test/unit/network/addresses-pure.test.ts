@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { isIPv6 } from "node:net";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import { addressBytes, normalizeAddress } from "../../../src/model/addresses.ts";
 import { isInSubnet, lengthOfMask, parseSubnet } from "../../../src/model/subnets.ts";
 import { chooseAdapter } from "../../../src/network/adapter-choice.ts";
@@ -17,6 +16,7 @@ import { gateTable } from "../../../src/network/gate-rules.ts";
 import { durationMs } from "../../../src/network/gate-state.ts";
 import type { Link, LinkAddress } from "../../../src/network/netlink-messages.ts";
 import { addAddressRequest, decodeMessages } from "../../../src/network/netlink-messages.ts";
+import * as fc from "../../support/fast-check.ts";
 
 test("addresses have one form", () => {
   for (const [written, normal] of [

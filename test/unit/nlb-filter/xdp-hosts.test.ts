@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { PortRule } from "../../../src/nlb/core/parameters.ts";
 import { DEFAULT_RULE, HEARTBEAT_PROFILES } from "../../../src/nlb/core/parameters.ts";
 import type { BalancerSnapshot, FromBalancer } from "../../../src/nlb/host/messages.ts";
+import { checkSafety } from "../../support/safety.ts";
 import type { Remote } from "../network/lab.ts";
 import { Lab, until } from "../network/lab.ts";
 import { SKIP } from "./xdp-support.ts";
@@ -123,6 +124,8 @@ test(
       await until("three members again", settled(3));
       await hosts.get(2)!.ask("handle", { kind: "engine", engine: "xdp" });
 
+      const seen = await answers;
+      checkSafety("two owners", () => assert.equal(seen.twice, 0));
       const done = await downloads;
       assert.deepEqual(
         done.filter(({ bytes, problem }) => problem !== null || bytes !== 320_000),
@@ -132,10 +135,9 @@ test(
         t.diagnostic(`${count} short connections, the longest ${longestMs.toFixed(0)} ms`);
         assert.deepEqual(problems, []);
       }
-      const seen = await answers;
       t.diagnostic(`SYNs answered: ${JSON.stringify(seen)}`);
       assert.ok(seen.answered > 10);
-      assert.deepEqual([seen.twice, seen.resets], [0, 0]);
+      assert.equal(seen.resets, 0);
       for (const host of hosts.values()) await host.ask("stop");
     } finally {
       clearInterval(relaying ?? undefined);

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import type { Contender, RuleReport } from "../../../src/nlb/core/assignment.ts";
 import {
   EQUAL_SHARE,
@@ -10,6 +9,7 @@ import {
   countingWeights,
 } from "../../../src/nlb/core/assignment.ts";
 import { BUCKETS } from "../../../src/nlb/core/filter-contract.ts";
+import * as fc from "../../support/fast-check.ts";
 
 const report = (change: Partial<RuleReport> = {}): RuleReport => ({
   value: EQUAL_SHARE,

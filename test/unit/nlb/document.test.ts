@@ -4,6 +4,7 @@ import { clusterOf, differences, documentOf, hostRulesOf } from "../../../src/nl
 import { DEFAULT_RULE, defaultHostRule, HEARTBEAT_PROFILES, ruleKey } from "../../../src/nlb/core/parameters.ts";
 import type { ClusterParameters, PortRule } from "../../../src/nlb/core/parameters.ts";
 import { Random } from "../../simulation/random.ts";
+import { SEED } from "../../support/seed.ts";
 
 const CLUSTER: ClusterParameters = {
   primaryAddress: "192.0.2.10",
@@ -31,7 +32,7 @@ function randomRule(random: Random, port: number): PortRule {
 }
 
 test("a cluster that is made what its file says stays as it is", () => {
-  const random = new Random(Date.now() % 1_000_000);
+  const random = new Random(SEED);
   for (let world = 0; world < 200; world++) {
     const rules = Array.from({ length: 4 }, (_, place) => randomRule(random, 80 + 2 * place));
     const cluster = { ...CLUSTER, rules, filtersIcmp: random.next() < 0.5, heartbeatPeriodMs: 500 };

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import * as fc from "fast-check";
 import type { Heartbeat } from "../../../src/nlb/core/heartbeat.ts";
 import { HEARTBEAT_BYTES_MAX, decodeHeartbeat, encodeHeartbeat } from "../../../src/nlb/core/heartbeat.ts";
 import { decodeMap, encodeMap, proposeMap } from "../../../src/nlb/core/map.ts";
 import { HeartbeatReceiver } from "../../../src/nlb/core/receiver.ts";
+import * as fc from "../../support/fast-check.ts";
 import { rule } from "./support.ts";
 
 const RUNS = Number(process.env["FUZZ_RUNS"] ?? 2_000);

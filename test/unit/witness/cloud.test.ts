@@ -14,6 +14,7 @@ import { cloudStore, proveCloud } from "../../../src/witness/cloud.ts";
 import { createRecordWitness, nameOf } from "../../../src/witness/record-store.ts";
 import { createAsk, endpointOf, signedHeaders } from "../../../src/witness/s3.ts";
 import type { BucketAddress } from "../../../src/witness/s3.ts";
+import { checkSafety } from "../../support/safety.ts";
 import { missingPrograms, startObjectStore } from "./object-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 
@@ -330,7 +331,9 @@ describe(
         const created = await Promise.all(
           Array.from({ length: 8 }, (_one, number) => one.create(`claim-${round}`, String(number))),
         );
-        assert.equal(created.filter(Boolean).length, 1);
+        const winners = created.filter(Boolean).length;
+        checkSafety("two owners", () => assert.ok(winners <= 1, `${winners} writers won one claim`));
+        assert.equal(winners, 1);
         assert.equal(await one.read(`claim-${round}`), String(created.indexOf(true)));
       }
     });

@@ -1,0 +1,118 @@
+import { join, relative } from "node:path";
+import { RETRY_MARKER, VIOLATION_MARKER } from "../../test/support/safety.ts";
+import { isThere } from "./packages.ts";
+import type { FailedTest } from "./progress.ts";
+import { ROOT, runSuite } from "./run-suite.ts";
+import type { Suite } from "./suites.ts";
+
+/** The first attempt at a suite, and the rules for a second one. */
+
+/** So much of a failed suite's output is repeated in the summary. */
+const REASON_LENGTH = 12_000;
+/**
+ * Linux shares the processor between sessions first, so `nice` alone would give a suite in the session of this program
+ * as much as a whole host of the lab.
+ */
+const IN_BACKGROUND = [
+  "setsid",
+  "--wait",
+  "sh",
+  "-c",
+  '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"',
+  "background",
+];
+/** Hundreds of processes load the same modules: what the first one compiled serves all. */
+const COMPILED = join(ROOT, "node_modules", ".cache", "muster");
+/** A suite in which nothing happens for so long hangs; the longest test takes a tenth of it on an idle machine. */
+const STILL_SECONDS_MAX = 600;
+/** More test files than these do not fail by chance. */
+const AGAIN_FILES_MAX = 3;
+
+export interface AttemptOptions {
+  readonly environment: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+  readonly print: (text: string) => void;
+}
+
+export interface Result {
+  readonly suite: Suite;
+  readonly seconds: number;
+  readonly processorSeconds: number;
+  readonly outcome: "passed" | "failed" | "not run";
+  /** Why it did not run, or the output of each attempt that failed. */
+  readonly reason: string;
+  readonly failedTests: readonly FailedTest[];
+  /** One line for each safety violation. If there is one, the suite has failed. */
+  readonly violations: readonly string[];
+  /** One line for each test that needed a second attempt. */
+  readonly retried: readonly string[];
+}
+
+/** Runs a suite once, unless a program that it needs is missing. */
+export async function attempt(suite: Suite, { environment, signal, print }: AttemptOptions): Promise<Result> {
+  const missing = (suite.needs ?? []).filter((program) => !isThere(program));
+  if (missing.length > 0) {
+    const nothing = { seconds: 0, processorSeconds: 0, failedTests: [], violations: [], retried: [] };
+    return { ...nothing, suite, outcome: "not run", reason: `needs ${missing.join(", ")}` };
+  }
+  const startedMs = performance.now();
+  const isBeside = suite.isComputing === true || suite.isBesideLab === true;
+  if (!isBeside) print(`\n=== ${suite.name}\n`);
+  const { hasPassed, output, processorSeconds, failedTests } = await runSuite({
+    command: suite.isComputing === true ? [...IN_BACKGROUND, ...suite.command] : suite.command,
+    environment: {
+      ...environment,
+      NODE_COMPILE_CACHE: COMPILED,
+      ...(suite.isBuilt === true ? { MUSTER_BUILT: "1" } : {}),
+    },
+    stillSecondsMax: STILL_SECONDS_MAX,
+    processorSecondsMax: suite.processorSecondsMax,
+    signal,
+    print: isBeside ? undefined : print,
+  });
+  const seconds = (performance.now() - startedMs) / 1_000;
+  const violations = linesAfter(VIOLATION_MARKER, output);
+  const outcome = hasPassed && violations.length === 0 ? "passed" : "failed";
+  if (isBeside) print(`\n=== ${suite.name}, beside the others\n${output}`);
+  print(`=== ${suite.name}: ${outcome === "passed" ? "passed" : "FAILED"} in ${seconds.toFixed(1)} s\n`);
+  const reason = outcome === "passed" ? "" : reasonOf(output);
+  const retried = linesAfter(RETRY_MARKER, output);
+  return { suite, seconds, processorSeconds, outcome, reason, failedTests, violations, retried };
+}
+
+/**
+ * Real processes race the clock, and now and then a busy machine wins. So the few files that failed run once more.
+ * Never after a safety violation, and never for suites that only compute.
+ *
+ * @returns the result of both attempts, or `first` if there is no second one
+ */
+export async function retryIfAllowed(first: Result, options: AttemptOptions): Promise<Result> {
+  const { suite, outcome, violations, failedTests } = first;
+  if (outcome !== "failed" || violations.length > 0 || suite.processorSecondsMax !== undefined) return first;
+  const isFailed = (word: string): boolean => failedTests.some(({ file }) => file === join(ROOT, word));
+  const files = suite.command.filter(isFailed);
+  if (files.length === 0 || files.length > AGAIN_FILES_MAX || options.signal.aborted) return first;
+  const command = [...suite.command.filter((word) => !word.endsWith(".ts")), ...files];
+  const second = await attempt({ ...suite, name: `${suite.name}, again`, command }, options);
+  const hasPassed = second.outcome === "passed";
+  const names = failedTests.map(({ file, name }) => `${relative(ROOT, file)} › ${name}`);
+  return {
+    ...second,
+    suite,
+    seconds: first.seconds + second.seconds,
+    processorSeconds: first.processorSeconds + second.processorSeconds,
+    reason: hasPassed ? first.reason : `${first.reason}\n--- the second attempt\n${second.reason}`,
+    retried: [...first.retried, ...(hasPassed ? names : []), ...second.retried],
+  };
+}
+
+/** The rest of each line that has the marker, without duplicates. */
+function linesAfter(marker: string, output: string): readonly string[] {
+  return [...new Set(Array.from(output.matchAll(new RegExp(`${marker}: (.*)`, "g")), (match) => match[1]!))];
+}
+
+/** What node:test prints about failures at the end of its output, and why the suite was stopped; or just the end. */
+function reasonOf(output: string): string {
+  const failing = output.lastIndexOf("failing tests:");
+  return failing < 0 ? output.slice(-REASON_LENGTH) : output.slice(failing, failing + REASON_LENGTH);
+}

@@ -1,0 +1,60 @@
+import { chosenCases } from "../../test/ocf/support/cases.ts";
+import { MACHINES, QUICK, SUITES } from "./suites.ts";
+import type { Suite } from "./suites.ts";
+
+/**
+ * What CI runs of the suites beyond `npm test`. A suite that is not named here runs whole. Within a file, scenarios are
+ * chosen by `isSampled` (test/support/sample.ts).
+ *
+ * Choose for coverage and time: safety checkers first, then one file for each subject. Never remove a file or a seed
+ * because it fails.
+ */
+
+interface Sample {
+  /** Names of test files, without directory and `.test.ts`. */
+  readonly files?: readonly string[];
+  /** Replaces the number after `--seeds`. */
+  readonly seeds?: number;
+  /** Replaces the command. */
+  readonly command?: readonly string[];
+  /** Replaces the programs that the whole suite needs, so that CI installs less. */
+  readonly needs?: readonly string[];
+}
+
+/** null = CI leaves the suite out. */
+export const SAMPLES: Readonly<Record<string, Sample | null>> = {
+  simulation: { seeds: 300 },
+  "simulation of the log": { seeds: 300 },
+  "simulation of load balancing": { seeds: 2_000 },
+  models: { command: ["node", "test/models/check.ts"] },
+  // Ceph takes longer to install and start than any other program.
+  "object store": null,
+  corosync: {
+    files: ["configuration", "connectivity", "datagrams", "lease-datagrams", "membership", "roster", "thread"],
+  },
+  "load balancing on a wire": { files: ["changes", "rules"] },
+  agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
+  metrics: null,
+  console: { files: ["pages"], needs: ["chromium"] },
+  "end to end": { files: ["commands", "database", "disk", "failures"], needs: [] },
+  lab: { files: ["bad-moments", "checkers", "network-faults", "node-faults"], needs: MACHINES },
+};
+
+/** `npm run test:ci`. */
+export const CI_SUITES: readonly Suite[] = SUITES.flatMap((suite) => {
+  const sample = QUICK.includes(suite) ? undefined : SAMPLES[suite.name];
+  if (sample === null) return [];
+  return sample === undefined ? [suite] : [sampled(suite, sample)];
+});
+
+function sampled(suite: Suite, { files, seeds, command = suite.command, needs = suite.needs ?? [] }: Sample): Suite {
+  const isChosen = (word: string): boolean =>
+    files === undefined || !word.endsWith(".test.ts") || files.some((name) => word.endsWith(`/${name}.test.ts`));
+  const chosen = files?.join(", ") ?? (seeds === undefined ? "a sample" : `${seeds} seeds`);
+  return {
+    ...suite,
+    covers: `${suite.covers} (here: ${chosen})`,
+    command: command.map((word, at) => (command[at - 1] === "--seeds" ? String(seeds ?? word) : word)).filter(isChosen),
+    needs,
+  };
+}

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { attempt, retryIfAllowed } from "../../scripts/testing/attempts.ts";
+import { summarize } from "../../scripts/testing/summary.ts";
+
+/** Runs a suite as scripts/test.ts does. @param failures how each attempt fails: see fails-once.ts */
+async function run(...failures: string[]): Promise<{ attempts: number; text: string; hasPassed: boolean }> {
+  const directory = mkdtempSync(join(tmpdir(), "muster-attempts-"));
+  try {
+    const file = join(directory, "attempts");
+    const environment = { ATTEMPTS_FILE: file, FAILURES: failures.join(",") };
+    const options = { environment, signal: new AbortController().signal, print() {} };
+    const command = ["node", "--test", "test/runner/fails-once.ts", "test/runner/passes.ts"];
+    const result = await retryIfAllowed(await attempt({ name: "some", covers: "", command }, options), options);
+    return { attempts: readFileSync(file, "utf8").length, ...summarize([result], true) };
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+const VIOLATION = /Safety violations \(never retried\):\n {2}some: two owners: n1 and n2 serve web\n/;
+
+describe("second attempts", { concurrency: true }, () => {
+  for (const failure of ["violation", "caught", "masked"])
+    test(`a safety violation fails the run without one (${failure})`, async () => {
+      const { attempts, text, hasPassed } = await run(failure);
+      assert.deepEqual({ attempts, hasPassed }, { attempts: 1, hasPassed: false });
+      assert.match(text, VIOLATION);
+    });
+
+  test("a test that passes at the second attempt is listed by name, with its first failure", async () => {
+    const { attempts, text, hasPassed } = await run("timeout");
+    assert.deepEqual({ attempts, hasPassed }, { attempts: 2, hasPassed: true });
+    assert.match(text, /The first failure:\n.*the machine was busy/s);
+    assert.match(text, /second attempt:\n {2}some: test\/runner\/fails-once\.ts › is unreliable\nSafety/);
+  });
+
+  test("a violation at the second attempt fails the run", async () => {
+    const { text, hasPassed } = await run("timeout", "caught");
+    assert.equal(hasPassed, false);
+    assert.match(text, VIOLATION);
+  });
+
+  test("there is no third attempt", async () => {
+    const { attempts, hasPassed } = await run("timeout", "timeout");
+    assert.deepEqual({ attempts, hasPassed }, { attempts: 2, hasPassed: false });
+  });
+
+  test("a step that a test repeats by itself is listed too", async () => {
+    const { text, hasPassed } = await run("repeated");
+    assert.equal(hasPassed, true);
+    assert.match(text, /second attempt:\n {2}some: the owner is cut off: no answer\n/);
+  });
+});

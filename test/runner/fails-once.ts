@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { appendFileSync, readFileSync } from "node:fs";
+import { describe, test } from "node:test";
+import { RETRY_MARKER, checkSafety } from "../support/safety.ts";
+
+/** Each attempt fails in the way that the next word of FAILURES names; attempts.test.ts starts it. */
+
+const file = process.env["ATTEMPTS_FILE"]!;
+appendFileSync(file, "x");
+const failure = process.env["FAILURES"]!.split(",")[readFileSync(file, "utf8").length - 1];
+
+const violate = (): void => checkSafety("two owners", () => assert.fail("n1 and n2\nserve web"));
+
+describe("a cluster", () => {
+  test("passes", () => {});
+  test("is unreliable", (context) => {
+    if (failure === "timeout") assert.fail("the machine was busy");
+    if (failure === "violation") violate();
+    if (failure === "caught" || failure === "masked") assert.throws(violate);
+    if (failure === "masked") assert.fail("the cleanup failed");
+    if (failure === "repeated") context.diagnostic(`${RETRY_MARKER}: the owner is cut off: no answer`);
+  });
+});
