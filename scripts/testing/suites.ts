@@ -98,6 +98,13 @@ export const QUICK: readonly Suite[] = [
     processorSecondsMax: 120,
   },
   {
+    name: "scenarios",
+    covers: "fixed scenarios in the simulators",
+    command: nodeTest(1, `${SIMULATION}/**/*.test.ts`),
+    processorSecondsMax: 300,
+    isComputing: true,
+  },
+  {
     name: "short simulations",
     covers: "some seeds of whole clusters, of the lease and of load balancing",
     command: [

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BUCKETS } from "../../src/nlb/core/filter-contract.ts";
+import { PATIENCE_MS } from "../support/patience.ts";
 import { checkSafety } from "../support/safety.ts";
 import { CANNOT, until } from "../unit/network/lab.ts";
 import { Balanced } from "./support/balanced.ts";
@@ -86,7 +87,7 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
     await dropsMore(BUCKETS / 2);
     const before = droppedEarly();
     const downloads = Array.from({ length: 24 }, () =>
-      cluster.client.ask<Outcome>("one", { ...PLACE, path: "/download/500", limitMs: 60_000 }),
+      cluster.client.ask<Outcome>("one", { ...PLACE, path: "/download/500", limitMs: PATIENCE_MS }),
     );
     let isBusy = true;
     void Promise.race(downloads).then(() => (isBusy = false));

@@ -366,7 +366,7 @@ export function healingCommands(nodes: number): Command[] {
 /** In the network of all nodes, in the one that some of them have, and where no adapter is needed. */
 const ADDRESSES: Readonly<Record<string, string>> = { batch: "127.0.0.100", store: "10.0.1.100" };
 
-function createAddress(group: string): CommandOf<"resource.create"> {
+export function createAddress(group: string): CommandOf<"resource.create"> {
   return {
     verb: "resource.create",
     name: `${group} address`,
@@ -381,7 +381,7 @@ function createAddressOfPrimary(): Command {
   return { ...createAddress(FARM), primary: true };
 }
 
-function createProgram(group: string, properties: Record<string, number>): CommandOf<"resource.create"> {
+export function createProgram(group: string, properties: Record<string, number>): CommandOf<"resource.create"> {
   return {
     verb: "resource.create",
     name: `${group} program`,

@@ -14,8 +14,8 @@ const HOLD_TAKES_MS = 2_500;
 /** Longest wait for a node to be drained before its service is stopped all the same. */
 const STOP_LIMIT_MS = 4_000;
 
-/** Administrators at work, programs that fail, and what must hold in the end. */
-export function clusterHooks(clusterOf: (world: World) => SimulatedCluster): RunHooks {
+/** Administrators at work, programs that fail, and what must hold in the end. `first` replaces the random setup. */
+export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, first?: readonly Command[]): RunHooks {
   const administrators = new WeakMap<World, () => Command>();
   return {
     begin: (world) => {
@@ -24,7 +24,7 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster): Run
         world,
         createAdministrator(world.random, { nodes: world.slots.length, witness: world.witness?.kind ?? null }),
       );
-      const commands = firstCommands(world.random, world.slots.length);
+      const commands = first ?? firstCommands(world.random, world.slots.length);
       const ask = (): void => {
         if (!world.isCalm && !askAnybody(world, cluster, commands)) world.scheduler.after(200, ask);
       };

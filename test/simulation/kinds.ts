@@ -1,8 +1,10 @@
+import type { Command } from "../../src/model/inputs.ts";
 import { clusterHooks } from "./cluster-hooks.ts";
 import { SimulatedCluster, genesisRows } from "./cluster-process.ts";
 import type { Kind } from "./kind.ts";
 import { logProcessFactory } from "./log-process.ts";
 import { quorumModeOf } from "./quorum-mode.ts";
+import type { QuorumMode } from "./quorum-mode.ts";
 import { runSeed } from "./run.ts";
 import type { RunResult } from "./run.ts";
 import type { World } from "./world.ts";
@@ -12,19 +14,36 @@ const LOG_FAULTS_MS = 15_000;
 
 /** Plays one seed: two to nine nodes, faults, recovery, checks after every step. */
 export function play(kind: Kind, seed: number, trace: boolean): RunResult {
-  const mode = quorumModeOf(seed);
+  return run(kind, seed, quorumModeOf(seed), trace);
+}
+
+/** A failure written down as configuration and faults, so that it does not depend on what a seed draws. */
+export interface FixedScenario {
+  readonly mode: QuorumMode;
+  /** Configure a whole cluster at its start: roles, the witness. The log alone ignores them. */
+  readonly commands: readonly Command[];
+  /** Schedules the faults, within the first 12 s. */
+  script(world: World): void;
+}
+
+/** Plays it with the load and the checks of a random run. The seed draws only clocks, latencies and load. */
+export function playScenario(kind: Kind, scenario: FixedScenario, seed: number, trace = false): RunResult {
+  return run(kind, seed, scenario.mode, trace, scenario);
+}
+
+function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenario?: FixedScenario): RunResult {
+  const script = scenario?.script;
   const { nodes } = mode;
-  if (kind === "log") return runSeed({ seed, nodes, mode, rows: [], factory: logProcessFactory }, trace, LOG_FAULTS_MS);
+  if (kind === "log")
+    return runSeed({ seed, nodes, mode, rows: [], factory: logProcessFactory }, trace, LOG_FAULTS_MS, { script });
   const clusters = new WeakMap<World, SimulatedCluster>();
   const factory = (world: World) => {
     const cluster = new SimulatedCluster(world);
     clusters.set(world, cluster);
     return cluster.factory();
   };
-  return runSeed(
-    { seed, nodes, mode, rows: genesisRows(mode), factory },
-    trace,
-    CLUSTER_FAULTS_MS,
-    clusterHooks((world) => clusters.get(world)!),
-  );
+  return runSeed({ seed, nodes, mode, rows: genesisRows(mode), factory }, trace, CLUSTER_FAULTS_MS, {
+    ...clusterHooks((world) => clusters.get(world)!, scenario?.commands),
+    script,
+  });
 }

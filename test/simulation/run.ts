@@ -31,6 +31,8 @@ export interface RunHooks {
   readonly begin?: (world: World) => void;
   /** More load or faults of the kind of cluster that is run. */
   readonly disturb?: (world: World) => void;
+  /** Schedules the faults of a fixed scenario. Then there are no random faults and no `disturb`, only load. */
+  readonly script?: ((world: World) => void) | undefined;
   /** How long to wait between two updates at most. */
   readonly updateEveryMaxMs?: number;
   /** Called when all faults have ended. */
@@ -99,6 +101,7 @@ function disturb(world: World, faultsMs: number, hooks: RunHooks): void {
     () => world.random.integer(1, 40),
     () => deliverLate(world),
   );
+  if (hooks.script !== undefined) return hooks.script(world);
   const pace = world.random.pick([100, 400, 1_500]);
   const inflictFault = createFaults(world.random);
   again(

@@ -2,6 +2,7 @@ import type { Bug } from "./bugs.ts";
 import { disturb } from "./faults.ts";
 import { settle, whatIsAmiss } from "./settled.ts";
 import { NlbWorld, Violation } from "./world.ts";
+import type { Shape } from "./world.ts";
 
 export interface NlbResult {
   readonly seed: number;
@@ -17,13 +18,32 @@ const WATCHED_MS = 800;
 /** Plays one seed: faults for a while, then peace, in which all must converge and stay so. */
 export function runNlbSeed(seed: number, bug: Bug | null = null, trace = false): NlbResult {
   const world = new NlbWorld(seed, bug, trace);
+  return run(world, seed, () => disturb(world, seed, FAULTS_MS));
+}
+
+/** A failure written down as configuration and faults, so that it does not depend on what a seed draws. */
+export interface NlbScenario extends Shape {
+  /** Schedules the faults, within `FAULTS_MS`. All hosts have been started. */
+  script(world: NlbWorld): void;
+}
+
+/** Plays it with the checks of a random run. The seed draws only clocks and latencies. */
+export function runNlbScenario(scenario: NlbScenario, seed: number, bug: Bug | null = null, trace = false): NlbResult {
+  const world = new NlbWorld(seed, bug, trace, scenario);
+  return run(world, seed, () => {
+    for (const machine of world.machines) world.start(machine);
+    scenario.script(world);
+  });
+}
+
+function run(world: NlbWorld, seed: number, scheduleFaults: () => void): NlbResult {
   let error: string | null = null;
   try {
     watch(world);
-    disturb(world, seed, FAULTS_MS);
+    scheduleFaults();
     world.scheduler.runUntil(FAULTS_MS);
     // A bug is looked for in what it breaks, not in what it delays.
-    if (bug === null) {
+    if (world.bug === null) {
       settle(world);
       const watchedMs = world.scheduler.nowMs + WATCHED_MS;
       while (world.scheduler.nowMs < watchedMs) {

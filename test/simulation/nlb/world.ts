@@ -34,6 +34,12 @@ const DISABLED_WITHIN = 5;
 
 export class Violation extends Error {}
 
+/** What a fixed scenario sets, and a random run draws from its seed. */
+export interface Shape {
+  readonly hosts: number;
+  readonly rules: readonly PortRule[];
+}
+
 /** A whole cluster: machines, the wire between them, and what must never happen. */
 export class NlbWorld implements Surroundings {
   readonly scheduler = new Scheduler();
@@ -72,24 +78,26 @@ export class NlbWorld implements Surroundings {
   /** By pair: since when both pass the same, and how many heartbeats had gone each way by then. */
   readonly #twice = new Map<string, { sinceMs: number; there: number; back: number }>();
 
-  constructor(seed: number, bug: Bug | null, trace: boolean) {
+  constructor(seed: number, bug: Bug | null, trace: boolean, shape?: Shape) {
     this.random = new Random(seed);
     this.#leaseRandom = new Random(seed + 0x1ea5e);
     this.trace = new Trace(trace);
     this.bug = bug;
     const { random } = this;
     this.hasBytes = random.chance(0.02);
-    const rules = random.pick([
-      [DEFAULT_RULE],
-      [web("none", 0)],
-      [web("single", 0), oneHost(9_000)],
-      [web("single", 0), { ...web("single", 0), startPort: 443, endPort: 443 }],
-      [
-        web("single", random.pick([0, 20])),
-        oneHost(9_000),
-        { ...DEFAULT_RULE, startPort: 100, endPort: 200, mode: "disabled" as const },
-      ],
-    ]);
+    const rules =
+      shape?.rules ??
+      random.pick([
+        [DEFAULT_RULE],
+        [web("none", 0)],
+        [web("single", 0), oneHost(9_000)],
+        [web("single", 0), { ...web("single", 0), startPort: 443, endPort: 443 }],
+        [
+          web("single", random.pick([0, 20])),
+          oneHost(9_000),
+          { ...DEFAULT_RULE, startPort: 100, endPort: 200, mode: "disabled" as const },
+        ],
+      ]);
     this.cluster = {
       primaryAddress: "10.77.0.10",
       subnetMask: "255.255.255.0",
@@ -102,8 +110,9 @@ export class NlbWorld implements Surroundings {
       rules,
     };
     this.timing = timingOf(this.cluster);
-    const hosts = random.pick([2, 2, 3, 3, 3, 4, 4, 5, 6]);
+    const hosts = shape?.hosts ?? random.pick([2, 2, 3, 3, 3, 4, 4, 5, 6]);
     for (let id = 1; id <= hosts; id++) this.machines.push(this.#machine(id, `host${id}`));
+    if (shape !== undefined) return;
     // Drawn from the seed alone: all else of it stays as it was.
     if (seed % COPY_EVERY === 0) {
       const copy = this.#machine(((seed / COPY_EVERY) % hosts) + 1, "copy");

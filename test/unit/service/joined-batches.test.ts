@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import * as fc from "../../support/fast-check.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { DatabaseOperation } from "../../../src/model/inputs.ts";
 import { JoinedBatches } from "../../../src/service/admission/joined-batches.ts";
 import type { SendBatch } from "../../../src/service/admission/joined-batches.ts";
+import * as fc from "../../support/fast-check.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 
 const set = (key: string, value = 1): DatabaseOperation => ({

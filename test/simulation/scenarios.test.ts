@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createAddress, createProgram } from "./administrator.ts";
+import { KINDS } from "./kind.ts";
+import { playScenario } from "./kinds.ts";
+import type { FixedScenario } from "./kinds.ts";
+import type { Bug } from "./nlb/bugs.ts";
+import { runNlbScenario } from "./nlb/run.ts";
+import type { NlbScenario } from "./nlb/run.ts";
+import { web } from "./nlb/world.ts";
+import type { NlbWorld } from "./nlb/world.ts";
+
+/** Fixed scenarios for clusters, the log and load balancing. To add one, see docs/testing.md, "The hunt". */
+
+/** They vary clocks and latencies only. A scenario must pass with any seed. */
+const SEEDS = [1, 2, 3];
+
+/** `reaches` is a rule in the simulator's coverage: it shows that the scenario still does what its name says. */
+const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: string }>> = {
+  "two nodes lose each other, and the witness decides": {
+    mode: {
+      nodes: 2,
+      witness: "fileShare",
+      dynamicQuorum: true,
+      withoutWeight: [],
+      lowerQuorumPriorityNode: 0,
+      holdMs: 700,
+    },
+    commands: [
+      { verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/witness" } } },
+      { verb: "group.create", name: "web" },
+      createAddress("web"),
+      createProgram("web", {}),
+      { verb: "group.online", group: "web" },
+    ],
+    reaches: "claim won",
+    script({ scheduler, network }) {
+      scheduler.after(5_000, () => {
+        network.cut(1, 2);
+        network.cut(2, 1);
+      });
+    },
+  },
+};
+
+/** `finds` is a deliberate bug that must fail the scenario: it shows that the scenario still reaches its rule. */
+const BALANCING: Readonly<Record<string, NlbScenario & { readonly finds: Bug }>> = {
+  "a member changes sides while its former neighbour is suspended": {
+    hosts: 3,
+    rules: [web("none", 0)],
+    finds: "no hold for a lost member",
+    script(world) {
+      const { scheduler, machines, cuts } = world;
+      scheduler.after(3_000, () => isolate(world, 1));
+      scheduler.after(3_550, () => (machines[1]!.agent!.pausedUntilMs = 3_950));
+      scheduler.after(3_800, () => cuts.clear());
+      scheduler.after(3_920, () => isolate(world, 2));
+    },
+  },
+};
+
+function isolate({ cuts, machines }: NlbWorld, host: number): void {
+  for (const { id } of machines) if (id !== host) cuts.add(`${id}>${host}`).add(`${host}>${id}`);
+}
+
+for (const [name, scenario] of Object.entries(CLUSTER))
+  for (const kind of KINDS)
+    test(`${kind}: ${name}`, () => {
+      for (const seed of SEEDS) {
+        const { error, coverage } = playScenario(kind, scenario, seed);
+        assert.equal(error, null, `seed ${seed}: ${error?.message}`);
+        assert.ok(scenario.reaches in coverage, `seed ${seed} did not reach '${scenario.reaches}'`);
+      }
+    });
+
+for (const [name, scenario] of Object.entries(BALANCING))
+  test(`nlb: ${name}`, () => {
+    for (const seed of SEEDS) assert.equal(runNlbScenario(scenario, seed).error, null);
+    const isFound = SEEDS.some((seed) => runNlbScenario(scenario, seed, scenario.finds).error !== null);
+    assert.ok(isFound, `the scenario no longer finds '${scenario.finds}'`);
+  });
