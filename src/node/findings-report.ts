@@ -51,7 +51,7 @@ export class FindingsReport {
     this.#look(nowMs);
     if (this.#options.status().phase !== "active") return;
     this.#begunMs ??= nowMs;
-    if (nowMs - this.#begunMs >= FIRST_MS) this.#tell();
+    this.#tell(nowMs - this.#begunMs < FIRST_MS);
   }
 
   #look(nowMs: number): void {
@@ -73,10 +73,15 @@ export class FindingsReport {
     }
   }
 
-  #tell(): void {
+  #tell(isStarting: boolean): void {
     const { self, state, say } = this.#options;
-    const findings = [...this.#sightings.values()].flatMap(({ told }) => told ?? []);
+    const own = [...this.#sightings.values()].flatMap(({ told }) => told ?? []);
     const shown = state().tables.findings.get(String(self.node))?.findings ?? [];
+    // Without real-time priority, a busy node may never stay a member for FIRST_MS. That finding cannot wait.
+    const urgent = own.filter(({ code }) => code === "realTime" && !shown.some((one) => one.code === code));
+    const findings = isStarting
+      ? [...shown.map(({ code, text, command }) => ({ code, text, command })), ...urgent]
+      : own;
     if (findings.length + shown.length === 0) return;
     const key = (all: readonly NodeFinding[]): string =>
       JSON.stringify(all.map(({ code, text, command }) => [code, text, command]));

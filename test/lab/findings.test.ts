@@ -46,7 +46,8 @@ describe("what a node finds wrong with itself", () => {
       await context.test("real-time priority that the system refuses", async () => {
         const start = async (...before: readonly string[]): Promise<void> => {
           await cluster.muster("n3", "node", "stop");
-          await lab.host("n3").run([...before, process.execPath, MUSTER, "node", "start"]);
+          const { code, stderr } = await lab.host("n3").run([...before, process.execPath, MUSTER, "node", "start"]);
+          assert.equal(code, 0, stderr);
           await cluster.untilUp("n1", names.length);
         };
         await start("setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice");

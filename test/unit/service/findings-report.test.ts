@@ -86,3 +86,13 @@ test("what was lost on its way is told again; a new life takes back what the for
   one.pass(3_000);
   assert.deepEqual(one.known, []);
 });
+
+test("a node that is removed every few seconds still reports that it has no real-time priority", () => {
+  const one = new Reporting();
+  one.found = [finding("slow")];
+  one.pass(20_000);
+  one.found = [{ code: "realTime", text: "refused", command: null }];
+  one.report = one.begin();
+  one.pass(5_000);
+  assert.deepEqual(one.known, ["slow", "refused"], "and withdraws nothing before it has checked everything");
+});
