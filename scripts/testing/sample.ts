@@ -1,5 +1,5 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { MACHINES, QUICK, SUITES } from "./suites.ts";
+import { MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -23,20 +23,25 @@ interface Sample {
 
 /** null = CI leaves the suite out. */
 export const SAMPLES: Readonly<Record<string, Sample | null>> = {
-  simulation: { seeds: 300 },
-  "simulation of the log": { seeds: 300 },
-  "simulation of load balancing": { seeds: 2_000 },
-  models: { command: ["node", "test/models/check.ts"] },
+  simulation: { seeds: 150 },
+  "simulation of the log": { seeds: 200 },
+  "simulation of load balancing": { seeds: 1_000 },
+  // A model's result depends only on its own file. CI checks those that keep two owners apart.
+  models: { command: ["node", "test/models/check.ts", "lease", "hold"] },
   // Ceph takes longer to install and start than any other program.
   "object store": null,
-  corosync: {
-    files: ["configuration", "connectivity", "datagrams", "lease-datagrams", "membership", "roster", "thread"],
+  corosync: { files: ["configuration", "connectivity", "datagrams", "lease-datagrams", "membership", "roster"] },
+  "load balancing": {
+    files: ["api", "carrying-out", "changes", "control", "nft-filter", "xdp-hosts", "xdp-random"],
+    needs: [...WIRE, "tc"],
   },
-  "load balancing on a wire": { files: ["changes", "rules"] },
+  "load balancing on a wire": { files: ["changes", "planned"] },
+  monitor: { files: ["chaos", "command-line", "fencing", "ip-address", "life", "role-lock", "runner"] },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
   metrics: null,
   console: { files: ["pages"], needs: ["chromium"] },
-  "end to end": { files: ["commands", "database", "disk", "failures"], needs: [] },
+  packaging: { files: ["bundle", "exports", "notify"], needs: [] },
+  "end to end": { files: ["commands", "database", "failures"], needs: [] },
   lab: { files: ["bad-moments", "checkers", "network-faults", "node-faults"], needs: MACHINES },
 };
 

@@ -52,7 +52,7 @@ const LAB_PROGRAMS = [
   "busybox",
 ];
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
-const WIRE = ["ip", "nft", "openssl", "ping"];
+export const WIRE = ["ip", "nft", "openssl", "ping"];
 const SIMULATION = "test/simulation";
 
 /** `npm test`. */
@@ -99,7 +99,7 @@ export const QUICK: readonly Suite[] = [
   },
   {
     name: "scenarios",
-    covers: "fixed scenarios in the simulators",
+    covers: "fixed scenarios in the simulators; the hunt itself",
     command: nodeTest(1, `${SIMULATION}/**/*.test.ts`),
     processorSecondsMax: 300,
     isComputing: true,
@@ -118,7 +118,7 @@ export const QUICK: readonly Suite[] = [
   },
   {
     name: "runner",
-    covers: "the test runner and the hunt: hangs, leftovers, second attempts, safety violations",
+    covers: "the test runner: hangs, leftovers, second attempts, safety violations",
     command: nodeTest(1, "test/runner/*.test.ts"),
     needs: ["ip"],
   },

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { ROOT } from "../../scripts/testing/run-suite.ts";
-import { hunt } from "../simulation/hunter.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
+import { hunt } from "./hunter.ts";
 
 const table = new URL("faulty-simulators.ts", import.meta.url);
 

@@ -1,4 +1,4 @@
-import type { Simulator } from "../simulation/simulators.ts";
+import type { Simulator } from "./simulators.ts";
 
 /** Simulators with known failures, for hunt.test.ts. */
 export const SIMULATORS: Readonly<Record<string, Pick<Simulator, "play">>> = {
