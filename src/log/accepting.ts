@@ -30,7 +30,10 @@ export function accept(state: LogState, installing: Installing, write: LogWrite)
   const { epoch, lineage, forcedFrom, members } = installing.install;
   askForHolds(state, installing);
   const descent = lineage === state.lineage.number ? {} : { lineage: { number: lineage, from: forcedFrom } };
-  if (descent.lineage !== undefined) state.lineage = descent.lineage;
+  if (descent.lineage !== undefined) {
+    state.lineage = descent.lineage;
+    state.confirmed = 0;
+  }
   persist(state, { ...write, ...descent, accepted: epoch, acceptedMembers: members }, () => {
     if (epoch >= state.accepted) {
       state.accepted = epoch;

@@ -4,7 +4,15 @@ import type { Voter } from "../model/votes.ts";
 import { isViewQuorum } from "../quorum/weights.ts";
 import { createDirect } from "./direct.ts";
 import { sendTick } from "./presence.ts";
-import { advanceCommit, drain, noteCommitted, receive, resubmitRequests, sendAcknowledge } from "./replication.ts";
+import {
+  advanceCommit,
+  confirmView,
+  drain,
+  noteCommitted,
+  receive,
+  resubmitRequests,
+  sendAcknowledge,
+} from "./replication.ts";
 import type { Installing, LogState, View } from "./state.ts";
 import { assertRule, exclude, includes, send, setStatus } from "./state.ts";
 import { createTicking } from "./ticking.ts";
@@ -90,9 +98,11 @@ export function tryActivate(state: LogState): void {
   const view = createView(state, install, entryZero, state.runtime.index, installing.acknowledged);
   state.view = view;
   const weights = state.entries.weightsInForce(state.committed);
+  // Before anything is acknowledged, which `receive` may do at once.
+  state.effects.push({ kind: "begin", install, entryZero, weights, confirmed: state.confirmed });
   // First, so that the entries are on their way to the disk before rows that already hold them.
   receive(state, view, installing.buffer, "group");
-  state.effects.push({ kind: "activate", install, entryZero, weights, replay, state: installing.state, position });
+  state.effects.push({ kind: "activate", install, replay, state: installing.state, position });
   if (state.committed > committedBefore) noteCommitted(state);
   setStatus(state, {
     phase: "active",
@@ -101,6 +111,7 @@ export function tryActivate(state: LogState): void {
     learners: install.learners,
     orderer: install.orderer.node,
   });
+  confirmView(state, view);
   advanceCommit(state, view);
   drain(state, view);
   sendAcknowledge(state, view, 0);

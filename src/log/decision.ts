@@ -88,7 +88,8 @@ export function decide(state: LogState, unsorted: readonly MemberState[]): void 
   if (witness === null || !isQuorumWithWitness(weights, voters, witness.id))
     return wait(state, ballot, weights, states, null);
   const behind = voters.filter((voter) => weights.some((one) => votesOf([one], voter) > 0));
-  const sameLineage = ofLineage(states, best);
+  // Only the ACCEPTs of voters are certain to count, with the takeover waits that follow from a confirmation.
+  const informed = ofLineage(states, best).filter((one) => behind.some(({ node }) => node === one.member.node));
   state.ballot = {
     ...ballot,
     claiming: {
@@ -108,7 +109,7 @@ export function decide(state: LogState, unsorted: readonly MemberState[]): void 
       claimant: state.options.self,
       voters: behind,
       bestAccepted: best.tag.accepted,
-      accepted: sameLineage.map((one) => ({ voter: voterOf(one), epoch: one.tag.accepted })),
+      confirmed: Math.max(0, ...informed.map((one) => one.confirmed)),
     },
   });
 }

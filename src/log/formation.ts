@@ -71,6 +71,7 @@ function describeSelf(state: LogState): MemberState {
     firstKept: state.entries.first,
     weights: state.entries.weightsInForce(state.committed),
     lastActive: state.lastActive,
+    confirmed: state.confirmed,
     runtime: state.runtime,
     clusterTimeMs: state.clusterTimeMs,
     lineage: state.lineage.number,

@@ -197,9 +197,19 @@ export function noteAcknowledged(state: LogState, view: View, node: NodeId, inde
   if (index <= (view.acknowledged.get(node) ?? -1)) return;
   view.acknowledged.set(node, index);
   confirm(state, view, node);
+  confirmView(state, view);
   advanceCommit(state, view);
   // Those that waited for these are next.
   flush(state);
+}
+
+/** Rule 7: a member acknowledges only after its lease has left the earlier views, and their claims with them. */
+export function confirmView(state: LogState, view: View): void {
+  if (state.confirmed === view.epoch) return;
+  const begun = view.voters.filter(({ node }) => node === state.options.self.node || view.acknowledged.has(node));
+  if (!isViewQuorum(state.entries.weightsInForce(state.committed), begun, view.voters, view.install.claim)) return;
+  state.confirmed = view.epoch;
+  state.effects.push({ kind: "confirmed", epoch: view.epoch });
 }
 
 /**

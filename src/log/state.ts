@@ -31,6 +31,7 @@ export interface LogState {
   committed: number;
   applied: number;
   lastActive: number;
+  confirmed: number;
   runtime: RuntimePosition | null;
   /** Cluster time of the newest entry seen: the next epoch continues from there. */
   clusterTimeMs: number;
@@ -196,6 +197,7 @@ export function createLogState(options: LogOptions, recovery: LogRecovery): LogS
     committed: recovery.committed,
     applied: recovery.applied,
     lastActive: recovery.lastActive,
+    confirmed: recovery.confirmed,
     runtime: null,
     clusterTimeMs: Math.max(recovery.clusterTimeMs, last === undefined ? 0 : last.clusterTimeMs),
     lineage: recovery.lineage,

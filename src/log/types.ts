@@ -57,6 +57,8 @@ export interface MemberState {
   readonly weights: readonly Weights[];
   /** Newest epoch this store has seen active. */
   readonly lastActive: number;
+  /** Newest epoch that it knows a quorum to have begun (rule 7). */
+  readonly confirmed: number;
   readonly runtime: RuntimePosition | null;
   /** Newest cluster time it has seen. */
   readonly clusterTimeMs: number;
@@ -290,16 +292,24 @@ export type LogEffect =
       readonly absent: readonly NodeId[];
       readonly weights: readonly Weights[];
     }
+  /** ACTIVE was delivered: the lease gets its new terms. */
+  | {
+      readonly kind: "begin";
+      readonly install: Install;
+      readonly entryZero: LogEntry;
+      /** In force in the base. */ readonly weights: readonly Weights[];
+      /** The newest confirmed epoch before this one. */ readonly confirmed: number;
+    }
   /** The view begins: make the run-time state that `install.runtime` names, step `replay`, then entries follow. */
   | {
       readonly kind: "activate";
       readonly install: Install;
-      readonly entryZero: LogEntry;
-      /** In force in the base. */ readonly weights: readonly Weights[];
       readonly replay: readonly LogEntry[];
       readonly state: "own" | "empty" | "fetched";
       readonly position: RuntimePosition;
     }
+  /** A quorum has begun the view: inform the lease, and remember it when convenient. */
+  | { readonly kind: "confirmed"; readonly epoch: number }
   | { readonly kind: "apply"; readonly entry: LogEntry }
   /** A durable request of this service that was applied inside a state fetched from a peer. */
   | { readonly kind: "appliedElsewhere"; readonly entry: LogEntry }
@@ -382,6 +392,7 @@ export interface LogRecovery {
   /** Highest sequence the core's rows hold. */
   readonly applied: number;
   readonly lastActive: number;
+  readonly confirmed: number;
   readonly weights: { readonly sequence: number; readonly weights: Weights };
   readonly entries: readonly LogEntry[];
   /** Cluster time that a copy brought along. */

@@ -56,6 +56,8 @@ export interface ReplicaEnvironment<Result> {
  */
 export interface LeaseKeeper {
   activeDelivered(view: ActiveView): void;
+  /** A quorum has begun the view. Called before a STATE reports it. */
+  viewConfirmed(): void;
   weightsAppended(weights: Weights): void;
   /** The newest weights are known to be committed. May be called again. */
   weightsCommitted(): void;

@@ -6,6 +6,7 @@ import type { Weights } from "../model/votes.ts";
 /** Metadata in the database that the log owns. */
 export const WEIGHTS_KEY = "log.weights";
 export const LAST_ACTIVE_KEY = "log.lastActive";
+export const CONFIRMED_KEY = "log.confirmed";
 /** Sequence and epoch of the entry a fetched copy ends with. */
 export const COPY_KEY = "log.copy";
 /** Whom the view of the accepted epoch was to have. */
@@ -26,6 +27,8 @@ export function recover(durable: DurableState, initialWeights: Weights): LogReco
     committed: durable.committed,
     applied: durable.applied,
     lastActive: Number(durable.metadata[LAST_ACTIVE_KEY] ?? 0),
+    // Earlier releases did not store it. None of their leases outlasts the upgrade.
+    confirmed: Number(durable.metadata[CONFIRMED_KEY] ?? durable.metadata[LAST_ACTIVE_KEY] ?? 0),
     weights:
       stored === undefined ? { sequence: 0, weights: initialWeights } : (JSON.parse(stored) as LogRecovery["weights"]),
     entries,

@@ -20,7 +20,15 @@ import { answerFetch, changesBetween } from "./catching-up.ts";
 import type { FetchRequest, LogReply, StateReply } from "./catching-up.ts";
 import { CommitNotes } from "./commit-notes.ts";
 import type { ReplicaEnvironment } from "./environment.ts";
-import { ACCEPTED_MEMBERS_KEY, COPY_KEY, LAST_ACTIVE_KEY, LINEAGE_KEY, recover, WEIGHTS_KEY } from "./recovery.ts";
+import {
+  ACCEPTED_MEMBERS_KEY,
+  CONFIRMED_KEY,
+  COPY_KEY,
+  LAST_ACTIVE_KEY,
+  LINEAGE_KEY,
+  recover,
+  WEIGHTS_KEY,
+} from "./recovery.ts";
 import type { Row, StateMachine } from "./state-machine.ts";
 
 const FETCHED_STATES_MAX = 3;
@@ -181,8 +189,15 @@ export class Replica<Result> {
         return this.#fetchLog(effect);
       case "fetchState":
         return this.#fetchState(effect.epoch, effect.from);
+      case "begin":
+        this.#tellLeaseOfView(effect);
+        // Without the key, the next start would take the last active epoch for a confirmed one.
+        return environment.writeLazily({ metadata: { [CONFIRMED_KEY]: String(effect.confirmed) } });
       case "activate":
         return this.#activate(effect);
+      case "confirmed":
+        environment.lease?.viewConfirmed();
+        return environment.writeLazily({ metadata: { [CONFIRMED_KEY]: String(effect.epoch) } });
       case "apply":
         return this.#apply(effect.entry, false);
       case "appliedElsewhere":
@@ -232,7 +247,7 @@ export class Replica<Result> {
       if (body.type === "weights") this.#environment.lease.weightsAppended(body.weights);
   }
 
-  #tellLeaseOfView({ install, entryZero, weights }: Extract<LogEffect, { kind: "activate" }>): void {
+  #tellLeaseOfView({ install, entryZero, weights }: Extract<LogEffect, { kind: "begin" }>): void {
     const { lease } = this.#environment;
     if (lease === undefined || entryZero.body.type !== "input") return;
     const { holds = [] } = JSON.parse(entryZero.body.payload) as ViewInput;
@@ -243,9 +258,6 @@ export class Replica<Result> {
       weights,
       holds,
     });
-    // What followed the base before this node was ready to begin is not known to be committed.
-    const [newest] = this.#log.weights;
-    if (newest !== undefined && newest.version > (weights[0]?.version ?? 0)) lease.weightsAppended(newest);
   }
 
   #leave(cause: LeaveCause, reason: string): void {
@@ -275,7 +287,8 @@ export class Replica<Result> {
       durable.metadata = { ...durable.metadata, [WEIGHTS_KEY]: JSON.stringify(forcedWeights) };
     if (acceptedMembers !== undefined)
       durable.metadata = { ...durable.metadata, [ACCEPTED_MEMBERS_KEY]: JSON.stringify(acceptedMembers) };
-    if (lineage !== undefined) durable.metadata = { ...durable.metadata, [LINEAGE_KEY]: JSON.stringify(lineage) };
+    if (lineage !== undefined)
+      durable.metadata = { ...durable.metadata, [LINEAGE_KEY]: JSON.stringify(lineage), [CONFIRMED_KEY]: "0" };
     return durable;
   }
 
@@ -283,7 +296,6 @@ export class Replica<Result> {
 
   #activate(effect: Extract<LogEffect, { kind: "activate" }>): void {
     const { base } = effect.install;
-    this.#tellLeaseOfView(effect);
     if (effect.state === "fetched") this.#restoreFetched(effect.position);
     this.#fetchedStates = [];
     for (const entry of effect.replay) if (entry.sequence! > this.#applied) this.#apply(entry, true);

@@ -25,8 +25,8 @@ export interface ClaimRequest {
   readonly voters: readonly Voter[];
   /** Highest epoch that one of their logs was accepted in. */
   readonly bestAccepted: number;
-  /** The epoch each member's log was accepted in, of those whose logs have this lineage. */
-  readonly accepted: readonly { readonly voter: Voter; readonly epoch: number }[];
+  /** The newest epoch of this lineage that one of the voters knows to be confirmed. */
+  readonly confirmed: number;
 }
 
 export type ClaimJudgement =
@@ -38,9 +38,9 @@ export type ClaimJudgement =
 export const CLAIMS_KEPT = 64;
 
 /**
- * Whether a set may claim, given all records there are. The newest claim counts: who continues must have what was
- * acknowledged under it. One that stood behind a claim, never accepted its view and has promised more since
- * proves that nothing ever will be acknowledged under it; then the claim before it counts.
+ * Whether a set may claim, given all records there are. The voters of a claim renew their leases without any other node
+ * until a later view is confirmed. So the set needs a voter of every claim from its newest confirmed epoch on: that
+ * voter has all that was acknowledged under the claim, and its ACCEPT stops the renewals.
  */
 export function judgeClaim(records: readonly ClaimRecord[], request: ClaimRequest): ClaimJudgement {
   const newestFirst = [...records].sort((a, b) => b.position - a.position);
@@ -49,11 +49,12 @@ export function judgeClaim(records: readonly ClaimRecord[], request: ClaimReques
     if (claim.epoch >= request.epoch) return { kind: "outdated", claim };
     if (request.lineage > claim.lineage) return { kind: "allowed" };
     if (request.lineage < claim.lineage) return { kind: "partitionInTime", claim };
-    const behindIt = request.accepted.filter(({ voter }) => claim.voters.some((one) => sameVoter(one, voter)));
-    if (behindIt.some(({ epoch }) => epoch >= claim.epoch) || request.bestAccepted > claim.epoch)
+    // The first record is not a claim: no view is based on it.
+    if (claim.position === 0 ? request.bestAccepted >= claim.epoch : request.confirmed > claim.epoch)
       return { kind: "allowed" };
-    if (claim.position === 0 && request.bestAccepted >= claim.epoch) return { kind: "allowed" };
-    if (behindIt.length === 0) return { kind: "partitionInTime", claim };
+    if (!claim.voters.some((voter) => request.voters.some((one) => sameVoter(one, voter))))
+      return { kind: "partitionInTime", claim };
+    if (request.confirmed === claim.epoch) return { kind: "allowed" };
   }
   const oldest = newestFirst.at(-1);
   // With the first record gone, the claims before the kept ones are no longer known.

@@ -10,7 +10,11 @@
  * WEIGHTS changes no votes but the token: L = OLD under W 1, NEW under W 2, which tells OLD as the former one. (The W
  * that forgets it is in the simulation.) Then an append is acknowledged in a step of its own, and lost with the life before.
  *
- * SECOND_SET and THIRD_SET fix the members of epochs 2 and 3 for a run that would be too large otherwise.
+ * With WITNESS, a witness has one vote under W 1, and a set with half of the node votes may claim it. WITNESS is the
+ * number of nodes. 2: nodes 0 and 1. 4: node 1 stands for two nodes that always act together, so that {0, 2} and {1} are
+ * the halves. 3: nodes 0 and 1 vote, node 2 does not. FIRST_SET is the view of epoch 1, on a claim if it needs one.
+ *
+ * SECOND_SET to FOURTH_SET fix the members of epochs 2 to 4 for a run that would be too large otherwise.
  *
  * Abstracted:
  * - Clocks tick together and L = H. What H is longer than L by pays for the clocks' rates and the
@@ -21,7 +25,8 @@
  *   acknowledgement that comes later, or never, only means that others learn less, later.
  * - hold[e] is that of the first quorum of ACCEPTs: more of them could only make it longer.
  * - A taker's own lease is not looked at: it serves as soon as its holds allow, which is earlier
- *   than it could. Claims are in log.pml and in the simulation.
+ *   than it could.
+ * - A claim is judged and written in the step of its formation. log.pml has the races for the witness.
  *
  * Each BUG_ leaves one sentence of the protocol out; the checker must find each.
  */
@@ -51,6 +56,13 @@
 #define VOTERS 2
 #endif
 
+#ifndef FOURTH_SET
+#define FOURTH_SET 0
+#endif
+#ifndef FIRST_SET
+#define FIRST_SET ALL
+#endif
+
 #ifndef SLOTS
 #define SLOTS 2
 #endif
@@ -58,12 +70,33 @@
 #define maximum(a, b) ((a) > (b) -> (a) : (b))
 #define has(set, node) (((set) >> (node)) & 1)
 
+#define within(part, set) (((part) & (set)) == (part))
+
 /* More than half of the votes: one each under W 1; all of VOTERS (one or two) under W 2. */
-#define quorumOld(set) ((set) == 3 || (set) == 5 || (set) == 6 || (set) == 7)
-#ifdef TOKEN
-#define quorumNew(set) quorumOld(set)
+#if WITNESS == 2
+#define ALL 3
 #else
-#define quorumNew(set) (((set) & VOTERS) == VOTERS)
+#define ALL 7
+#endif
+#if WITNESS == 2 || WITNESS == 3
+#define OLD_VOTERS 3
+#define quorumOld(set) within(3, set)
+#define halfOld(set) (((set) & 3) != 0)
+#elif WITNESS == 4
+#define OLD_VOTERS 7
+#define quorumOld(set) (has(set, 1) && (set) != 2)
+#define halfOld(set) (has(set, 1) || (set) == 5)
+#else
+#define quorumOld(set) ((set) == 3 || (set) == 5 || (set) == 6 || (set) == 7)
+#endif
+#ifdef TOKEN
+#define NEW_VOTERS OLD_VOTERS
+#define quorumNew(set) quorumOld(set)
+#define halfNew(set) halfOld(set)
+#else
+#define NEW_VOTERS VOTERS
+#define quorumNew(set) within(VOTERS, set)
+#define halfNew(set) quorumNew(set)
 #endif
 #define quorum(set, w, committed) (((w) == 1 && quorumOld(set)) || ((w) == 2 && quorumNew(set) && ((committed) || quorumOld(set))))
 #ifdef BUG_EVIDENCE_UNDER_NEW_WEIGHTS_ONLY
@@ -75,6 +108,20 @@
 #define viewQuorum(set, w, committed) quorum(set, w, 1)
 #else
 #define viewQuorum(set, w, committed) quorum(set, w, committed)
+#endif
+
+#ifdef WITNESS
+/* The same with the vote of the witness. */
+#define mayClaim(set, w, committed) (((w) == 1 || halfNew(set)) && (((w) == 2 && (committed)) || halfOld(set)))
+#define votersOf(w, committed) (((w) == 2 -> NEW_VOTERS : 0) | ((w) == 2 && (committed) -> 0 : OLD_VOTERS))
+/* quorum(D) in view e on a claim: all that are behind the claim, and all members that vote. */
+#define onClaim(set, w, committed, e) (behind[e] != 0 && within(behind[e], set) && \
+  ((w) == 1 || quorumNew(set) || within(members[e] & NEW_VOTERS, set)) && \
+  (((w) == 2 && (committed)) || quorumOld(set) || within(members[e] & OLD_VOTERS, set)))
+#define workerIsOnClaim(set) (!workerDroppedClaim && onClaim(set, workerWeights[0], workerKnowsCommitted, workerEpoch[0]))
+#else
+#define onClaim(set, w, committed, e) 0
+#define workerIsOnClaim(set) 0
 #endif
 
 #define LONGEST maximum(OLD, NEW)
@@ -131,6 +178,13 @@ byte formation = 1;
 byte members[EPOCHS + 1], accepters[EPOCHS + 1], base[EPOCHS + 1], hold[EPOCHS + 1];
 bit baseCommitted[EPOCHS + 1], isActive[EPOCHS + 1];
 
+#ifdef WITNESS
+byte behind[EPOCHS + 1];        /* the records of the witness: the voters behind the claim of an epoch; 0 = no claim */
+byte begun[EPOCHS + 1];         /* the members to which ACTIVE was delivered */
+byte confirmed[3];              /* durable: the newest epoch that it knows a quorum to have begun */
+bit droppedClaim, workerDroppedClaim;   /* node 0's terms are without the claim of their epoch */
+#endif
+
 byte weightsEpoch, weightsAcks, restarts;
 
 /* What a worker is about to do. */
@@ -151,7 +205,8 @@ byte weightsEpoch, weightsAcks, restarts;
 #define underNewestTerms(i) (workerEpoch[i] == epoch[i] && workerWeights[i] == weights[i])
 #define tickIsOf(k, i) (tickEpoch[k] == workerEpoch[i] && tickWeights[k] == workerWeights[i])
 #define echoersOf(k) ((vouched >= (k) -> 1 : 0) + (echoed[1] >= (k) -> 2 : 0) + (echoed[2] >= (k) -> 4 : 0))
-#define isEvidence(k) (tick >= (k) && evidenced < (k) && (k) >= firstOfTerms && evidenceQuorum(echoersOf(k), workerWeights[0], workerKnowsCommitted))
+#define isEvidence(k) (tick >= (k) && evidenced < (k) && (k) >= firstOfTerms && \
+  (evidenceQuorum(echoersOf(k), workerWeights[0], workerKnowsCommitted) || workerIsOnClaim(echoersOf(k))))
 /* Its hold has elapsed: it takes the role at once, and keeps it in whatever views follow. */
 #define serves(i) (epoch[i] > 1 && !has(members[epoch[i]], 0) && holdLeft[i] == 0)
 #define gateIsOpen (pointed != NOWHERE && slot[pointed] > 0)
@@ -221,6 +276,9 @@ end:
 #endif
   :: d_step {
        doing[0] == IDLE && !underNewestTerms(0) ->
+#ifdef WITNESS
+       workerDroppedClaim = droppedClaim;
+#endif
        workerEpoch[0] = epoch[0]; workerWeights[0] = weights[0]; workerKnowsCommitted = knowsCommitted[0]; firstOfTerms = tick + 1
      }
   :: d_step { doing[0] == IDLE && underNewestTerms(0) && workerKnowsCommitted != knowsCommitted[0] -> workerKnowsCommitted = knowsCommitted[0] }
@@ -269,7 +327,13 @@ end:
 }
 
 #define isIn(i, e) (has(members[e], i) && !formerLife[i])
-#define follows(i) (!installing[i] && epoch[i] == promised[i])
+#define follows(i) (!installing[i] && epoch[i] == promised[i] && epoch[i] > 0)
+/* Rule 10: other votes leave the view a majority by its nodes. Only a view on a claim could commit any others. */
+#if defined(WITNESS) && !defined(TOKEN) && !defined(BUG_VOTES_LEAVE_THE_VIEW)
+#define mayChangeVotes(e) quorumNew(members[e])
+#else
+#define mayChangeVotes(e) 1
+#endif
 
 /* hold[e] is the maximum over the ACCEPTs. */
 inline readLastEcho(i, e) {
@@ -299,6 +363,9 @@ end:
        :: else
        fi;
 #endif
+#if defined(WITNESS) && !defined(BUG_CLAIM_OUTLIVES_ITS_WEIGHTS)
+       if :: i == 0 && weights[i] != base[promised[i]] -> droppedClaim = 1 :: else fi;
+#endif
 #ifndef BUG_BASE_IS_NOT_APPENDED_BEFORE_ACCEPT
        weights[i] = base[promised[i]];
 #endif
@@ -326,7 +393,8 @@ end:
        installing[i] = 0;
        accepters[promised[i]] = accepters[promised[i]] | (1 << i);
        if
-       :: viewQuorum(accepters[promised[i]], base[promised[i]], baseCommitted[promised[i]]) -> isActive[promised[i]] = 1
+       :: viewQuorum(accepters[promised[i]], base[promised[i]], baseCommitted[promised[i]]) ||
+          onClaim(accepters[promised[i]], base[promised[i]], baseCommitted[promised[i]], promised[i]) -> isActive[promised[i]] = 1
        :: else
        fi
      }
@@ -343,13 +411,31 @@ end:
           holdLeft[i] = maximum(holdLeft[i], hold[promised[i]])
 #endif
        fi;
+#ifdef WITNESS
+       begun[promised[i]] = begun[promised[i]] | (1 << i);
+       if :: i == 0 -> droppedClaim = 0 :: else fi;
+#endif
+#ifdef BUG_ACTIVE_VIEW_ENDS_A_CLAIM
+       confirmed[i] = promised[i];
+#endif
        epoch[i] = promised[i];
        weights[i] = base[promised[i]];
        knowsCommitted[i] = (weights[i] == 2)
      }
+#ifdef WITNESS
+  /* The view is confirmed: a quorum has begun it, so no claim before it gives evidence any more. */
+  :: d_step {
+       follows(i) && confirmed[i] < epoch[i] &&
+       (quorum(begun[epoch[i]], weights[i], knowsCommitted[i]) || onClaim(begun[epoch[i]], weights[i], knowsCommitted[i], epoch[i])) ->
+       confirmed[i] = epoch[i];
+#ifndef BUG_CONFIRMATION_IS_NO_ECHO
+       if :: i > 0 && has(members[epoch[i]], 0) -> noteEcho(i) :: else fi
+#endif
+     }
+#endif
   /* WEIGHTS is appended (once, in one epoch) and acknowledged, and known to be committed. */
   :: d_step {
-       WEIGHTS && follows(i) && weights[i] == 1 && (weightsEpoch == 0 || weightsEpoch == epoch[i]) ->
+       WEIGHTS && follows(i) && weights[i] == 1 && (weightsEpoch == 0 || weightsEpoch == epoch[i]) && mayChangeVotes(epoch[i]) ->
        weights[i] = 2; weightsEpoch = epoch[i];
 #ifndef TOKEN
        weightsAcks = weightsAcks | (1 << i)
@@ -359,7 +445,8 @@ end:
   :: d_step { follows(i) && epoch[i] == weightsEpoch && weights[i] == 2 && !has(weightsAcks, i) -> onDisk[i] = 2; weightsAcks = weightsAcks | (1 << i) }
 #endif
   :: d_step {
-       follows(i) && epoch[i] == weightsEpoch && weights[i] == 2 && !knowsCommitted[i] && quorumOld(weightsAcks) && quorumNew(weightsAcks) ->
+       follows(i) && epoch[i] == weightsEpoch && weights[i] == 2 && !knowsCommitted[i] &&
+       (quorum(weightsAcks, 2, 0) || onClaim(weightsAcks, 2, 0, epoch[i])) ->
        knowsCommitted[i] = 1;
 #ifndef BUG_COMMIT_IS_NO_ECHO
        if :: i > 0 && has(members[epoch[i]], 0) -> noteEcho(i) :: else fi
@@ -400,16 +487,44 @@ inline promise(i) {
 #endif
 }
 
+#ifdef WITNESS
+#ifdef BUG_ACCEPTED_VIEW_ENDS_A_CLAIM
+#define knownBy(i) (has(set, i) -> accepted[i] : 0)
+#else
+#ifdef BUG_CONFIRMED_BY_A_NODE_WITHOUT_VOTE
+#define knownBy(i) (has(set, i) -> confirmed[i] : 0)
+#else
+#define knownBy(i) (has(voters, i) -> confirmed[i] : 0)
+#endif
+#endif
+
+/* Rule 5: the set has a voter of every claim from its newest confirmed epoch on. Leaves voters = 0 if it is refused. */
+inline judge() {
+  voters = set & votersOf(newest, committed);
+  record = maximum(knownBy(0), maximum(knownBy(1), knownBy(2)));
+  do
+  :: record <= formation -> if :: behind[record] != 0 && (behind[record] & voters) == 0 -> voters = 0 :: else fi; record++
+  :: else -> break
+  od;
+  record = 0
+}
+#endif
+
 /* PROPOSE and STATE of any set that may go on, at any time. A promise of those who may not would only take steps away. */
 proctype proposer() {
   byte set, best, newest;
   bit committed;
+#ifdef WITNESS
+  byte voters, record;
+#endif
 end:
   do
   :: atomic {
        formation < EPOCHS ->
 #ifdef SECOND_SET
-       set = (formation == 1 -> SECOND_SET : THIRD_SET);
+       set = (formation == 1 -> SECOND_SET : (formation == 2 -> THIRD_SET : FOURTH_SET));
+#elif WITNESS == 2
+       if :: set = 1 :: set = 2 :: set = 3 fi;
 #else
        if :: set = 1 :: set = 2 :: set = 3 :: set = 4 :: set = 5 :: set = 6 :: set = 7 fi;
 #endif
@@ -422,8 +537,16 @@ end:
 #endif
          :: (has(set, 0) && installing[0]) || (has(set, 1) && installing[1]) || (has(set, 2) && installing[2])
          :: else ->
+#ifdef WITNESS
+            if :: !viewQuorum(set, newest, committed) && mayClaim(set, newest, committed) -> judge() :: else fi;
+            behind[formation + 1] = voters; voters = 0;
+#endif
             if
+#ifdef WITNESS
+            :: viewQuorum(set, newest, committed) || behind[formation + 1] != 0 ->
+#else
             :: viewQuorum(set, newest, committed) ->
+#endif
                formation++; members[formation] = set; base[formation] = newest; baseCommitted[formation] = committed;
                promise(0); promise(1); promise(2)
             :: else
@@ -456,8 +579,26 @@ end:
   d_step { (serves(1) || serves(2)) && gateIsOpen -> assert(false) }
 }
 
+#ifdef WITNESS
+/* A node outside of the first view has been waiting for longer than H. */
+inline begin(i) {
+  if
+  :: has(FIRST_SET, i) -> confirmed[i] = 1; if :: i > 0 -> noteEcho(i) :: else fi
+  :: else -> promised[i] = 0; accepted[i] = 0; epoch[i] = 0; workerEpoch[i] = 0; formerLife[i] = 1
+  fi
+}
+#endif
+
 init {
-  d_step { members[1] = 7; base[1] = 1; isActive[1] = 1; noteEcho(1); noteEcho(2) }
+  d_step {
+    members[1] = FIRST_SET; base[1] = 1; isActive[1] = 1;
+#ifdef WITNESS
+    behind[1] = (quorumOld(FIRST_SET) -> 0 : FIRST_SET & OLD_VOTERS);
+    begin(0); begin(1); begin(2)
+#else
+    noteEcho(1); noteEcho(2)
+#endif
+  }
   atomic {
     run holderWorker(); run echoWorker(1); run echoWorker(2); run mainThread(0); run mainThread(1); run mainThread(2); run proposer(); run clock(); run invariant()
   }

@@ -21,6 +21,14 @@ const LEASE_TOKEN = { TICKS: 1, EPOCHS: 2, SLOTS: 1, TOKEN: 1, SECOND_SET: 6, TH
 const LONGER = { ...LEASE_TOKEN, OLD: 1, NEW: 2, RESTARTS: 1 };
 const SHORTER = { ...LEASE_TOKEN, OLD: 2, NEW: 1 };
 
+/** The holder starts on a claim: alone of two nodes, with a node that has no vote, or as one half of four. */
+const CLAIM_OF_TWO = { ...LEASE_VIEWS, WITNESS: 2, FIRST_SET: 1 };
+const CLAIM_OF_THREE = { ...LEASE_VIEWS, WITNESS: 3, FIRST_SET: 5 };
+const CLAIM_OF_FOUR = { ...LEASE_VIEWS, WITNESS: 4, FIRST_SET: 5 };
+const CLAIM_AND_WEIGHTS = { ...CLAIM_OF_TWO, WEIGHTS: 1, VOTERS: 2, EPOCHS: 4 };
+/** Two attempts to join, then node 1 alone. */
+const TWO_JOINS = { ...CLAIM_AND_WEIGHTS, SECOND_SET: 3, THIRD_SET: 3, FOURTH_SET: 2 };
+
 const LEASE: readonly Run[] = [
   { name: "lease: views", model: "lease", defines: LEASE_VIEWS },
   {
@@ -39,6 +47,18 @@ const LEASE: readonly Run[] = [
   { name: "lease: a longer token, a restart", model: "lease", defines: LONGER, isLong: true },
   { name: "lease: a shorter token", model: "lease", defines: SHORTER },
   { name: "lease: weights, node 2 loses its vote", model: "lease", defines: { ...LEASE_WEIGHTS, VOTERS: 3 } },
+  { name: "lease: claims of two nodes, a restart", model: "lease", defines: { ...CLAIM_OF_TWO, RESTARTS: 1, FINE: 1 } },
+  { name: "lease: claims after a majority", model: "lease", defines: { ...CLAIM_OF_TWO, FIRST_SET: 3, EPOCHS: 4 } },
+  { name: "lease: claims, weights and two joins", model: "lease", defines: TWO_JOINS },
+  { name: "lease: claims of four nodes", model: "lease", defines: CLAIM_OF_FOUR },
+  ...Object.entries({
+    "claims, four views and a restart": { ...CLAIM_OF_TWO, EPOCHS: 4, RESTARTS: 1 },
+    "claims, node 1 gets all votes": CLAIM_AND_WEIGHTS,
+    "claims, the holder gets all votes": { ...CLAIM_AND_WEIGHTS, VOTERS: 1 },
+    "claims and a shorter token": { ...CLAIM_OF_TWO, WEIGHTS: 1, TOKEN: 1, OLD: 2, NEW: 1 },
+    "claims and a node without a vote": CLAIM_OF_THREE,
+    "claims, a node without a vote gets all": { ...CLAIM_OF_THREE, WEIGHTS: 1, VOTERS: 4, EPOCHS: 2 },
+  }).map(([name, defines]): Run => ({ name: `lease: ${name}`, model: "lease", defines, isLong: true })),
 ];
 
 const LEASE_BUGS: Readonly<Record<string, Run["defines"]>> = {
@@ -61,6 +81,12 @@ const LEASE_BUGS: Readonly<Record<string, Run["defines"]>> = {
   SHORTER_H_WHEN_APPENDED: SHORTER,
   NO_FORMER_TOKEN: SHORTER,
   BASE_IS_NOT_APPENDED_BEFORE_ACCEPT: LEASE_WEIGHTS_AND_VIEWS,
+  ACCEPTED_VIEW_ENDS_A_CLAIM: CLAIM_OF_TWO,
+  ACTIVE_VIEW_ENDS_A_CLAIM: CLAIM_OF_TWO,
+  CONFIRMATION_IS_NO_ECHO: CLAIM_OF_TWO,
+  CLAIM_OUTLIVES_ITS_WEIGHTS: TWO_JOINS,
+  CONFIRMED_BY_A_NODE_WITHOUT_VOTE: { ...CLAIM_OF_THREE, SECOND_SET: 7, THIRD_SET: 6 },
+  VOTES_LEAVE_THE_VIEW: { ...CLAIM_OF_THREE, WEIGHTS: 1, VOTERS: 2, EPOCHS: 2, SECOND_SET: 6, THIRD_SET: 6 },
 };
 
 const LOG_THREE = { NODES: 3, EPOCHS: 3 };

@@ -18,7 +18,9 @@ export interface Simulation<Bug extends string> {
   /** Where its command lies. */
   readonly file: string;
   readonly bugs: readonly Bug[];
-  run(seed: number, bug: Bug | null, isTraced?: boolean): Played;
+  /** Kinds of clusters that `--shape` can ask for. Without it, each seed draws its own. */
+  readonly shapes?: readonly string[];
+  run(seed: number, bug: Bug | null, isTraced?: boolean, shape?: string): Played;
 }
 
 const HOUR_MS = 3_600_000;
@@ -33,6 +35,7 @@ export function playByCommand<Bug extends string>(simulation: Simulation<Bug>): 
       trace: { type: "boolean" },
       bug: { type: "string" },
       bugs: { type: "string" },
+      shape: { type: "string" },
       help: { type: "boolean" },
     },
   });
@@ -42,16 +45,19 @@ export function playByCommand<Bug extends string>(simulation: Simulation<Bug>): 
     values.seed === undefined ? (values.seeds ?? "1000") : "1",
   ];
   const bug = simulation.bugs.find((one) => one === values.bug) ?? null;
-  if (values.help || numbers.some((text) => !/^\d+$/.test(text)) || (values.bug !== undefined && bug === null)) {
+  const { shape } = values;
+  const isUnknown =
+    (values.bug !== undefined && bug === null) || (shape !== undefined && !simulation.shapes?.includes(shape));
+  if (values.help || numbers.some((text) => !/^\d+$/.test(text)) || isUnknown) {
     process.stderr.write(usage(simulation));
     process.exitCode = values.help ? 0 : 2;
     return;
   }
-  play(simulation, Number(numbers[1]), Number(numbers[2]), bug, values.trace ?? false);
-  if (Number(numbers[0]) > 0) for (const one of simulation.bugs) find(simulation, one, Number(numbers[0]));
+  play(simulation, Number(numbers[1]), Number(numbers[2]), bug, values.trace ?? false, shape);
+  if (Number(numbers[0]) > 0) for (const one of simulation.bugs) find(simulation, one, Number(numbers[0]), shape);
 }
 
-function usage({ sentence, file, bugs }: Simulation<string>): string {
+function usage({ sentence, file, bugs, shapes }: Simulation<string>): string {
   return `${sentence}
 
   node ${file} --seeds 1000 --from 1    play 1000 seeds
@@ -59,13 +65,13 @@ function usage({ sentence, file, bugs }: Simulation<string>): string {
 
   --bugs N     then each deliberate bug, which must be found within N seeds
   --bug NAME   with a deliberate bug: ${bugs.join(", ")}
-`;
+${shapes === undefined ? "" : `  --shape NAME only clusters of one kind: ${shapes.join(", ")}\n`}`;
 }
 
 /** A check that cannot fail is worth nothing. */
-function find<Bug extends string>({ name, run }: Simulation<Bug>, bug: Bug, most: number): void {
+function find<Bug extends string>({ name, run }: Simulation<Bug>, bug: Bug, most: number, shape?: string): void {
   for (let seed = 1; seed <= most; seed++) {
-    if (run(seed, bug).error === null) continue;
+    if (run(seed, bug, false, shape).error === null) continue;
     process.stdout.write(`${name}: '${bug}' is found by seed ${seed}\n`);
     return;
   }
@@ -79,18 +85,20 @@ function play<Bug extends string>(
   count: number,
   bug: Bug | null,
   isTraced: boolean,
+  shape?: string,
 ): void {
   const startedMs = performance.now();
   const counts = new Map<string, number>();
   let failed = 0;
   let virtualMs = 0;
   for (let seed = from; seed < from + count; seed++) {
-    const result = run(seed, bug, isTraced);
+    const result = run(seed, bug, isTraced, shape);
     if (isTraced) process.stdout.write(`${result.trace}\n`);
     for (const [what, times] of result.counts) counts.set(what, (counts.get(what) ?? 0) + times);
     virtualMs += result.virtualMs;
     if (result.error === null) continue;
-    if (failed++ === 0) process.stderr.write(`See what happened: node ${file} --seed ${seed} --trace\n`);
+    const options = `--seed ${seed}${shape === undefined ? "" : ` --shape ${shape}`} --trace`;
+    if (failed++ === 0) process.stderr.write(`See what happened: node ${file} ${options}\n`);
     process.stderr.write(`seed ${seed}: ${result.error}\n`);
   }
   const covered = [...counts].sort((a, b) => (a[0] < b[0] ? -1 : 1)).map(([what, times]) => `${what} ${times}`);

@@ -155,17 +155,16 @@ export class LeaseWorker {
     if (echo !== undefined && echo[1] <= this.#number)
       this.#echoedByPeer.set(node, Math.max(this.#echoedByPeer.get(node) ?? 0, echo[1]));
     yield* this.#confirm();
-    if (isNew) yield* this.#reply(terms);
+    if (isNew) yield* this.#reply(terms, known === undefined);
   }
 
   /** A message that says the last tick's number again is that tick, doubled, with newer echoes: nobody answers it. */
-  *#reply(terms: LeaseTerms): LeaseProgram {
+  *#reply(terms: LeaseTerms, isFirst: boolean): LeaseProgram {
     const nowMs = yield { do: "readClock" };
-    const answer = this.#pace.answer(nowMs, this.tickMs);
+    const answer = this.#pace.answer(nowMs, this.tickMs, isFirst);
     // Who always answers with a tick has no beat.
     if (answer === "nothing" || !(yield* this.#goesOn(nowMs))) return;
-    // A number from before these terms is nobody's evidence under them.
-    if (answer === "tick" || this.#number < this.#firstOfTerms) return yield* this.#round(terms);
+    if (answer === "tick") return yield* this.#round(terms);
     const heard = yield* this.#echoes(terms);
     if (heard.length > 0) yield* this.#say(terms, heard);
   }
@@ -173,17 +172,17 @@ export class LeaseWorker {
   /** From the main thread: ACTIVE was delivered, WEIGHTS was appended, or is known to be committed. */
   *changeTerms(terms: LeaseTerms): LeaseProgram {
     if (this.#ended) return;
-    if (terms.number !== this.#terms?.number) {
-      // Echoes given and heard under other terms are worth nothing under these; a gate that is open stays so until its
-      // slot runs out.
-      this.#heard.clear();
-      this.#echoedByPeer.clear();
-      this.#firstOfTerms = this.#number + 1;
-      const nowMs = yield { do: "readClock" };
-      this.#pace.press(nowMs, this.#lengths.acting(terms.weights).leaseMs);
-    }
+    const isNew = terms.number !== this.#terms?.number;
     this.#terms = terms;
-    yield* this.#confirm();
+    if (!isNew) return yield* this.#confirm();
+    // Echoes given and heard under other terms do not count under these. An open gate stays open until its slot
+    // expires, so the first round must not wait for a beat.
+    this.#heard.clear();
+    this.#echoedByPeer.clear();
+    this.#firstOfTerms = this.#number + 1;
+    const nowMs = yield { do: "readClock" };
+    this.#pace.press(nowMs, this.#lengths.acting(terms.weights).leaseMs);
+    if (yield* this.#goesOn(nowMs)) yield* this.#round(terms);
   }
 
   /** From the main thread: the addresses this node owns now. Answered when the kernel has them. */
@@ -258,7 +257,7 @@ export class LeaseWorker {
   /** 3. evidence, 4. confirm: point the gate at the slot of the newest evidenced tick. */
   *#confirm(): LeaseProgram {
     const terms = this.#terms;
-    if (terms === null || this.#number < this.#firstOfTerms) return;
+    if (terms === null) return;
     const number = newestEvidence(terms, this.#self.node, this.#vouched, this.#echoedByPeer, this.#evidenced);
     if (number <= this.#evidenced || number < this.#firstOfTerms) return;
     this.#evidenced = number;

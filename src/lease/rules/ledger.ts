@@ -39,8 +39,8 @@ export class LeaseLedger {
   /** The newest weights known to be committed. */
   #committed = 0;
   /**
-   * Later than any echo that some other node may have given: ACTIVE was delivered, weights became known to be
-   * committed.
+   * Later than any echo that some other node may have given: ACTIVE was delivered, the view was confirmed, weights
+   * became known to be committed.
    */
   readonly #assumedAtMs = new Map<NodeId, number>();
   /** The newest life of a node that was seen in a view. */
@@ -81,6 +81,11 @@ export class LeaseLedger {
     this.holds.activeDelivered(view.holds, nowMs);
   }
 
+  /** A quorum has begun the view. Until now, a member may have renewed its lease on an earlier claim. */
+  *viewConfirmed(): LeaseProgram {
+    yield* this.#assume(this.#terms?.members ?? []);
+  }
+
   /** WEIGHTS was appended: before it is acknowledged. */
   *weightsAppended(weights: Weights): LeaseProgram {
     const terms = this.#terms;
@@ -109,9 +114,10 @@ export class LeaseLedger {
     const { epoch, weights } = install;
     const nodes = [...install.excluded].sort((a, b) => a - b);
     const terms = this.#terms;
-    // The ACCEPT acknowledges the base: it is an append like any other.
+    // The ACCEPT acknowledges the base: it is an append like any other. Its weights may be from a later view, and give
+    // a majority to nodes that the claim of these terms does not include.
     if (terms !== null && weights.length > 0 && !sameRecord(weights[0]!, terms.weights[0]))
-      yield* this.#change({ ...terms, number: terms.number + 1, weights });
+      yield* this.#change({ ...terms, number: terms.number + 1, weights, claim: null });
     for (const node of nodes) yield { do: "store", cell: "excludedAt", node, value: epoch };
     const lastEchoMs = new Map<NodeId, number>();
     for (const node of nodes) lastEchoMs.set(node, yield { do: "load", cell: "lastEcho", node });

@@ -13,6 +13,7 @@ export class TickPace {
   #sentAtMs = Number.NEGATIVE_INFINITY;
   #evidencedAtMs = Number.NEGATIVE_INFINITY;
   #pressedUntilMs = Number.NEGATIVE_INFINITY;
+  #promptAnswers = 0;
   #isEvidenced = false;
   #owns = false;
 
@@ -29,6 +30,7 @@ export class TickPace {
   /** The terms have changed: peers learn of it one after the other. */
   press(nowMs: number, leaseMs: number): void {
     this.#pressedUntilMs = nowMs + leaseMs;
+    this.#promptAnswers = PROMPT_ANSWERS;
   }
 
   armed(nowMs: number): void {
@@ -63,12 +65,17 @@ export class TickPace {
   /**
    * What a peer's new tick is answered with at once. `nothing`: the next message is soon enough, and holds the echo
    * too.
+   *
+   * @param isFirst it is that peer's first tick under the present terms, so the peer has no echo that counts
    */
-  answer(nowMs: number, tickMs: number): "tick" | "echoes" | "nothing" {
-    if (nowMs - this.#sentAtMs < tickMs - tickMs / 8) return "nothing";
+  answer(nowMs: number, tickMs: number, isFirst = false): "tick" | "echoes" | "nothing" {
+    if (nowMs - this.#sentAtMs < tickMs - tickMs / 8)
+      return isFirst && this.#promptAnswers-- > 0 ? "echoes" : "nothing";
     return nowMs - this.#armedAtMs >= (3 * tickMs) / 2 ? "tick" : "echoes";
   }
 }
 
 /** In ticks: one who is never first has its evidence with the tick after its own, some four and a half. */
 const EVIDENCE_OLD = 5;
+/** For each change of the terms. Every answer goes to all members, so large clusters need a limit. */
+const PROMPT_ANSWERS = 8;

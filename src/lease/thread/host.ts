@@ -177,6 +177,11 @@ export class LeaseHost {
     this.#run(this.#ledger.activeDelivered(view));
   }
 
+  /** A quorum has begun the view. */
+  viewConfirmed(): void {
+    this.#run(this.#ledger.viewConfirmed());
+  }
+
   /** WEIGHTS was appended: before it is acknowledged. */
   weightsAppended(weights: Weights): void {
     this.#run(this.#ledger.weightsAppended(weights));

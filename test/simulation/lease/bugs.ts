@@ -14,5 +14,9 @@ export const BUGS = [
   "the echoer uses a shorter H at once",
   "the record tells no former token",
   "the former token is forgotten at once",
+  "an accepted view ends a claim",
+  "an active view ends a claim",
+  "a confirmation is no echo",
+  "a claim outlives its weights",
 ] as const;
 export type Bug = (typeof BUGS)[number];

@@ -3,7 +3,7 @@ import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseProgram, LeaseTick } from "../../../src/lease/rules/steps.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { Weights } from "../../../src/model/votes.ts";
-import { isViewQuorum } from "../../../src/quorum/weights.ts";
+import { isQuorum, isViewQuorum } from "../../../src/quorum/weights.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
@@ -24,6 +24,16 @@ const DRIFT = 0.1;
 
 export class TwoServe extends Error {}
 
+/** What a run is given instead of drawing it. */
+export interface Shape {
+  readonly nodes?: number;
+  readonly hasWitness?: boolean;
+  readonly tokenMs?: number;
+}
+
+/** The messages that a script can drop. BEGUN is the first acknowledgement of an epoch. */
+export type Droppable = "INSTALL" | "ACTIVE" | "BEGUN" | "WEIGHTS" | "TICK";
+
 /** What a service knows beside its lease. */
 interface Service {
   readonly life: Life;
@@ -39,6 +49,8 @@ interface Service {
   } | null;
   /** By epoch: they may come before ACTIVE. */
   readonly inventories: Map<number, Set<number>>;
+  /** The same for the members that have begun the epoch. */
+  readonly begun: Map<number, Set<number>>;
   readonly runs: Set<string>;
   readonly orders: Map<number, () => void>;
   nextOrder: number;
@@ -57,7 +69,11 @@ export class LeaseCluster {
   /** Main threads that hear everything late, while the ticks of their workers are in time. */
   readonly lagMs = new Map<number, number>();
   delayMaxMs = 5;
+  /** Of each tick on its way to each node: that it is lost, that it is up to 400 ms late, and that it is duplicated. */
   lossChance = 0;
+  lateChance = 0;
+  twiceChance = 0;
+  drops: (what: Droppable, from: number, to: number) => boolean = () => false;
   pauseChance = 0;
   pauseMaxMs = 0;
   favourite: Thread["favourite"] = null;
@@ -77,22 +93,24 @@ export class LeaseCluster {
   #weightsVersion = 1;
   #lastSentMs = new Map<string, number>();
 
-  constructor(seed: number, bug: Bug | null, trace: boolean) {
+  constructor(seed: number, bug: Bug | null, trace: boolean, shape: Shape = {}) {
     this.random = new Random(seed);
     this.trace = new Trace(trace);
     this.#bug = bug;
     this.hasMoves = this.random.chance(0.4);
-    const nodes = this.random.pick([2, 3, 3, 3, 4, 5, 5, 7, 9]);
+    const nodes = shape.nodes ?? this.random.pick([2, 3, 3, 3, 4, 5, 5, 7, 9]);
     const votes = Array.from({ length: nodes }, (_, position) => ({
       node: position + 1,
       store: `s${position + 1}`,
       votes: 1,
     }));
-    const tokenMs = this.random.pick([null, ...TOKENS_MS]);
+    const hasWitness = shape.hasWitness ?? this.random.chance(0.4);
+    if (nodes === 2 && hasWitness) this.count("seeds with two nodes and a witness");
+    const tokenMs = shape.tokenMs ?? this.random.pick([null, ...TOKENS_MS]);
     const weights: Weights = {
       version: 1,
       votes,
-      witness: this.random.chance(0.4) ? { id: "w", votes: 1 } : null,
+      witness: hasWitness ? { id: "w", votes: 1 } : null,
       ...(tokenMs === null ? {} : { tokenMs }),
     };
     this.roles = ["address-1", "address-2", "address-3", "process-1", "process-2"];
@@ -114,6 +132,7 @@ export class LeaseCluster {
         promised: 0,
         accepted: 0,
         lastActive: 0,
+        confirmed: 0,
         weights: [weights],
         leftOut: new Map(),
         roles: new Map(this.roles.map((role) => [role, null])),
@@ -177,6 +196,7 @@ export class LeaseCluster {
       settling: null,
       view: null,
       inventories: new Map(),
+      begun: new Map(),
       runs: new Set(),
       orders: new Map(),
       nextOrder: 1,
@@ -244,15 +264,15 @@ export class LeaseCluster {
   // ---- messages -----------------------------------------------------------
 
   isCut(from: number, to: number): boolean {
-    return this.cuts.has(`${from}>${to}`);
+    return this.cuts.size > 0 && this.cuts.has(`${from}>${to}`);
   }
 
   #sendTick(machine: Machine, tick: LeaseTick): void {
     for (const { life } of this.#services.values()) {
-      if (life.self.node === machine.node) continue;
-      for (let copies = this.random.chance(0.05) ? 2 : 1; copies > 0; copies--) {
+      if (life.self.node === machine.node || this.drops("TICK", machine.node, life.self.node)) continue;
+      for (let copies = this.random.chance(this.twiceChance) ? 2 : 1; copies > 0; copies--) {
         if (this.random.chance(this.lossChance)) continue;
-        const late = this.random.chance(0.02) ? 400 : 0;
+        const late = this.random.chance(this.lateChance) ? 400 : 0;
         this.scheduler.after(this.random.next() * (this.delayMaxMs + late), () => {
           if (!this.isCut(machine.node, life.self.node)) life.workerThread.run(life.worker.tick(tick));
         });
@@ -276,13 +296,12 @@ export class LeaseCluster {
   /** The worker says when its next beat is. That changes with the terms, with what is owned, and with each tick. */
   #ticking(machine: Machine, life: Life): { follow(): void; restart(): void } {
     let lastMs = 0;
-    let lateMs = 0;
     let timer = 0;
     const follow = (): void => {
       const own = ++timer;
       const { nowMs } = machine.clock;
       const waitMs = Math.max(1, life.worker.nextBeatAtMs(lastMs, nowMs) - nowMs);
-      this.scheduler.after(machine.clock.realMs(waitMs) + lateMs, () => {
+      this.scheduler.after(machine.clock.realMs(waitMs) + this.random.next(), () => {
         if (machine.life !== life || own !== timer) return;
         restart();
         if (life.workerThread.idle) life.workerThread.run(life.worker.timer());
@@ -290,7 +309,6 @@ export class LeaseCluster {
     };
     const restart = (): void => {
       lastMs = machine.clock.nowMs;
-      lateMs = this.random.next();
       follow();
     };
     restart();
@@ -305,8 +323,14 @@ export class LeaseCluster {
     });
   }
 
-  #toMembers(from: number, members: readonly Member[], program: (service: Service) => LeaseProgram): void {
+  #toMembers(
+    from: number,
+    members: readonly Member[],
+    program: (service: Service) => LeaseProgram,
+    what?: Droppable,
+  ): void {
     for (const member of members) {
+      if (what !== undefined && this.drops(what, from, member.node)) continue;
       const service = this.#services.get(member.node);
       if (service !== undefined && service.life.self.incarnation === member.incarnation)
         this.#send(from, service.life, () => program(service));
@@ -335,11 +359,20 @@ export class LeaseCluster {
               node === proposer.node ||
               (this.random.chance(share) && !this.isCut(node, proposer.node) && !this.isCut(proposer.node, node)),
           );
+    this.#propose(members, withoutSome ? this.random.pick(members) : proposer);
+  }
+
+  /** PROPOSE to those of these nodes that run, by the first of them. */
+  proposeTo(...nodes: readonly number[]): void {
+    const members = nodes.flatMap((node) => this.#services.get(node)?.life.self ?? []);
+    if (members.length > 0) this.#propose(members, members[0]!);
+  }
+
+  #propose(members: readonly Member[], answerTo: Member): void {
     const epoch = Math.max(...this.#disks.map((disk) => disk.promised), ...this.#formations.keys(), 0) + 1;
     const formation: Formation = { epoch, members, states: new Map(), install: null, accepts: new Map(), active: null };
     this.#formations.set(epoch, formation);
     this.count("PROPOSE");
-    const answerTo = withoutSome ? this.random.pick(members) : proposer;
     this.#toMembers(answerTo.node, members, (service) => this.#promise(service, formation, answerTo));
   }
 
@@ -353,6 +386,7 @@ export class LeaseCluster {
       member: { ...life.self, store: `s${life.self.node}` },
       accepted: disk.accepted,
       lastActive: disk.lastActive,
+      confirmed: disk.confirmed,
       weights: disk.weights,
       leftOut: new Map(disk.leftOut),
       roles: disk.roles,
@@ -377,7 +411,12 @@ export class LeaseCluster {
     formation.install = decision.install;
     this.count(decision.install.claim === null ? "INSTALL" : "INSTALL after CLAIM");
     if (decision.install.weights.length > 1) this.count("INSTALL under joint weights");
-    this.#toMembers(proposer.node, formation.members, (service) => this.#install(service, formation, proposer));
+    this.#toMembers(
+      proposer.node,
+      formation.members,
+      (service) => this.#install(service, formation, proposer),
+      "INSTALL",
+    );
   }
 
   *#leaves({ life }: Service): LeaseProgram {
@@ -448,7 +487,7 @@ export class LeaseCluster {
         `${formation.active.weights.version} holds ` +
         `${formation.active.holds.map((hold) => `${hold.node}:${hold.leaseMs}`).join(" ")}`,
     );
-    this.#toMembers(proposer.node, formation.members, (service) => this.#activate(service, formation));
+    this.#toMembers(proposer.node, formation.members, (service) => this.#activate(service, formation), "ACTIVE");
   }
 
   *#activate(service: Service, formation: Formation): LeaseProgram {
@@ -481,12 +520,26 @@ export class LeaseCluster {
       roles: new Map([...active.roles].map(([role, owner]) => [role, { owner, generation: 0 }])),
       acks: new Map(),
     };
+    this.#toMembers(life.self.node, active.members, (other) => this.#begun(other, active, life.self.node), "BEGUN");
+    yield* this.#begun(service, active, life.self.node);
     // INVENTORY: after what it is not to run has ended.
     for (const role of service.runs) if (!isOwner(life, active.roles.get(role) ?? null)) service.runs.delete(role);
     this.#own(service, () =>
       this.#toMembers(life.self.node, active.members, (other) => inventory(other, active.epoch, life.self.node)),
     );
     yield* this.#startLater(this.machines[life.self.node - 1]!, life);
+  }
+
+  /** Rule 7: the view is confirmed when a quorum has begun it. */
+  *#begun(service: Service, active: Active, from: number): LeaseProgram {
+    const { disk, life, view } = service;
+    const nodes = service.begun.get(active.epoch) ?? new Set<number>();
+    service.begun.set(active.epoch, nodes.add(from));
+    if (view?.active !== active || disk.promised !== active.epoch || disk.confirmed === active.epoch) return;
+    const begun = active.members.filter((member) => nodes.has(member.node));
+    if (!isViewQuorum(service.weights, begun, active.members, active.claim)) return;
+    if (this.#bug !== "a confirmation is no echo") yield* life.ledger.viewConfirmed();
+    disk.confirmed = active.epoch;
   }
 
   #mayStandStill(life: Life): void {
@@ -582,7 +635,7 @@ export class LeaseCluster {
     const [old] = service?.weights ?? [];
     if (service === undefined || old === undefined) return;
     if (old.formerTokenMs === undefined && this.random.chance(0.25)) return this.#changeToken(service, old);
-    const { members } = service.view!.active;
+    const { members, claim } = service.view!.active;
     const sole = this.random.chance(0.4) ? this.random.pick(members).node : null;
     const votes = old.votes.map((vote) => ({
       ...vote,
@@ -593,12 +646,21 @@ export class LeaseCluster {
             ? 1
             : this.random.pick([0, 0, 1]),
     }));
-    if (votes.every((vote) => vote.votes === 0)) return;
-    this.#number(service, {
-      ...old,
-      votes,
-      witness: old.witness === null ? null : { id: "w", votes: this.random.pick([0, 1]) },
-    });
+    const voters = votes.filter((vote) => vote.votes > 0).length;
+    const witness = old.witness === null ? null : { id: "w", votes: voters > 1 ? this.random.pick([0, 1]) : 0 };
+    const next = { ...old, votes, witness };
+    // Rule 10. Only a view on a claim could commit votes that leave it without a majority; the others may try.
+    if (voters > 0 && (claim === null || isQuorum([next], members))) this.#number(service, next);
+  }
+
+  /** The first member of a view gives all votes to one node. */
+  giveAllVotes(to: number): void {
+    for (const service of this.#services.values()) {
+      const [old] = service.weights;
+      if (!this.#numbers(service) || !service.view!.active.members.some(({ node }) => node === to)) continue;
+      const votes = old!.votes.map((vote) => ({ ...vote, votes: Number(vote.node === to) }));
+      this.#number(service, { ...old!, votes, witness: old!.witness === null ? null : { id: "w", votes: 0 } });
+    }
   }
 
   /** The token alone: nothing may be interrupted by it. @returns whether anybody could number it */
@@ -655,7 +717,12 @@ export class LeaseCluster {
       "WEIGHTS",
       `${weights.version}: token ${weights.tokenMs ?? "-"} former ${weights.formerTokenMs ?? "-"}`,
     );
-    this.#toMembers(service.life.self.node, active.members, (other) => this.#appendWeights(other, active, weights));
+    this.#toMembers(
+      service.life.self.node,
+      active.members,
+      (other) => this.#appendWeights(other, active, weights),
+      "WEIGHTS",
+    );
   }
 
   *#appendWeights(service: Service, active: Active, weights: Weights): LeaseProgram {
@@ -684,6 +751,7 @@ export class LeaseCluster {
   *#acknowledged(service: Service, active: Active, weights: Weights, from: number): LeaseProgram {
     const { disk, life, view } = service;
     if (view?.active !== active || disk.promised !== active.epoch) return;
+    yield* this.#begun(service, active, from);
     const ackers = view.acks.get(weights.version) ?? new Set<number>();
     view.acks.set(weights.version, ackers.add(from));
     if (service.weights.length < 2 || service.weights[0]!.version !== weights.version) return;
@@ -707,12 +775,15 @@ export class LeaseCluster {
 
   #check(): void {
     for (const role of this.roles) {
-      const serving = this.machines.filter((machine) => machine.serves(role));
-      if (serving.length > 1)
-        throw new TwoServe(
-          `${role} is served by ${serving.map((machine) => machine.node).join(" and ")} at ` +
-            `${this.scheduler.nowMs.toFixed(1)} ms`,
-        );
+      let owner: Machine | null = null;
+      for (const machine of this.machines) {
+        if (!machine.serves(role)) continue;
+        if (owner !== null)
+          throw new TwoServe(
+            `${role} is served by ${owner.node} and ${machine.node} at ${this.scheduler.nowMs.toFixed(1)} ms`,
+          );
+        owner = machine;
+      }
     }
   }
 

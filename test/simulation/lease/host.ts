@@ -2,7 +2,8 @@ import { GateModel } from "../../../src/lease/rules/gate.ts";
 import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
 import { LeaseLedger } from "../../../src/lease/rules/ledger.ts";
 import type { LeaseParameters } from "../../../src/lease/rules/parameters.ts";
-import type { LeaseProgram, LeaseStep, LeaseTerms, LeaseTick } from "../../../src/lease/rules/steps.ts";
+import { OWN } from "../../../src/lease/rules/steps.ts";
+import type { Cell, LeaseProgram, LeaseStep, LeaseTerms, LeaseTick } from "../../../src/lease/rules/steps.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import type { Random } from "../random.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -91,18 +92,17 @@ export class Thread {
   #continue(): void {
     for (;;) {
       if (this.#isDead) return;
-      const [job] = this.#jobs;
+      const job = this.#jobs[0];
       if (job === undefined) {
         this.#isRunning = false;
         return;
       }
-      if (
-        this.#random.chance(
-          this.#asked?.do === this.favourite?.step
-            ? Math.max(this.pauseChance, this.favourite?.chance ?? 0)
-            : this.pauseChance,
-        )
-      ) {
+      const { favourite, pauseChance } = this;
+      const chance =
+        favourite !== null && this.#asked?.do === favourite.step
+          ? Math.max(pauseChance, favourite.chance)
+          : pauseChance;
+      if (chance > 0 && this.#random.chance(chance)) {
         this.pauses++;
         this.pausedUntilMs = Math.max(
           this.pausedUntilMs,
@@ -153,10 +153,11 @@ export class Life {
   readonly mainThread: Thread;
   readonly #machine: Machine;
   readonly #around: Surroundings;
-  readonly #cells = new Map<string, number>();
+  readonly #cells: Record<Cell, number[]> = { lastEcho: [], excludedAt: [], terms: [], mainAlive: [], permit: [] };
   readonly #bug: Bug | null;
   #workerTerms = 0;
   #postedAtMs = 0;
+  #firstOfEpoch: LeaseTerms | null = null;
   /** For the bug of that name: what is stored a round after it was sent, and what was sent in this round. */
   readonly #late: LeaseStep[] = [];
   readonly #stored: LeaseStep[] = [];
@@ -177,7 +178,7 @@ export class Life {
     this.ledger = new LeaseLedger(this.self, parameters, machine.clock.nowMs);
     this.workerThread = new Thread(machine.scheduler, random, (step) => this.#perform(step));
     this.mainThread = new Thread(machine.scheduler, random, (step) => this.#perform(step));
-    this.#cells.set("mainAlive 0", machine.clock.nowMs);
+    this.#cells.mainAlive[OWN] = machine.clock.nowMs;
     this.workerThread.run(this.worker.begin());
   }
 
@@ -189,10 +190,10 @@ export class Life {
       case "load":
         if (this.#bug === "echo after ACCEPT" && step.cell === "excludedAt") return 0;
         if (this.#bug === "echo under old terms" && step.cell === "terms") return this.#workerTerms;
-        return this.#cells.get(`${step.cell} ${step.node}`) ?? 0;
+        return this.#cells[step.cell][step.node] ?? 0;
       case "store":
         if (this.#bug === "lastEcho stored after sending" && step.cell === "lastEcho") this.#stored.push(step);
-        else this.#cells.set(`${step.cell} ${step.node}`, step.value);
+        else this.#cells[step.cell][step.node] = step.value;
         return 0;
       case "arm":
         gate.arm(step.slot, step.timeoutMs, clock.exactMs);
@@ -203,7 +204,7 @@ export class Life {
       case "sendTick":
         this.#around.sendTick(step.tick);
         for (const late of this.#late.splice(0))
-          if (late.do === "store") this.#cells.set(`${late.cell} ${late.node}`, late.value);
+          if (late.do === "store") this.#cells[late.cell][late.node] = late.value;
         this.#late.push(...this.#stored.splice(0));
         return 0;
       case "point":
@@ -245,6 +246,10 @@ export class Life {
 
   #seen(terms: LeaseTerms): LeaseTerms {
     const [newest] = terms.weights;
+    if (this.#bug === "a claim outlives its weights") {
+      if (terms.epoch !== this.#firstOfEpoch?.epoch) this.#firstOfEpoch = terms;
+      return { ...terms, claim: this.#firstOfEpoch.claim };
+    }
     if (this.#bug === "evidence under the new W only") return { ...terms, weights: terms.weights.slice(0, 1) };
     if (this.#bug === "the holder uses a longer L when it appends" && newest?.tokenMs !== undefined)
       return { ...terms, weights: terms.weights.map((one) => ({ ...one, tokenMs: newest.tokenMs! })) };

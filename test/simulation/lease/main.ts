@@ -8,5 +8,7 @@ playByCommand<Bug>({
   sentence: "Plays the lease of whole clusters under seeded faults: never may two nodes serve one role.",
   file: "test/simulation/lease/main.ts",
   bugs: BUGS,
-  run: runLeaseSeed,
+  shapes: ["two-nodes-and-witness"],
+  run: (seed, bug, isTraced, shape) =>
+    runLeaseSeed(seed, bug, isTraced, shape === undefined ? {} : { nodes: 2, hasWitness: true }),
 });

@@ -1,5 +1,6 @@
 import type { Bug } from "./bugs.ts";
 import { LeaseCluster, PARAMETERS, TwoServe } from "./cluster.ts";
+import type { Droppable, Shape } from "./cluster.ts";
 
 export interface LeaseResult {
   readonly seed: number;
@@ -13,9 +14,12 @@ const FAULTS_MS = 8_000;
 const RECOVERY_MS = 15_000;
 const WATCHED_MS = 4_000;
 
-/** Plays one seed: faults for a while, then peace, in which every gate must stay open. */
-export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false): LeaseResult {
-  const cluster = new LeaseCluster(seed, bug, trace);
+/**
+ * Plays one seed: faults for a while, then a network that loses nothing, on which every gate must stay open.
+ * `gates.test.ts` checks how often gates close on one that does.
+ */
+export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false, shape: Shape = {}): LeaseResult {
+  const cluster = new LeaseCluster(seed, bug, trace, shape);
   let error: string | null = null;
   try {
     disturb(cluster, seed);
@@ -43,6 +47,8 @@ function disturb(cluster: LeaseCluster, seed: number): void {
   const pace = random.pick([150, 400, 1_200]);
   cluster.delayMaxMs = random.pick([2, 10, 60]);
   cluster.lossChance = random.pick([0, 0.05, 0.3]);
+  cluster.lateChance = 0.02;
+  cluster.twiceChance = 0.05;
   cluster.pauseChance = random.pick([0, 0.002, 0.02]);
   cluster.pauseMaxMs = random.pick([20, 300, 1_000]);
   cluster.postLagChance = random.pick([0, 0.1, 0.5]);
@@ -104,9 +110,10 @@ function disturb(cluster: LeaseCluster, seed: number): void {
  */
 function episode(cluster: LeaseCluster): void {
   const { random, scheduler, machines, lagMs } = cluster;
-  if (scheduler.nowMs >= FAULTS_MS - 1_000) return lagMs.clear();
-  cluster.count("episode");
   lagMs.clear();
+  cluster.drops = () => false;
+  if (scheduler.nowMs >= FAULTS_MS - 1_000) return;
+  cluster.count("episode");
   let atMs = 0;
   const then = (delayMs: number, action: () => void): void => {
     atMs += delayMs;
@@ -131,6 +138,7 @@ function episode(cluster: LeaseCluster): void {
     for (const { node } of machines) if (random.chance(lagging)) lagMs.set(node, random.integer(50, 1_000));
     if (random.chance(0.3)) random.pick(machines).clock.rate = random.pick([0.9, 1.1]);
   });
+  if (random.chance(0.2)) return interruptedJoin(cluster, then);
   if (random.chance(0.25)) return changedToken(cluster, then);
   for (let time = random.integer(0, 1); time > 0; time--) then(random.integer(0, 100), () => cluster.changeWeights());
   for (let time = random.integer(1, 2); time > 0; time--)
@@ -169,6 +177,37 @@ function changedToken(cluster: LeaseCluster, then: (delayMs: number, action: () 
   then(watchMs, () => episode(cluster));
 }
 
+/**
+ * Half of the nodes continue, on a claim if there is a witness. The others return, but some nodes miss a step of the
+ * formations that follow. Then the half that returned tries to continue alone.
+ */
+function interruptedJoin(cluster: LeaseCluster, then: (delayMs: number, action: () => void) => void): void {
+  const { random, machines } = cluster;
+  const nodes = random.shuffle(machines.map((machine) => machine.node));
+  const returning = nodes.splice(0, Math.floor(nodes.length / 2));
+  const missed = random.pick<Droppable>(["INSTALL", "ACTIVE", "ACTIVE", "BEGUN"]);
+  const missing = random.chance(0.7) ? nodes : [random.pick(machines).node];
+  const slow = random.pick(nodes);
+  then(0, () => {
+    cluster.count("episode of an interrupted join");
+    cluster.lagMs.clear();
+    for (const node of returning) cluster.kill(machines[node - 1]!, true);
+    cluster.proposeTo(...nodes);
+  });
+  then(random.integer(100, 600), () => {
+    for (const machine of machines) cluster.start(machine);
+    if (random.chance(0.7)) cluster.drops = (what, _from, to) => what === missed && missing.includes(to);
+    else cluster.lagMs.set(slow, random.integer(100, 500));
+  });
+  then(0, () => cluster.proposeTo(...returning, ...nodes));
+  if (random.chance(0.4)) {
+    then(40, () => cluster.giveAllVotes(returning[0]!));
+    then(40, () => cluster.proposeTo(...returning, ...nodes));
+  }
+  then(random.integer(40, 1_500), () => cluster.proposeTo(...returning));
+  then(random.integer(500, 1_200), () => episode(cluster));
+}
+
 /** A node, or a direction, or a half of all, for a while. */
 function cut(cluster: LeaseCluster): void {
   const { random, machines, cuts } = cluster;
@@ -197,6 +236,8 @@ function freeze(cluster: LeaseCluster): void {
 
 function calm(cluster: LeaseCluster): void {
   cluster.delayMaxMs = 4;
+  cluster.lateChance = 0;
+  cluster.drops = () => false;
   cluster.lossChance = 0;
   cluster.pauseChance = 0;
   cluster.favourite = null;

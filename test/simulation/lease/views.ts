@@ -2,6 +2,8 @@ import type { LeaseMember } from "../../../src/lease/rules/steps.ts";
 import { longestHolds } from "../../../src/log/holds.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import type { Hold, Voter, Weights } from "../../../src/model/votes.ts";
+import { judgeClaim } from "../../../src/quorum/claims.ts";
+import type { ClaimRecord } from "../../../src/quorum/claims.ts";
 import { isQuorum, isQuorumWithWitness, isViewQuorum } from "../../../src/quorum/weights.ts";
 import type { Bug } from "./bugs.ts";
 
@@ -15,6 +17,7 @@ export interface Disk {
   promised: number;
   accepted: number;
   lastActive: number;
+  confirmed: number;
   /** In force in its log, the newest first. */
   weights: readonly Weights[];
   /** Lives that an accepted INSTALL left out: they may not return. */
@@ -28,6 +31,7 @@ export interface State {
   readonly member: LeaseMember;
   readonly accepted: number;
   readonly lastActive: number;
+  readonly confirmed: number;
   readonly weights: readonly Weights[];
   readonly leftOut: ReadonlyMap<NodeId, number>;
   readonly roles: ReadonlyMap<string, Member | null>;
@@ -61,22 +65,23 @@ export interface Active {
 
 export const WITNESS = "w";
 
+/** A chain of records that is judged by the real rule. */
 export class Witness {
-  readonly #claims: { readonly epoch: number; readonly voters: readonly Voter[] }[] = [];
+  readonly #records: ClaimRecord[] = [];
 
-  /**
-   * The chain: who stood behind the newest claim and accepted it, or a best log of later; or it came to nothing, and
-   * the one before is judged.
-   */
-  claim(epoch: number, voters: readonly Voter[], states: readonly State[]): boolean {
-    if (this.#claims.some((claim) => claim.epoch >= epoch)) return false;
-    const best = Math.max(...states.map((state) => state.accepted));
-    for (const claim of [...this.#claims].reverse()) {
-      const behind = states.filter((state) => claim.voters.some((voter) => voter.node === state.member.node));
-      if (best > claim.epoch || behind.some((state) => state.accepted >= claim.epoch)) break;
-      if (behind.length === 0) return false;
-    }
-    this.#claims.push({ epoch, voters });
+  claim(epoch: number, voters: readonly LeaseMember[], states: readonly State[], bug: Bug | null): boolean {
+    const known = states
+      .filter(({ member }) => voters.includes(member))
+      .map((state) => {
+        if (bug === "an accepted view ends a claim") return state.accepted;
+        return bug === "an active view ends a claim" ? state.lastActive : state.confirmed;
+      });
+    const claim = { epoch, lineage: 0, claimant: voters[0]!, voters };
+    const first: ClaimRecord = { ...claim, position: 0, epoch: 0, voters: [] };
+    const bestAccepted = Math.max(...states.map((state) => state.accepted));
+    const request = { ...claim, bestAccepted, confirmed: Math.max(...known) };
+    if (judgeClaim([first, ...this.#records], request).kind !== "allowed") return false;
+    this.#records.push({ ...claim, position: this.#records.length + 1 });
     return true;
   }
 }
@@ -112,7 +117,7 @@ export function decide(formation: Formation, nodes: readonly NodeId[], witness: 
   if (
     voters.length > 0 &&
     isQuorumWithWitness(weights, members, WITNESS) &&
-    witness.claim(formation.epoch, voters, states)
+    witness.claim(formation.epoch, voters, states, bug)
   )
     return { kind: "install", install: { ...install, claim: voters } };
   return { kind: "wait" };

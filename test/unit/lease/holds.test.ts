@@ -34,10 +34,8 @@ test("never set = process start", () => {
 test("an echo begins the hold again; ACCEPT sets excluded[h] first and reads lastEcho[h] after", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
+  bench.nowMs += 274;
   bench.run(bench.worker.tick(tick(2, 7)));
-  bench.nowMs += 200;
-  bench.round();
   bench.nowMs += 50;
   bench.steps.length = 0;
   const [two, three] = bench.run(bench.ledger.accept(install(6, [2, 3])));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TickPace } from "../../../src/lease/rules/pace.ts";
-import { Bench, PARAMETERS, terms, tick } from "./support.ts";
+import { Bench, PARAMETERS, members, terms, tick } from "./support.ts";
 
 const { tickMs, leaseMs } = PARAMETERS;
 
@@ -55,7 +55,7 @@ test("who owns nothing leaves out the beat between two ticks, until it has somet
     bench.under(terms());
     for (let number = 1; number <= 8; number++) {
       bench.round(2 * beatMs);
-      bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, number - 1]] })));
+      bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, number]] })));
     }
     return bench;
   };
@@ -82,7 +82,7 @@ test("an answer is given at once, but not sooner than a P after the last message
 test("a peer's tick is answered with the same number again and newer echoes, which nobody answers", () => {
   const bench = new Bench();
   bench.under(terms());
-  const own = bench.round();
+  const own = bench.sent.at(-1)!;
   bench.nowMs += tickMs;
   bench.steps.length = 0;
   bench.run(bench.worker.tick(tick(2, 7, { heard: [[1, 1]] })));
@@ -99,15 +99,24 @@ test("a peer's tick is answered with the same number again and newer echoes, whi
   assert.equal(bench.sent.length, count, "it was not new");
 });
 
-test("under new terms the answer is a tick of its own: an older number is nobody's evidence", () => {
+test("new terms begin with a round at once, and the first tick of a peer under them is answered at once", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   bench.under(terms({ number: 2, epoch: 6 }));
-  bench.nowMs += tickMs;
+  assert.deepEqual(bench.sent.at(-1), tick(1, 2, { epoch: 6 }));
   bench.run(bench.worker.tick(tick(2, 1, { epoch: 6, heard: [[1, 1]] })));
-  assert.equal(bench.isOpen, false);
-  assert.deepEqual([bench.sent.at(-1)!.number, bench.sent.at(-1)!.epoch], [2, 6]);
+  assert.equal(bench.isOpen, false, "a number from before these terms is no evidence");
+  assert.deepEqual(bench.sent.at(-1), tick(1, 2, { epoch: 6, heard: [[2, 1]] }));
+  bench.run(bench.worker.tick(tick(2, 2, { epoch: 6 })));
+  assert.equal(bench.sent.length, 3, "the second one waits for the next message");
+});
+
+test("the answers at once are limited in a large cluster", () => {
+  const nodes = Array.from({ length: 64 }, (_, position) => position + 1);
+  const bench = new Bench();
+  bench.under(terms({ members: members(...nodes) }));
+  for (const node of nodes) bench.run(bench.worker.tick(tick(node, 1)));
+  assert.equal(bench.sent.length, 1 + 8);
 });
 
 test("two that own nothing and tick out of turn find together, whatever lies between their ticks", () => {

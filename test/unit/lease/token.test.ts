@@ -17,11 +17,9 @@ function changed(version: number, tokenMs: number, formerTokenMs?: number): Weig
 /** The lengths of the slots armed under these weights, and of the permits that come of them. */
 function acts(inForce: readonly Weights[]): readonly [leaseMs: number, permitMs: number, tickMs: number] {
   const bench = new Bench();
-  bench.under(terms({ weights: inForce }));
+  bench.cells.set("terms 0", 1);
   let leaseMs = 0;
-  bench.nowMs += 50;
-  bench.run(bench.ledger.alive());
-  bench.run(bench.worker.timer(), (step) => {
+  bench.run(bench.worker.changeTerms(terms({ weights: inForce })), (step) => {
     if (step.do === "arm") leaseMs = step.timeoutMs;
   });
   const armedAtMs = bench.nowMs;
@@ -50,7 +48,6 @@ test("a permit is never shorter than the lease, and lasts as long as it was when
   const bench = new Bench();
   const joint = terms({ weights: [changed(2, 60_000, 200), W] });
   bench.under(joint);
-  bench.round();
   const armedAtMs = bench.nowMs;
   bench.run(bench.worker.changeTerms({ ...joint, weights: joint.weights.slice(0, 1) }));
   bench.run(bench.worker.tick(tick(2, 1, { weights: 2, heard: [[1, 1]] })));
@@ -60,7 +57,6 @@ test("a permit is never shorter than the lease, and lasts as long as it was when
 test("the slots of the former length run out by themselves", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
   bench.under(terms({ number: 2, weights: [changed(2, 100, 200), W] }));
   assert.ok(bench.isOpen);

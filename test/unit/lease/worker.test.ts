@@ -11,7 +11,6 @@ test(
   () => {
     const bench = new Bench();
     bench.under(terms());
-    bench.round();
     bench.run(bench.worker.tick(tick(3, 41)));
     bench.run(bench.worker.tick(tick(2, 17)));
     const sent = bench.round();
@@ -26,7 +25,7 @@ test(
       ],
     });
     const order = bench.steps.filter((step) => step.startsWith("arm") || step === "sendTick");
-    assert.deepEqual(order, ["arm 1", "sendTick", "arm 2", "sendTick"]);
+    assert.deepEqual(order, ["arm 1", "sendTick", "sendTick", "sendTick", "arm 2", "sendTick"], "with two answers");
     for (let k = 3; k <= 17; k++) {
       bench.round();
       assert.ok(bench.steps.includes(`arm ${k % 8}`));
@@ -46,7 +45,6 @@ test("no terms, no tick and no slot", () => {
 test("3. evidence is a quorum of those that echoed at least k, 4. and only then the gate points at the slot", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   assert.equal(bench.isOpen, false, "an armed slot that was never confirmed stays closed");
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[3, 9]] })));
   assert.equal(bench.isOpen, false, "an echo of somebody else's tick");
@@ -72,7 +70,6 @@ test("evidence needs the same lease epoch, the same W number and a listed life",
   for (const [name, overrides, opens] of table) {
     const bench = new Bench();
     bench.under(terms());
-    bench.round();
     bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]], ...overrides })));
     assert.equal(bench.isOpen, opens, name);
     assert.equal(bench.round(2 * PARAMETERS.tickMs).heard.length, opens ? 1 : 0, `${name}: echoed`);
@@ -120,7 +117,6 @@ test("quorum(D): votes, joint weights and claims", () => {
   for (const [name, overrides, echoing, opens] of table) {
     const bench = new Bench();
     bench.under(terms(overrides));
-    bench.round();
     for (const node of echoing) bench.run(bench.worker.tick(tick(node, 1, { heard: [[1, 1]] })));
     assert.equal(bench.isOpen, opens, `${name}: ${echoing.join(" ")}`);
   }
@@ -130,7 +126,6 @@ test("while WEIGHTS is not known committed both count; when it is, the new ones 
   const bench = new Bench();
   const joint = terms({ weights: [weights(2, [1, 0, 0]), weights(1, [1, 1, 1])] });
   bench.under(joint);
-  bench.round();
   assert.equal(bench.isOpen, false);
   bench.under({ ...joint, weights: joint.weights.slice(0, 1) });
   assert.equal(bench.isOpen, true);
@@ -139,7 +134,6 @@ test("while WEIGHTS is not known committed both count; when it is, the new ones 
 test("nothing else opens the gate: a confirmation that comes after the slot ran out opens nothing", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   bench.nowMs += PARAMETERS.leaseMs;
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
   assert.equal(bench.isOpen, false);
@@ -148,7 +142,6 @@ test("nothing else opens the gate: a confirmation that comes after the slot ran 
 test("the gate closes L after the newest confirmed slot was armed, whatever the worker does", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
   bench.nowMs += PARAMETERS.leaseMs - 1;
   assert.equal(bench.isOpen, true);
@@ -162,7 +155,6 @@ test(
   () => {
     const bench = new Bench();
     bench.under(terms());
-    bench.round(1);
     bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
     assert.equal(bench.isOpen, true);
     bench.round(2 * PARAMETERS.tickMs);
@@ -182,7 +174,6 @@ test(
 test("evidence of a tick under other terms is none under these", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   bench.under(terms({ number: 2, epoch: 6 }));
   bench.run(bench.worker.tick(tick(2, 1, { epoch: 6, heard: [[1, 1]] })));
   assert.equal(bench.isOpen, false);
@@ -194,7 +185,6 @@ test("evidence of a tick under other terms is none under these", () => {
 test("an open gate survives new terms until its slot runs out", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
   bench.under(terms({ number: 2, epoch: 6 }));
   assert.equal(bench.isOpen, true);
@@ -203,7 +193,7 @@ test("an open gate survives new terms until its slot runs out", () => {
 test("echo rule: lastEcho is stored before sending and before the check, and only when k is new", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
+  bench.run(bench.worker.tick(tick(2, 6)));
   bench.run(bench.worker.tick(tick(2, 7)));
   bench.steps.length = 0;
   bench.round();
@@ -231,15 +221,14 @@ test("m echoes h only while it has accepted no INSTALL that excludes h", () => {
   for (let at = 0; at < 20; at++) {
     const other = new Bench();
     other.under(terms());
-    other.run(other.worker.tick(tick(2, 7)));
     let position = 0;
     let leaseMs: number | null = null;
-    other.run(other.worker.timer(), () => {
+    other.run(other.worker.tick(tick(2, 7)), () => {
       if (position++ === at) leaseMs = other.run(other.ledger.accept(install(6, [2])))[0]!.leaseMs;
       other.nowMs += 10;
     });
     if (leaseMs === null) continue;
-    const echoed = other.sent[0]!.heard.length > 0;
+    const echoed = other.sent.at(-1)!.heard.length > 0;
     const echoedAtMs = other.cells.get("lastEcho 2");
     if (echoed)
       assert.ok(
@@ -273,7 +262,6 @@ test("the owned set is untimed, passes what the gate passes, and is answered for
   assert.deepEqual(bench.answers, [4]);
   assert.equal(bench.gate.passes("10.0.0.7", bench.nowMs), false);
   bench.under(terms({ weights: [weights(1, [1])] }));
-  bench.round();
   assert.equal(bench.gate.passes("10.0.0.7", bench.nowMs), true);
   assert.equal(bench.gate.passes("10.0.0.8", bench.nowMs), false);
   bench.run(bench.worker.changeOwned([], 5));
@@ -283,7 +271,6 @@ test("the owned set is untimed, passes what the gate passes, and is answered for
 test("a main loop that stands still for 3 s: the worker closes the gate and exits", () => {
   const bench = new Bench();
   bench.under(terms({ weights: [weights(1, [1])] }));
-  bench.round();
   assert.equal(bench.isOpen, true);
   bench.nowMs += 3_000;
   bench.run(bench.worker.timer());
@@ -300,7 +287,6 @@ test("a main loop that stands still for 3 s: the worker closes the gate and exit
 test("a worker that only answers the ticks of others notices a main loop that stands still, too", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   const sent = bench.sent.length;
   bench.nowMs += 3_001;
   bench.run(bench.worker.tick(tick(2, 1)));
@@ -310,7 +296,6 @@ test("a worker that only answers the ticks of others notices a main loop that st
 test("process only: a permit counts from before the tick was armed, and the same evidence gives it", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   const armedAtMs = bench.nowMs;
   bench.nowMs += 100;
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
@@ -320,7 +305,6 @@ test("process only: a permit counts from before the tick was armed, and the same
 test("a permit outlives the slots: evidence that is too old for the gate still gives one", () => {
   const bench = new Bench();
   bench.under(terms());
-  bench.round();
   const armedAtMs = bench.nowMs;
   for (let round = 0; round < 20; round++) bench.round();
   bench.run(bench.worker.tick(tick(2, 1, { heard: [[1, 1]] })));
@@ -340,8 +324,8 @@ test("a new life begins closed and owns nothing", () => {
 
 test("a node vouches for its own tick by the rule for all echoes", () => {
   const bench = new Bench();
-  bench.under(terms({ weights: [weights(1, [1])] }));
   bench.cells.set("terms 0", 2);
+  bench.run(bench.worker.changeTerms(terms({ weights: [weights(1, [1])] })));
   bench.round();
   assert.equal(bench.isOpen, false, "its main thread stands under new terms, and may have acknowledged them");
 });

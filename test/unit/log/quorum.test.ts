@@ -1,12 +1,58 @@
 import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
+import type { LogMessage } from "../../../src/log/types.ts";
 import type { ViewInput } from "../../../src/model/inputs.ts";
+import { judgeClaim } from "../../../src/quorum/claims.ts";
 import { LogCluster } from "./support.ts";
 
 function viewOf(cluster: LogCluster, id: number): ViewInput {
   const entry = cluster.at(id).applied.findLast((one) => one.index === 0)!;
   return JSON.parse(entry.body.type === "input" ? entry.body.payload : "") as ViewInput;
 }
+
+describe("CLAIM after a join: two nodes and a witness", () => {
+  /** Node 2 is in a view on its claim, and node 1 joins. Node 2 gets no message of the kind `missed`. */
+  function join(missed: LogMessage["kind"] | null): { cluster: LogCluster; claimed: number } {
+    const cluster = new LogCluster(2, { id: "w", votes: 1 });
+    cluster.members(2);
+    cluster.settle();
+    const claimed = cluster.at(2).claims[0]!.epoch;
+    cluster.at(2).step({ kind: "claimed", epoch: claimed, outcome: { kind: "won" } });
+    cluster.settle();
+    cluster.losesMessage = (to, message) => to === 2 && message.kind === missed;
+    cluster.members(1, 2);
+    cluster.settle();
+    return { cluster, claimed };
+  }
+
+  function judgeNodeOne({ cluster, claimed }: ReturnType<typeof join>): string {
+    cluster.cut = new Set([1]);
+    cluster.members(1);
+    cluster.settle();
+    const first = { position: 0, epoch: 0, lineage: 0, claimant: cluster.at(2).self, voters: [] };
+    const records = [first, { ...first, position: 1, epoch: claimed, voters: [{ node: 2, store: "s2" }] }];
+    const { request } = cluster.at(1).claims.at(-1)!;
+    assert.ok(request.bestAccepted > claimed, "node 1 has accepted the view of both");
+    return judgeClaim(records, request).kind;
+  }
+
+  test("node 1 is refused if node 2 missed the INSTALL", () => {
+    assert.equal(judgeNodeOne(join("install")), "partitionInTime");
+  });
+
+  test("node 1 is refused if node 2 missed ACTIVE", () => {
+    const joined = join("entries");
+    assert.deepEqual([joined.cluster.phase(1), joined.cluster.phase(2)], ["active", "forming"]);
+    assert.equal(judgeNodeOne(joined), "partitionInTime");
+  });
+
+  test("node 1 may claim once node 2 has begun the view, also after a restart", () => {
+    assert.equal(judgeNodeOne(join(null)), "allowed");
+    const joined = join(null);
+    joined.cluster.at(1).restart();
+    assert.equal(judgeNodeOne(joined), "allowed");
+  });
+});
 
 describe("CLAIM: four nodes and a witness", () => {
   let cluster: LogCluster;

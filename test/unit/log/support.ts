@@ -23,6 +23,7 @@ export class LogNode {
     acceptedMembers: readonly Member[];
     committed: number;
     lastActive: number;
+    confirmed: number;
     lineage: Lineage;
     entries: LogEntry[];
   } = {
@@ -31,6 +32,7 @@ export class LogNode {
     acceptedMembers: [],
     committed: 0,
     lastActive: 0,
+    confirmed: 0,
     lineage: { number: 0, from: null },
     entries: [],
   };
@@ -120,6 +122,7 @@ export class LogNode {
       }
       if (effect.kind === "leave") this.left.push(effect.cause);
       if (effect.kind === "activate") this.#disk.lastActive = effect.install.epoch;
+      if (effect.kind === "confirmed") this.#disk.confirmed = effect.epoch;
       if (effect.kind === "committed") this.#disk.committed = effect.sequence;
       if (effect.kind === "claim") this.claims.push(effect);
       if (effect.kind === "permit") this.permits.push(effect.untilMs);
@@ -165,6 +168,8 @@ export class LogCluster {
   /** Nodes whose fetches get no answer for the time being. */
   readonly slow = new Set<number>();
 
+  /** Which messages of the group a node misses. */
+  losesMessage: (to: number, message: LogMessage) => boolean = () => false;
   /** Whether datagrams arrive. */
   passesDatagrams = true;
   /** Which of them are lost all the same. */
@@ -215,6 +220,7 @@ export class LogCluster {
       const deliveries = this.nodes.flatMap((node) => node.take().map((message) => ({ from: node.self, message })));
       for (const { from, message } of deliveries) {
         for (const node of this.nodes) {
+          if (this.losesMessage(node.self.node, message)) continue;
           if (
             node.self.node === from.node ||
             (!this.at(from.node).lost && this.cut.has(node.self.node) === this.cut.has(from.node))

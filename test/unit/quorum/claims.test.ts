@@ -13,7 +13,7 @@ function record(position: number, epoch: number, nodes: readonly number[], linea
   return { position, epoch, lineage, claimant: { node: nodes[0] ?? 1, incarnation: 1 }, voters: nodes.map(voter) };
 }
 
-/** A set that asks: node -> the epoch its log was accepted in. */
+/** A set that asks: node -> the epoch its log was accepted in, which it knows to be confirmed. */
 function request(epoch: number, logs: Readonly<Record<number, number>>, lineage = 0): ClaimRequest {
   const accepted = Object.entries(logs).map(([node, at]) => ({ voter: voter(Number(node)), epoch: at }));
   return {
@@ -22,7 +22,7 @@ function request(epoch: number, logs: Readonly<Record<number, number>>, lineage 
     claimant: { node: accepted[0]!.voter.node, incarnation: 5 },
     voters: accepted.map((one) => one.voter),
     bestAccepted: Math.max(...accepted.map((one) => one.epoch)),
-    accepted,
+    confirmed: Math.max(...accepted.map((one) => one.epoch)),
   };
 }
 
@@ -56,6 +56,19 @@ describe("who may claim", () => {
       "C stood behind the newest claim, but not behind the one that counts",
     );
     assert.equal(judgeClaim(claims, request(9, { 2: 6, 4: 3 })).kind, "allowed");
+  });
+
+  test("a view that was accepted and not confirmed does not end the claim before it", () => {
+    const joining = { ...request(9, { 1: 7 }), confirmed: 3 };
+    assert.equal(judgeClaim([FIRST, record(1, 6, [2])], joining).kind, "partitionInTime");
+    assert.equal(judgeClaim([FIRST, record(1, 6, [1])], joining).kind, "allowed", "its own claim");
+    assert.equal(judgeClaim([FIRST], { ...joining, confirmed: 0 }).kind, "allowed", "there was no claim");
+  });
+
+  test("nor does a claim that was accepted and not confirmed", () => {
+    const claims = [FIRST, record(1, 6, [1, 2]), record(2, 8, [2, 3])];
+    assert.equal(judgeClaim(claims, { ...request(9, { 3: 8, 4: 3 }), confirmed: 3 }).kind, "partitionInTime");
+    assert.equal(judgeClaim(claims, request(9, { 3: 8, 4: 3 })).kind, "allowed");
   });
 
   test("a copy that took the place of one that stood behind the claim does not count for it", () => {

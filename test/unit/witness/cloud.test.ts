@@ -382,7 +382,7 @@ function request(node: number, epoch: number): ClaimRequest {
     claimant: { node, incarnation: node },
     voters: [voter],
     bestAccepted: epoch - 1,
-    accepted: [{ voter, epoch: epoch - 1 }],
+    confirmed: epoch - 1,
   };
 }
 

@@ -1,0 +1,44 @@
+import type { Bug } from "./bugs.ts";
+import { LeaseCluster } from "./cluster.ts";
+import type { Shape } from "./cluster.ts";
+
+/** A simulated cluster without random faults. Only what a test does to it happens. */
+export class Script extends LeaseCluster {
+  /** Starts with all nodes in one view and all roles served. The seed draws clocks, latencies and owners. */
+  constructor(seed: number, shape: Shape, bug: Bug | null = null) {
+    super(seed, bug, false, shape);
+    this.delayMaxMs = 4;
+    this.form(...this.machines.map((machine) => machine.node));
+    this.wait(1_000);
+  }
+
+  wait(ms: number): void {
+    this.scheduler.runUntil(this.scheduler.nowMs + ms);
+  }
+
+  /** These nodes try to form a view, and have the time for it. */
+  form(...nodes: readonly number[]): void {
+    this.proposeTo(...nodes);
+    this.wait(40);
+  }
+
+  /** The machines lose power. */
+  switchOff(...nodes: readonly number[]): void {
+    for (const node of nodes) this.kill(this.machines[node - 1]!, false);
+  }
+
+  switchOn(...nodes: readonly number[]): void {
+    for (const node of nodes) this.start(this.machines[node - 1]!);
+  }
+
+  /** No message passes between these nodes and the others any more. */
+  isolate(...nodes: readonly number[]): void {
+    for (const { node: other } of this.machines)
+      if (!nodes.includes(other)) for (const node of nodes) this.cuts.add(`${node}>${other}`).add(`${other}>${node}`);
+  }
+
+  /** The nodes that serve a role now, in ascending order. */
+  get owners(): number[] {
+    return this.machines.filter((machine) => this.roles.some((role) => machine.serves(role))).map(({ node }) => node);
+  }
+}
