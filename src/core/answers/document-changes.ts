@@ -16,7 +16,7 @@ import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
+import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
 import {
   changedProperties,
   changing,
@@ -77,7 +77,7 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
       ...pairsOf(is.users, wanted.users).flatMap(ofUser),
       ...pairsOf(is.alerts, wanted.alerts).flatMap((alert) => ofAlert(state, alert)),
       ...roles.flatMap(running),
-      ...(deletes ? others.map(({ command }) => command) : []),
+      ...(deletes ? [...detachingDeleted(is, wanted), ...others.map(({ command }) => command)] : []),
     ],
     others: others.map(({ words }) => words),
   };

@@ -36,3 +36,23 @@ export function startOrderOfOrder({ name, is, wanted }: Pair<OrderDocument>): Co
   const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
   return startsAfter === undefined ? [] : [{ verb: "groupset.set", set: name, startsAfter }];
 }
+
+/** An order cannot be deleted while anything starts after it, not even a role or an order that is deleted too. */
+export function detachingDeleted(is: ClusterDocument, wanted: ClusterDocument): Command[] {
+  const deleted = (section: "roles" | "orders") => {
+    const kept = Object.keys(wanted[section] ?? is[section] ?? {}).map(foldName);
+    return Object.entries<Pick<OrderDocument, "startsAfter">>(is[section] ?? {}).filter(
+      ([name]) => !kept.includes(foldName(name)),
+    );
+  };
+  const orders = new Set(deleted("orders").map(([name]) => foldName(name)));
+  return (["roles", "orders"] as const).flatMap((section) =>
+    deleted(section).flatMap(([name, { startsAfter: before = [] }]): Command[] => {
+      const startsAfter = before.filter((provider) => !orders.has(foldName(provider)));
+      if (startsAfter.length === before.length) return [];
+      return section === "roles"
+        ? [{ verb: "group.set", group: name, startsAfter }]
+        : [{ verb: "groupset.set", set: name, startsAfter }];
+    }),
+  );
+}

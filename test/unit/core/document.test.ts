@@ -72,6 +72,16 @@ test("roles change places between orders, also from one that is deleted", () => 
   assert.deepEqual(describeDocument(driver.state).orders, orders);
 });
 
+test("an order is deleted together with the roles and orders that start after it", () => {
+  const driver = Driver.started(1);
+  driver.role("store");
+  for (const name of ["base", "later"]) driver.do({ verb: "groupset.create", name, groups: [] });
+  driver.do({ verb: "group.set", group: "store", startsAfter: ["base"] });
+  driver.do({ verb: "groupset.set", set: "later", startsAfter: ["base"] });
+  assert.deepEqual(apply(driver, { ...describeDocument(driver.state), roles: {}, orders: {} }, true), []);
+  assert.equal(describeDocument(driver.state).orders, undefined);
+});
+
 test("what a document does not have stays: a file with one role takes no witness and no settings away", () => {
   const driver = Driver.started(3);
   driver.role("web");
