@@ -564,6 +564,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
       const made = muster(
         "up",
         "--no-cluster",
+        "--no-systemd",
         "--nodes",
         "2",
         "--networks",
