@@ -41,7 +41,10 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   metrics: null,
   console: { files: ["pages"], needs: ["chromium"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },
-  "end to end": { files: ["commands", "database", "failures"], needs: [] },
+  "end to end": {
+    files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "secrets"],
+    needs: [],
+  },
   lab: { files: ["bad-moments", "checkers", "network-faults", "node-faults"], needs: MACHINES },
 };
 

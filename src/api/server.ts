@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { consolePages } from "../browser/console-pages.ts";
 import type { ConsoleFiles } from "../browser/console-pages.ts";
 import { ConsoleSessions } from "../browser/sessions.ts";
+import { isLoginRevoked } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import { createHttpServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
@@ -10,10 +11,12 @@ import { toolRoutes } from "../providers/routes.ts";
 import type { Namespace } from "../providers/schema/definition.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { callerOf, writeDownChanges } from "./callers.ts";
+import { auditRequests } from "./audit.ts";
+import { callerOf, limitCallers } from "./callers.ts";
 import { consoleAddresses } from "./console-addresses.ts";
 import { withNearest } from "./nearest.ts";
 import { alertRoutes } from "./routes/alerts.ts";
+import { auditRoutes } from "./routes/audit.ts";
 import { backupRoutes } from "./routes/backup.ts";
 import { batchRoutes } from "./routes/batches.ts";
 import { changeRoutes } from "./routes/changes.ts";
@@ -38,6 +41,7 @@ import { components } from "./schemas/index.ts";
 
 /** Where the answering node stands: what any other phase than "active" shows is the last it knew. */
 const PHASE_HEADER = "muster-phase";
+const REVOKE_TIMEOUT_MS = 5_000;
 
 export interface ApiOptions {
   /** What a caller over TCP must show; a Unix socket is protected by its file's mode. */
@@ -58,7 +62,10 @@ function stateOf(facade: ServiceFacade): ClusterState | null {
  * TCP. Every node answers for the whole cluster. The description is at /openapi.json.
  */
 export async function createApi(facade: ServiceFacade, options: ApiOptions): Promise<ApiServer> {
-  const sessions = new ConsoleSessions(options.token);
+  const sessions = new ConsoleSessions(options.token, {
+    has: (login) => isLoginRevoked(facade.state(), login),
+    add: async (login) => void (await facade.command({ verb: "login.revoke", login }, REVOKE_TIMEOUT_MS)),
+  });
   const server = createHttpServer({
     token: options.token,
     sessions,
@@ -74,7 +81,8 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     void reply.header(PHASE_HEADER, facade.status.phase);
     done();
   });
-  writeDownChanges(server, facade);
+  auditRequests(server, facade);
+  limitCallers(server);
   await server.register(
     async (routes) => {
       commandRoutes(routes as ApiServer, facade);
@@ -90,6 +98,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       databaseRoutes(routes as ApiServer, facade);
       // By itself, because it reads its body in another way.
       void routes.register((own) => batchRoutes(own as ApiServer, facade));
+      auditRoutes(routes as ApiServer, facade);
       eventRoutes(routes as ApiServer, facade);
       changeRoutes(routes as ApiServer, facade);
       joiningRoutes(routes as ApiServer, facade);

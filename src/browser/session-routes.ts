@@ -40,7 +40,9 @@ const about = (summary: string, operationId: string) => ({ operationId, tags: ["
 
 /** Who came through a listener that needs no token may do everything, as the cluster's own token does. */
 function shownBy({ caller, shown }: FastifyRequest, token: string): Shown {
-  return caller === null || shown === null ? { token, certificate: null, login: null } : shown;
+  return shown !== null && (caller !== null || shown.browser !== undefined)
+    ? shown
+    : { token, certificate: null, login: null };
 }
 
 /** How a browser logs in, and is known afterwards: the same on every server that has pages. */
@@ -67,7 +69,12 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
       },
     },
     async (request, reply) => {
-      setCookie(request, reply, sessions.begin(shownBy(request, token)), SESSION_MS / 1_000);
+      setCookie(
+        request,
+        reply,
+        sessions.begin(shownBy(request, token), request.caller?.name ?? "root"),
+        SESSION_MS / 1_000,
+      );
       return mutable(sessionOf(request));
     },
   );
@@ -79,6 +86,7 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
     },
     async (request, reply) => {
       setCookie(request, reply, `${sessions.cookieName}=`, 0);
+      if (request.shown?.browser !== undefined) await sessions.revoke(request.shown.browser);
       return {};
     },
   );

@@ -1,6 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { Sessions, Shown } from "../http/http-server.ts";
 import { SEALED_PREFIX } from "../model/secrets.ts";
+import { isRevoked, withRevoked } from "../model/session.ts";
+import type { BrowserLogin, RevokedLogins } from "../model/session.ts";
 import { Secrets } from "../security/secrets.ts";
 
 /** A working day. */
@@ -14,6 +16,13 @@ const CODES_MAX = 1_000;
 
 interface Kept extends Shown {
   readonly untilWallMs: number;
+}
+
+/** Where logouts are kept, for every server that accepts the cookie. */
+export interface Revocations {
+  has(login: BrowserLogin): boolean;
+  /** Resolves when it is stored. */
+  add(login: BrowserLogin): Promise<void>;
 }
 
 const ONCE = "muster-once-";
@@ -31,16 +40,25 @@ export class ConsoleSessions implements Sessions {
   /** Passes that were used here, by when they end. */
   readonly #used = new Map<string, number>();
 
-  /** @param token the cluster's own, which all nodes have */
-  constructor(token: string) {
-    this.#secrets = new Secrets(Buffer.from(token), "console sessions");
+  readonly #revocations: Revocations | undefined;
+  /** Logouts at this server, by user. They count here at once, also without a majority. */
+  readonly #revokedHere = new Map<string, RevokedLogins>();
+
+  /**
+   * @param token the cluster's own, which all nodes have
+   * @param revocations without them, sessions are valid only in this process, which alone would know of a logout
+   */
+  constructor(token: string, revocations?: Revocations) {
+    this.#revocations = revocations;
+    this.#secrets = new Secrets(revocations === undefined ? randomBytes(32) : Buffer.from(token), "console sessions");
     // Cookies know no ports: two clusters on one machine must not log each other out.
     this.cookieName = `muster-${createHash("sha256").update(`name ${token}`).digest("hex").slice(0, 8)}`;
   }
 
   /** @returns a cookie, without its attributes */
-  begin(shown: Shown): string {
-    const kept: Kept = { ...shown, untilWallMs: Date.now() + SESSION_MS };
+  begin(shown: Shown, who: string): string {
+    const browser = shown.browser ?? { id: randomBytes(12).toString("base64url"), who, sinceWallMs: Date.now() };
+    const kept: Kept = { ...shown, browser, untilWallMs: Date.now() + SESSION_MS };
     return `${this.cookieName}=${this.#seal(kept)}`;
   }
 
@@ -48,7 +66,20 @@ export class ConsoleSessions implements Sessions {
     const own = cookies.split(/; */).find((one) => one.startsWith(`${this.cookieName}=`));
     const kept = own === undefined ? null : this.#open(own.slice(this.cookieName.length + 1));
     // A pass that was stolen from an address must not last as long as a cookie.
-    return kept?.use === undefined ? valid(kept) : null;
+    return kept?.use === undefined && kept?.browser !== undefined ? this.#valid(kept) : null;
+  }
+
+  /** Logs a browser out. @throws MusterError when the other nodes could not be informed */
+  async revoke(login: BrowserLogin): Promise<void> {
+    this.#revokedHere.set(login.who, withRevoked(this.#revokedHere.get(login.who), login));
+    await this.#revocations?.add(login);
+  }
+
+  isRevoked({ browser }: Shown): boolean {
+    return (
+      browser !== undefined &&
+      (isRevoked(this.#revokedHere.get(browser.who), browser) || this.#revocations?.has(browser) === true)
+    );
   }
 
   #seal(kept: Kept & { readonly use?: string }): string {
@@ -79,7 +110,7 @@ export class ConsoleSessions implements Sessions {
     if (code.startsWith(PASS)) return this.#redeemPass(code.slice(PASS.length));
     const kept = this.#codes.get(code) ?? null;
     this.#codes.delete(code);
-    return valid(kept);
+    return this.#valid(kept);
   }
 
   #redeemPass(text: string): Shown | null {
@@ -87,12 +118,12 @@ export class ConsoleSessions implements Sessions {
     if (kept?.use === undefined || this.#used.has(kept.use)) return null;
     for (const [use, untilWallMs] of this.#used) if (untilWallMs < Date.now()) this.#used.delete(use);
     this.#used.set(kept.use, kept.untilWallMs);
-    return valid(kept);
+    return this.#valid(kept);
   }
-}
 
-function valid(kept: Kept | null): Shown | null {
-  if (kept === null || Date.now() >= kept.untilWallMs) return null;
-  const { token, certificate, login } = kept;
-  return { token, certificate, login };
+  #valid(kept: Kept | null): Shown | null {
+    if (kept === null || Date.now() >= kept.untilWallMs || this.isRevoked(kept)) return null;
+    const { token, certificate, login, browser } = kept;
+    return { token, certificate, login, ...(browser && { browser }) };
+  }
 }

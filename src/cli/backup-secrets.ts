@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { ClusterBackup } from "../model/backup.ts";
 import { invalid, MusterError } from "../model/errors.ts";
-import { SEALED_PREFIX } from "../model/secrets.ts";
+import { SEALED_PREFIX, SECRET_MARK } from "../model/secrets.ts";
 import { Secrets } from "../security/secrets.ts";
 
 const SEALED = new RegExp(`${SEALED_PREFIX}[\\w-]+`, "g");
@@ -24,9 +24,14 @@ export function openBackup(backup: ClusterBackup, keyFile: string): ClusterBacku
     if (opened === null) throw invalid("--key", `${keyFile} is not the key of the cluster that made the backup`);
     return opened;
   };
-  const inside = (_name: string, value: unknown): unknown =>
-    typeof value === "string" ? value.replaceAll(SEALED, open) : value;
-  return { ...backup, document: JSON.parse(JSON.stringify(backup.document), inside) as ClusterBackup["document"] };
+  // The mark keeps a value secret in the new cluster, whatever its name is. Other sections have only declared secrets.
+  const opened = Object.entries(backup.document).map(([section, part]: [string, unknown]) => {
+    const mark = section === "roles" || section === "nodes" ? SECRET_MARK : "";
+    const inside = (_name: string, value: unknown): unknown =>
+      typeof value === "string" ? value.replaceAll(SEALED, (text) => mark + open(text)) : value;
+    return [section, JSON.parse(JSON.stringify(part), inside)];
+  });
+  return { ...backup, document: Object.fromEntries(opened) as ClusterBackup["document"] };
 }
 
 function readKeyFile(path: string): Buffer {

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { alertCommands } from "./commands/alerts.ts";
+import { auditCommands } from "./commands/audit.ts";
 import { clusterCreateCommand } from "./commands/cluster-create.ts";
 import { clusterCommands } from "./commands/cluster.ts";
 import { completionCommands } from "./commands/completion.ts";
@@ -30,7 +31,7 @@ import { data } from "./output.ts";
 
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
-  ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "history"]],
+  ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "audit", "history"]],
   ["Keep roles running:", ["role", "resource", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
@@ -51,6 +52,7 @@ export function createProgram(): Program {
   consoleCommand(program);
   explainingCommands(program);
   eventCommands(program);
+  auditCommands(program);
   historyCommands(program);
   roleCommands(program);
   resourceCommands(program);

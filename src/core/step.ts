@@ -2,6 +2,8 @@ import { MusterError } from "../model/errors.ts";
 import type { ErrorBody, Refusal } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { CommandInput, CoreInput, CoreRequest, Effect, RequestId, Stamp, WeightsInput } from "../model/inputs.ts";
+import { auditedAs } from "./answers/audit.ts";
+import { recordChange } from "./commands/audit.ts";
 import { configure } from "./commands/configure.ts";
 import { NO_REACTION } from "./commands/handler.ts";
 import type { Reaction } from "./commands/handler.ts";
@@ -120,7 +122,7 @@ function stepWeights(state: ClusterState, stamp: Stamp, input: WeightsInput): St
   return { ...NOTHING, effects, events, ownerChanges, changes };
 }
 
-function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command }: CommandInput): StepResult {
+function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command, requester }: CommandInput): StepResult {
   const repeated = repetition(state, requestId);
   if (repeated !== null) return { ...NOTHING, outcome: repeated };
 
@@ -128,6 +130,15 @@ function stepCommand(state: ClusterState, stamp: Stamp, { requestId, command }: 
   let failure: ErrorBody | null = null;
   state.begin("configure");
   try {
+    // Rolled back with the command if that is refused.
+    if (requester !== undefined)
+      recordChange(state, {
+        ...requester,
+        ...auditedAs(state, command),
+        atMs: stamp.wallTimeMs,
+        refusal: null,
+        count: 1,
+      });
     reaction = configure({ state, stamp }, command);
   } catch (error) {
     state.rollback();

@@ -5,7 +5,6 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
-import Fastify from "fastify";
 import type {
   FastifyBaseLogger,
   FastifyInstance,
@@ -14,8 +13,10 @@ import type {
   RawRequestDefaultExpression,
   RawServerDefault,
 } from "fastify";
+import Fastify from "fastify";
 import type { TSchema } from "typebox";
 import { MusterError } from "../model/errors.ts";
+import type { BrowserLogin } from "../model/session.ts";
 import type { Access } from "../model/states.ts";
 import { Attempts } from "./attempts.ts";
 import type { ApiOutline } from "./description.ts";
@@ -45,11 +46,16 @@ export interface Shown {
   readonly certificate: string | null;
   /** The login name with which a program of this machine runs; null = it is on another one. */
   readonly login: string | null;
+  /** The login of a browser that this comes from; absent = it was shown directly. */
+  readonly browser?: BrowserLogin;
 }
 
 /** Who asks, and what that one may. */
 export interface Caller {
   readonly name: string;
+  readonly isAdministrator: boolean;
+  /** The caller may operate only some roles. */
+  readonly isRestricted: boolean;
   /** @throws MusterError MUSTER_FORBIDDEN */
   check(needs: Access, names: Readonly<Record<string, string>>): void;
 }
@@ -83,6 +89,8 @@ export interface Sessions {
   read(cookies: string): Shown | null;
   /** What a code stands for that counts once; null = it is none, or was used. */
   redeem(code: string): Shown | null;
+  /** Whether it comes from a browser that has logged out since. */
+  isRevoked(shown: Shown): boolean;
 }
 
 /** Other sites can make a browser ask, but not with this header. */
@@ -131,7 +139,8 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
   server.addHook("onRequest", (request, reply, done) => {
     if (needsNoProof(request)) return done();
     authorize(request, options, attempts).then(() => {
-      if (request.caller !== null) allowWhile(reply.raw, () => isStillAllowed(request, options));
+      if (request.caller !== null || request.shown?.browser !== undefined)
+        allowWhile(reply.raw, () => isStillAllowed(request, options));
       done();
     }, done);
   });
@@ -270,8 +279,10 @@ function checkRights(request: FastifyRequest, caller: Caller): void {
 }
 
 /** A user may have been deleted since, or may do less; while the node knows no users, nothing changes. */
-function isStillAllowed(request: FastifyRequest, { callerOf }: HttpServerOptions): boolean {
+function isStillAllowed(request: FastifyRequest, { callerOf, sessions }: HttpServerOptions): boolean {
   try {
+    if (sessions?.isRevoked(request.shown!) === true) return false;
+    if (request.caller === null) return true;
     const caller = callerOf?.(request.shown!) ?? null;
     if (caller !== null) checkRights(request, caller);
     return caller !== null;

@@ -1,4 +1,4 @@
-/** What is written down when somebody changes something: one sentence, made and read here. */
+/** The text of the event that a node reports for a change or a refusal. */
 
 export interface AskedChange {
   /** The name of the user, or "root". */
@@ -15,14 +15,4 @@ const REFUSED = ". Refused: ";
 
 export function askedText({ who, from, what, refusal }: AskedChange): string {
   return `${who} (${from}): ${what}${refusal === null ? "" : `${REFUSED}${refusal}`}`;
-}
-
-/** null = it is another sentence. */
-export function readAsked(text: string): AskedChange | null {
-  const [, who, from, rest] = /^([^(]+) \(([^)]*)\): (.*)$/s.exec(text) ?? [];
-  if (who === undefined || from === undefined || rest === undefined) return null;
-  const at = rest.indexOf(REFUSED);
-  return at === -1
-    ? { who, from, what: rest, refusal: null }
-    : { who, from, what: rest.slice(0, at), refusal: rest.slice(at + REFUSED.length) };
 }

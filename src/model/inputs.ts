@@ -1,3 +1,4 @@
+import type { Requester } from "./audit.ts";
 import type { Command, CommandOf } from "./commands/index.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
@@ -115,6 +116,8 @@ export interface CommandInput {
   /** `node.incarnation.number` of the asking service: a request sent twice is applied once. */
   readonly requestId: RequestId;
   readonly command: Command;
+  /** Absent = the service itself sent it. */
+  readonly requester?: Requester;
 }
 
 export interface RequestId {

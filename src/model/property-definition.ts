@@ -26,8 +26,8 @@ export interface PropertyDefinition {
   /** The record keeps the value even when it equals the default, because "absent" means something else. */
   readonly keepDefault?: boolean;
   /**
-   * Kept encrypted, and only shown as set. "byName": of a list of NAME=VALUE, those whose name says that they are
-   * secret.
+   * Stored encrypted, and shown only as set. "byName": only if the name or the value looks like a secret, or the value
+   * is marked with `secret:`. In a list of NAME=VALUE, that is decided for each pair.
    */
   readonly secret?: boolean | "byName";
   readonly unit?: string;

@@ -29,30 +29,58 @@ export function hideSealed(text: string): string {
 /** @param name of the property, and in a list of NAME=VALUE the name there */
 export type ChangeSecret = (text: string, name: string) => string;
 
-/** Settings of other people's programs do not say that they are secret, but their names do. */
-const SECRET_NAME = /passw|passphrase|pwd$|secret|token$|api_?key$/i;
+/** Put before a value, it makes the value secret whatever its name is. */
+export const SECRET_MARK = "secret:";
+
+/** Other programs do not declare which settings are secret, so the name or the form of the value decides. */
+const SECRET_NAME = /passw|passphrase|pwd$|secret|token$|api_?key$|credential|(^|[_-])(pass|pw|key|psk|auth)$/i;
+/** A URL with a password, a connection string with one, or a PEM key. */
+const SECRET_VALUE = /:\/\/[^\s/@:]*:[^\s/@]+@|\b(password|passwd|pwd)=|PRIVATE KEY-----/i;
 
 export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name);
 }
 
-/** Secrets that are set; all else stays as it is. */
-export function mapSecrets(table: PropertyTable, bag: PropertyBag, change: ChangeSecret): PropertyBag {
-  return Object.fromEntries(
-    Object.entries(bag).map(([name, value]) => {
-      const definition = table.find((one) => one.name.toLowerCase() === name.toLowerCase());
-      return [name, definition === undefined ? value : mapValue(definition, value, change)];
-    }),
+function looksSecret(name: string, text: string): boolean {
+  return (
+    isSecretName(name) || SECRET_VALUE.test(text) || text.startsWith(SECRET_MARK) || isSealed(text) || text === HIDDEN
   );
 }
 
-function mapValue({ name, secret }: PropertyDefinition, value: PropertyValue, change: ChangeSecret): PropertyValue {
-  if (secret === true) return typeof value === "string" && value !== "" ? change(value, name) : value;
-  if (secret !== "byName" || !Array.isArray(value)) return value;
-  return (value as readonly string[]).map((pair) => {
-    const [, variable = "", text = ""] = /^([^=]*)=([^]+)$/.exec(pair) ?? [];
-    return text === "" || !isSecretName(variable) ? pair : `${variable}=${change(text, `${name}: ${variable}`)}`;
-  });
+/**
+ * Changes the secrets among the properties, and leaves all other values as they are.
+ *
+ * @param isAlsoSecret by the name that `change` gets: values that were marked when they were last set
+ */
+export function mapSecrets(
+  table: PropertyTable,
+  bag: PropertyBag,
+  change: ChangeSecret,
+  isAlsoSecret: (name: string) => boolean = () => false,
+): PropertyBag {
+  const mapText = (text: string, name: string, isSecret: boolean): string =>
+    text !== "" && (isSecret || isAlsoSecret(name)) ? change(text, name) : text;
+  const mapValue = ({ name, secret }: PropertyDefinition, value: PropertyValue): PropertyValue => {
+    if (typeof value === "string")
+      return mapText(
+        value,
+        name,
+        secret === true || (secret === "byName" ? looksSecret(name, value) : isSealed(value)),
+      );
+    if (!Array.isArray(value)) return value;
+    return (value as readonly string[]).map((pair) => {
+      const [, variable, text = ""] = /^([^=]*)=([^]+)$/.exec(pair) ?? [];
+      if (variable === undefined) return pair;
+      const isSecret = secret === "byName" ? looksSecret(variable, text) : isSealed(text);
+      return `${variable}=${mapText(text, `${name}: ${variable}`, isSecret)}`;
+    });
+  };
+  return Object.fromEntries(
+    Object.entries(bag).map(([name, value]) => {
+      const definition = table.find((one) => one.name.toLowerCase() === name.toLowerCase());
+      return [name, definition === undefined ? value : mapValue(definition, value)];
+    }),
+  );
 }
 
 const hide: ChangeSecret = () => HIDDEN;
@@ -72,10 +100,16 @@ const BAGS: readonly string[] = ["properties", "privateProperties"];
  *
  * @param table of the properties that it sets and that may be secret
  */
-export function mapSecretsOf<One extends Command>(command: One, table: PropertyTable, change: ChangeSecret): One {
+export function mapSecretsOf<One extends Command>(
+  command: One,
+  table: PropertyTable,
+  change: ChangeSecret,
+  isAlsoSecret?: (name: string) => boolean,
+): One {
   const { fields = {} } = (commands as Readonly<Partial<Record<string, Declaration>>>)[command.verb] ?? {};
   const changed = Object.entries(command).map(([name, value]) => {
-    if (BAGS.includes(name) && isBag(value)) return [name, mapSecrets(table, value as PropertyBag, change)];
+    if (BAGS.includes(name) && isBag(value))
+      return [name, mapSecrets(table, value as PropertyBag, change, isAlsoSecret)];
     if (fields[name]?.isSecret !== true) return [name, value];
     return [
       name,
@@ -83,6 +117,30 @@ export function mapSecretsOf<One extends Command>(command: One, table: PropertyT
     ];
   });
   return Object.fromEntries(changed) as One;
+}
+
+/** Every text among the properties that a command sets. Any of them may be a secret if the command is refused. */
+export function propertyTexts(command: Command): string[] {
+  return bagsOf(command).flatMap((bag) =>
+    Object.values(bag)
+      .flat()
+      .filter((value) => typeof value === "string"),
+  );
+}
+
+/** A refused command as it may be shown: a mistyped name leaves no way to know which of its values are secret. */
+export function hideAllTexts(command: Command): Command {
+  const hidden = structuredClone(mapSecretsOf(command, [], hide));
+  for (const bag of bagsOf(hidden))
+    for (const [name, value] of Object.entries(bag))
+      if (typeof value === "string" || Array.isArray(value)) Object.assign(bag, { [name]: HIDDEN });
+  return hidden;
+}
+
+function bagsOf(owner: object): PropertyBag[] {
+  return Object.entries(owner).flatMap(([name, value]: [string, unknown]) =>
+    isBag(value) ? (BAGS.includes(name) ? [value as PropertyBag] : name === "witness" ? bagsOf(value) : []) : [],
+  );
 }
 
 /** In bags of properties, however deep. */

@@ -29,3 +29,37 @@ export interface ConsoleLink {
   readonly code: string;
   readonly untilWallMs: number;
 }
+
+/**
+ * One login of a browser. Its cookies, renewals, passes and links all carry it, so that logging out revokes them all.
+ */
+export interface BrowserLogin {
+  readonly id: string;
+  /** The name of the user, or "root". */
+  readonly who: string;
+  readonly sinceWallMs: number;
+}
+
+/** The revoked logins of one user. */
+export interface RevokedLogins {
+  readonly logins: readonly Omit<BrowserLogin, "who">[];
+  /** Logins that began at or before this wall time are revoked too. */
+  readonly throughWallMs: number;
+}
+
+const REVOKED_KEPT = 100;
+
+/** The list stays bounded: when it is full, its oldest login is revoked by time, with all that are as old. */
+export function withRevoked(revoked: RevokedLogins | undefined, { id, sinceWallMs }: BrowserLogin): RevokedLogins {
+  const { logins = [], throughWallMs = 0 } = revoked ?? {};
+  const all = [...logins, { id, sinceWallMs }].sort((left, right) => left.sinceWallMs - right.sinceWallMs);
+  if (all.length <= REVOKED_KEPT) return { logins: all, throughWallMs };
+  return { logins: all.slice(1), throughWallMs: Math.max(throughWallMs, all[0]!.sinceWallMs) };
+}
+
+export function isRevoked(revoked: RevokedLogins | undefined, login: BrowserLogin): boolean {
+  return (
+    revoked !== undefined &&
+    (login.sinceWallMs <= revoked.throughWallMs || revoked.logins.some(({ id }) => id === login.id))
+  );
+}

@@ -1,7 +1,8 @@
 import { clusterNumber, recordedFailure } from "../core/index.ts";
 import type { DurableState } from "../database/contract.ts";
-import type { LogEntry, LogOptions, LogStatus } from "../log/types.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../log/types.ts";
+import type { LogEntry, LogOptions, LogStatus } from "../log/types.ts";
+import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
@@ -40,8 +41,12 @@ export class ClusterNode {
   readonly #commands = new Map<number, { readonly ticket: number; readonly done: (outcome: CommandOutcome) => void }>();
   readonly #reads = new Map<number, (ok: boolean) => void>();
   /** Commands that wait for a view. */
-  #queued: { readonly ticket: number; readonly command: Command; readonly done: (outcome: CommandOutcome) => void }[] =
-    [];
+  #queued: {
+    readonly ticket: number;
+    readonly command: Command;
+    readonly done: (outcome: CommandOutcome) => void;
+    readonly requester: Requester | undefined;
+  }[] = [];
   readonly #levels: Levels;
   readonly #orders: MonitorOrders;
   readonly #hold: HoldFollower;
@@ -220,11 +225,11 @@ export class ClusterNode {
    *
    * @throws MusterError MUSTER_BUSY when too many are under way
    */
-  command(command: Command, done: (outcome: CommandOutcome) => void): number {
+  command(command: Command, done: (outcome: CommandOutcome) => void, requester?: Requester): number {
     if (this.commandsWaiting >= REQUESTS_IN_FLIGHT_MAX)
       throw new MusterError("MUSTER_BUSY", { what: "the queue of commands", limit: REQUESTS_IN_FLIGHT_MAX });
     const ticket = this.#nextTicket++;
-    this.#queued.push({ ticket, command, done });
+    this.#queued.push({ ticket, command, done, requester });
     this.#submitQueued();
     return ticket;
   }
@@ -259,9 +264,14 @@ export class ClusterNode {
     const { node, incarnation } = this.#self;
     const queued = this.#queued;
     this.#queued = [];
-    for (const { ticket, command, done } of queued) {
+    for (const { ticket, command, done, requester } of queued) {
       const number = ++this.#lastRequestNumber;
-      const input: CommandInput = { kind: "command", requestId: { node, incarnation, number }, command };
+      const input: CommandInput = {
+        kind: "command",
+        requestId: { node, incarnation, number },
+        command,
+        ...(requester && { requester }),
+      };
       this.#commands.set(number, { ticket, done });
       this.#replica.request(true, number, JSON.stringify(input));
     }

@@ -1,9 +1,11 @@
 import type { ClusterState } from "../core/index.ts";
+import type { Requester } from "../model/audit.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
 import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
+import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
@@ -46,7 +48,7 @@ export interface ServiceFacade {
   readonly alerts: Pick<AlertSender, "test">;
   readonly secrets: Secrets;
   /** OCF agents that can become resource types. */
-  readonly agents: Pick<AgentTypes, "installed" | "show" | "callsHere">;
+  readonly agents: Pick<AgentTypes, "installed" | "isUnregistered" | "show" | "callsHere">;
   /** What this node finds wrong with itself at this moment; the others hear of it when it lasts. */
   findings(): readonly NodeFinding[];
   /** What a single loss would do; null = not known for the cluster as it is now. */
@@ -70,12 +72,16 @@ export interface ServiceFacade {
    * @throws MusterError the refusal; MUSTER_NO_QUORUM when nothing was sent, MUSTER_TIMEOUT when it may still take
    *   effect
    */
-  command(command: Command, timeoutMs: number): Promise<CommandOutcome>;
+  command(command: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome>;
   /** Resolves when `state()` is at least as new as the cluster was at the call. */
   read(timeoutMs: number): Promise<void>;
   /** @throws MusterError what only the nodes know: MUSTER_RUNS_NOWHERE */
-  dryRun(command: Command): Promise<DryRun>;
-  whatIf(steps: readonly Hypothesis[]): Promise<Plan>;
+  dryRun(command: Command, run: RunSliced): Promise<DryRun>;
+  /**
+   * @param mayExamine also ask the nodes whether they could run the resources. That starts programs, opens secrets and
+   *   reads files that the steps name, so it is only for callers who could carry the steps out
+   */
+  whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan>;
   /** Facts of a node of the cluster; null when it does not answer. */
   information(nodeName: string): Promise<NodeInformation | null>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */

@@ -1,3 +1,4 @@
+import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
 import type { CommandOutcome } from "../node/environment.ts";
@@ -26,6 +27,7 @@ export async function sendCommand(
   { node }: Incarnation,
   command: Command,
   { timeoutMs, view, reason }: Waiting,
+  requester?: Requester,
 ): Promise<CommandOutcome> {
   if (Buffer.byteLength(JSON.stringify(command)) > COMMAND_BYTES_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "One command", limit: `${COMMAND_BYTES_MAX} bytes` });
@@ -34,12 +36,16 @@ export async function sendCommand(
     let timer: NodeJS.Timeout | undefined;
     let isAnswered = false;
     // Before any timer is set: it throws when too many are under way.
-    const ticket = node.command(command, (outcome) => {
-      isAnswered = true;
-      clearTimeout(timer);
-      if (outcome.error === null) resolve(outcome);
-      else reject(MusterError.fromBody(outcome.error));
-    });
+    const ticket = node.command(
+      command,
+      (outcome) => {
+        isAnswered = true;
+        clearTimeout(timer);
+        if (outcome.error === null) resolve(outcome);
+        else reject(MusterError.fromBody(outcome.error));
+      },
+      requester,
+    );
     const wait = (leftMs: number): void => {
       timer = setTimeout(look, node.isQueued(ticket) ? Math.min(leftMs, LOOK_AGAIN_MS) : clampTimerMs(leftMs));
     };

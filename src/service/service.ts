@@ -1,7 +1,8 @@
-import { dryRun, whatIf } from "../core/index.ts";
+import { dryRunSliced, refusalOf, whatIfSliced } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
+import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
@@ -9,6 +10,8 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
+import { propertyTexts } from "../model/secrets.ts";
+import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
@@ -313,42 +316,52 @@ export class ClusterService implements ServiceFacade {
     return () => this.#listeners.delete(listener);
   }
 
-  command(given: Command, timeoutMs: number): Promise<CommandOutcome> {
+  command(given: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome> {
     // Keys have no secrets, no types, and nothing that only a node can check.
     if (given.verb === "database.batch") return this.#batches.write(given, timeoutMs);
-    const agent = this.agents.missing(given);
-    if (agent !== null)
-      return this.agents
-        .registration(agent)
-        .then((registration) => this.command(registration, timeoutMs))
-        .then(() => this.command(given, timeoutMs));
-    const meant = openCommand(this.state(), this.secrets, given);
-    this.#check(meant);
-    const command = sealCommand(this.state(), this.secrets, meant);
-    const proof = proofOf(meant, this.configuration.clusterId) ?? this.#refuseNowhere(command, false);
-    return proof === null ? this.#send(command, timeoutMs) : proof.then(() => this.#send(command, timeoutMs));
+    return this.#admit(given, timeoutMs).then((command) => this.#send(command, timeoutMs, requester));
   }
 
-  #send(command: Command, timeoutMs: number): Promise<CommandOutcome> {
-    return sendCommand(this.#current(), command, { timeoutMs, view: this.#view, reason: () => this.#reason() });
+  /** @returns the command as it enters the log @throws MusterError why it must not */
+  async #admit(given: Command, timeoutMs: number): Promise<Command> {
+    const agent = this.agents.missing(given);
+    if (agent !== null) await this.command(await this.agents.registration(agent), timeoutMs);
+    // With a mistyped name, secrets are not recognized and would enter the log in clear text, to be refused only then.
+    const mayHoldSecrets = propertyTexts(given).length > 0;
+    if (mayHoldSecrets) await this.read(timeoutMs);
+    const meant = openCommand(this.state(), this.secrets, given);
+    this.#check(meant);
+    const command = sealCommand(this.state(), this.secrets, given);
+    const proposed = proposedBy(this.state(), command);
+    const refusal = mayHoldSecrets || proposed !== null ? refusalOf(this.state(), command) : null;
+    if (refusal !== null && mayHoldSecrets) throw MusterError.fromBody(refusal);
+    await (proofOf(meant, this.configuration.clusterId) ?? (refusal === null && this.#refuseNowhere(command)));
+    return command;
+  }
+
+  #send(command: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome> {
+    const waiting = { timeoutMs, view: this.#view, reason: () => this.#reason() };
+    return sendCommand(this.#current(), command, waiting, requester);
   }
 
   read(timeoutMs: number): Promise<void> {
     return readAfterNow(() => this.#current(), { timeoutMs, view: this.#view, reason: () => this.#reason() });
   }
 
-  async dryRun(command: Command): Promise<DryRun> {
+  async dryRun(command: Command, run: RunSliced): Promise<DryRun> {
     const agent = this.agents.missing(command);
     const registration = agent === null ? [] : [await this.agents.registration(agent)];
     this.#check(openCommand(this.state(), this.secrets, command));
-    const outcome = dryRun(this.state(), command, registration);
-    if (outcome.error === null) await this.#refuseNowhere(command);
+    const sealed = sealCommand(this.state(), this.secrets, command);
+    const outcome = await run(dryRunSliced(this.state(), sealed, registration));
+    if (outcome.error === null) await this.#refuseNowhere(sealed);
     return outcome;
   }
 
-  async whatIf(steps: readonly Hypothesis[]): Promise<Plan> {
-    const plan = whatIf(this.state(), await this.agents.withRegistrations(steps), checkOfSteps(this.configuration));
-    for (const step of steps) if (step.what === "command") await this.#refuseNowhere(step.command);
+  async whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan> {
+    const complete = mayExamine ? await this.agents.withRegistrations(steps) : steps;
+    const plan = await run(whatIfSliced(this.state(), complete, checkOfSteps(this.configuration)));
+    if (mayExamine) for (const step of steps) if (step.what === "command") await this.#refuseNowhere(step.command);
     return plan;
   }
 
@@ -356,10 +369,10 @@ export class ClusterService implements ServiceFacade {
     checkCommand(this.state(), command, { isGated: this.configuration.host !== undefined });
   }
 
-  /** @param isValid the core would take it; otherwise its own refusal says more. null = there is nothing to ask */
-  #refuseNowhere(command: Command, isValid = true): Promise<void> | null {
+  /** @returns null if there is nothing to ask the nodes */
+  #refuseNowhere(command: Command): Promise<void> | null {
     const proposed = proposedBy(this.state(), command);
-    if (proposed === null || (!isValid && dryRun(this.state(), command).error !== null)) return null;
+    if (proposed === null) return null;
     return refuseNowhere(proposed, (node, examination) =>
       this.#rpc.ask<ExaminationResult>(node, "examine", examination),
     );

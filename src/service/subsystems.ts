@@ -147,7 +147,7 @@ function watchDisk(options: SubsystemOptions, incarnation: Parts, onDead: (reaso
   });
 }
 
-function createFencing({ engines, log }: SubsystemOptions, incarnation: Parts): Fencing {
+function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation: Parts): Fencing {
   return new Fencing({
     self: incarnation.member.node,
     state: () => incarnation.node.machine.state,
@@ -156,6 +156,7 @@ function createFencing({ engines, log }: SubsystemOptions, incarnation: Parts): 
     onOff: (member) => {
       if (!incarnation.over) incarnation.node.onReleased(member);
     },
+    openSecret: (text) => secrets.read(text),
     log,
     nowMs: monotonicMs,
   });

@@ -45,6 +45,17 @@ test("a password is known to its program alone, and a backup brings it back, her
 
   // What was shown can be sent back.
   await launcher.json("resource", "set", "till-program", "Environment=SHOP=shut,DB_PASSWORD=(set)");
+  // With a mistyped name, nothing identifies the value as a secret.
+  for (const [resource, name] of [
+    ["till-progam", "Environment"],
+    ["till-program", "Enviroment"],
+  ]) {
+    const body = { privateProperties: { [name!]: [`DB_PASSWORD=${SECRET}`] } };
+    await assert.rejects(
+      launcher.client("n1").send("PATCH", `/v1/resources/${resource}`, { body }),
+      /till-progam|Enviroment/,
+    );
+  }
   const backup = first.path("backup.json");
   const key = first.path("old-key");
   assert.equal((await launcher.muster("cluster", "backup", backup)).exitCode, 0);
@@ -60,9 +71,13 @@ test("a password is known to its program alone, and a backup brings it back, her
   });
   assert.ok(environmentOf(again).includes(`DB_PASSWORD=${SECRET}`));
   const said = await Promise.all(
-    [["history"], ["events", "--level", "audit"], ["cluster", "export"], ["resource", "show", "till-program"]].map(
-      async (line) => (await launcher.muster(...line)).stdout,
-    ),
+    [
+      ["history"],
+      ["audit"],
+      ["events", "--level", "audit"],
+      ["cluster", "export"],
+      ["resource", "show", "till-program"],
+    ].map(async (line) => (await launcher.muster(...line)).stdout),
   );
   assert.ok(!said.join().includes(SECRET));
   cpSync(join(directory, "key"), key);

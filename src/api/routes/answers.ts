@@ -1,9 +1,12 @@
+import type { FastifyRequest } from "fastify";
 import { mutable } from "../../http/answers.ts";
 import type { Mutable } from "../../http/answers.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { requesterOf } from "../audit.ts";
+import { checkEffects, runnerOf } from "../callers.ts";
 
 /** What all routes have in common. */
 
@@ -23,13 +26,20 @@ export interface Done {
 }
 
 /** Carries a command out, or plans it when asked for a dry run. */
-export async function change(facade: ServiceFacade, command: Command, query: ChangeQuery): Promise<Done> {
+export async function change(
+  facade: ServiceFacade,
+  request: FastifyRequest,
+  command: Command,
+  query: ChangeQuery,
+): Promise<Done> {
+  const requester = requesterOf(request, facade, command);
+  if (request.caller !== null) await checkEffects(facade, request, command, timeoutOf(query));
   if (query.dryRun === "true") {
-    const { plan, error } = await facade.dryRun(command);
+    const { plan, error } = await facade.dryRun(command, runnerOf(request));
     if (error !== null) throw MusterError.fromBody(error);
     return { done: false, note: null, at: null, plan: mutable(plan) };
   }
-  const { note, at } = await facade.command(command, timeoutOf(query));
+  const { note, at } = await facade.command(command, timeoutOf(query), requester);
   return { done: true, note, at: { ...at }, plan: null };
 }
 

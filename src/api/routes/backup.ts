@@ -1,10 +1,11 @@
-import { changesBackTo, describeBackup } from "../../core/index.ts";
+import { changesBackTo, describeBackup, fork } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup } from "../../model/backup.ts";
 import { version } from "../../model/version.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { runnerOf } from "../callers.ts";
 import { ClusterBackupSchema, DocumentChangesSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
 import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, inWords } from "./document.ts";
@@ -48,9 +49,11 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: DocumentChangesSchema, ...failures },
       },
     },
-    async ({ body, query }) => {
+    async (request) => {
+      const { body, query } = request;
       await beforeReading(facade, { consistent: "true" });
-      return mutable(inWords(facade, changesBackTo(facade.state(), body, query.delete === "true")));
+      const state = fork(facade.state());
+      return mutable(await runnerOf(request)(inWords(state, changesBackTo(state, body, query.delete === "true"))));
     },
   );
 }

@@ -8,7 +8,6 @@ import { invalid } from "../../model/errors.ts";
 import type { DatabaseOperation } from "../../model/inputs.ts";
 import { LINES_TYPE } from "../../model/lines.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { writeDownBatches } from "../callers.ts";
 import { ChangeQuerySchema } from "../schemas/common.ts";
 import { change } from "./answers.ts";
 
@@ -34,15 +33,15 @@ export async function batchRoutes(server: ApiServer, facade: ServiceFacade): Pro
     },
     (request, reply) => {
       reply.hijack();
-      const writeDown = writeDownBatches(request, facade);
+      request.asked = "batches";
       exchangeLines(request.raw, reply.raw, async (line) => {
         try {
           const { operations } = checkPart<{ operations: DatabaseOperation[] }>(request, BATCH_SCHEMA, parse(line));
-          const done = await change(facade, { verb: "database.batch", operations }, request.query);
-          writeDown(null);
+          const done = await change(facade, request, { verb: "database.batch", operations }, request.query);
+          server.audit.onBatch(request, null);
           return done;
         } catch (error) {
-          writeDown(toMusterError(error).message);
+          server.audit.onBatch(request, toMusterError(error).message);
           throw error;
         }
       });

@@ -7,7 +7,6 @@ import type { Declaration } from "../../model/commands/declaration.ts";
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { askedFor } from "../callers.ts";
 import { ChangeQuerySchema } from "../schemas/common.ts";
 import { DoneSchema } from "../schemas/explanations.ts";
 import { change } from "./answers.ts";
@@ -89,8 +88,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
           ...(hasBody ? body : {}),
           ...(isForced ? { force: query.force === "true" } : {}),
         } as Command;
-        request.asked = askedFor(facade.state(), command);
-        return withHeartbeat(facade, command, await change(facade, command, query));
+        return withHeartbeat(facade, command, await change(facade, request, command, query));
       },
     });
   }

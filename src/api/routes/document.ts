@@ -1,13 +1,17 @@
 import * as Type from "typebox";
-import { changesTo } from "../../core/index.ts";
+import { changesToSliced, fork, withoutSecrets } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
-import type { ApiServer, Caller } from "../../http/http-server.ts";
+import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/words.ts";
-import { hideSecretsOf, setsWhatIsKept } from "../../service/admission/secret-values.ts";
+import { flatMapSliced } from "../../model/sliced.ts";
+import type { Sliced } from "../../model/sliced.ts";
+import { setsWhatIsKept } from "../../service/admission/secret-values.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { isAdministrator, runnerOf } from "../callers.ts";
 import { ClusterDocumentSchema, DocumentChangesSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
 
@@ -38,32 +42,28 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: DocumentChangesSchema, ...failures },
       },
     },
-    async ({ body, query, caller }) => {
+    async (request) => {
+      const { body, query } = request;
       await beforeReading(facade, { consistent: "true" });
-      const state = facade.state();
-      const { commands, others } = changesTo(state, body, query.delete === "true");
-      const isNew = (command: Command): boolean => !setsWhatIsKept(state, facade.secrets, command);
-      return mutable(inWords(facade, { commands: mayDoAll(caller) ? commands.filter(isNew) : commands, others }));
+      const state = fork(facade.state());
+      const run = runnerOf(request);
+      const { commands, others } = await run(changesToSliced(state, body, query.delete === "true"));
+      // The comparison reveals whether a guessed secret is right.
+      const isKept = (command: Command): boolean =>
+        isAdministrator(request) && setsWhatIsKept(state, facade.secrets, command);
+      const needed = await run(flatMapSliced(commands, (command) => (isKept(command) ? [] : [command])));
+      return mutable(await run(inWords(state, { commands: needed, others })));
     },
   );
 }
 
-function mayDoAll(caller: Caller | null): boolean {
-  try {
-    caller?.check("Full", {});
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 /** Each command also as it is typed. */
-export function inWords(
-  facade: ServiceFacade,
+export function* inWords(
+  state: ClusterState,
   { commands, others }: { readonly commands: readonly Command[]; readonly others: readonly string[] },
-): DocumentChanges {
-  const typed = (command: Command): string => typedLine(hideSecretsOf(facade.state(), command)) ?? wordsOf(command);
-  return { commands: commands.map((command) => ({ command, words: typed(command) })), others };
+): Sliced<DocumentChanges> {
+  const typed = (command: Command): string => typedLine(withoutSecrets(state, command)) ?? wordsOf(command);
+  return { commands: yield* flatMapSliced(commands, (command) => [{ command, words: typed(command) }]), others };
 }
 
 function wordsOf(command: Command): string {

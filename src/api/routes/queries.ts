@@ -1,5 +1,6 @@
-import * as Type from "typebox";
+import type { FastifyRequest } from "fastify";
 import type { TSchema } from "typebox";
+import * as Type from "typebox";
 import { queries } from "../../client/queries.ts";
 import type { AnswerOf, ClusterAnswer, QueryName } from "../../client/queries.ts";
 import {
@@ -11,8 +12,6 @@ import {
   describeDocument,
   describeFaultDomain,
   describeFaultDomains,
-  describeRole,
-  describeRoles,
   describeGroupSet,
   describeGroupSets,
   describeNetwork,
@@ -21,15 +20,17 @@ import {
   describeNode,
   describeNodes,
   describeQuorum,
+  describeResourceTypes,
+  describeRole,
   describeRoleResource,
   describeRoleResources,
-  describeResourceTypes,
+  describeRoles,
   describeUser,
   describeUsers,
-  explainRole,
   explainNode,
   explainQuorum,
   explainResource,
+  explainRole,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
@@ -58,7 +59,7 @@ import { heartbeatOf } from "./heartbeat.ts";
 
 interface Reading<Answer> {
   readonly schema: TSchema;
-  readonly answer: (facade: ServiceFacade, name: string) => Answer | Promise<Answer>;
+  readonly answer: (facade: ServiceFacade, name: string, request: FastifyRequest) => Answer | Promise<Answer>;
 }
 
 /** All of a kind, from the replicated state. */
@@ -100,7 +101,14 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource show": one(ResourceSchema, describeRoleResource),
   "resource why": one(ResourceExplanationSchema, explainResource),
   "type list": all(ResourceTypeSchema, describeResourceTypes),
-  "type show": { schema: ref(ResourceTypeAnswerSchema), answer: (facade, name) => facade.agents.show(name) },
+  "type show": {
+    schema: ref(ResourceTypeAnswerSchema),
+    answer: (facade, name, request) => {
+      // To describe an agent that is not registered yet, it must be run.
+      if (facade.agents.isUnregistered(name)) request.caller?.check("Full", {});
+      return facade.agents.show(name);
+    },
+  },
   "agent list": { schema: Type.Array(Type.String()), answer: (facade) => facade.agents.installed() },
   "order list": all(GroupSetSchema, describeGroupSets),
   "order show": one(GroupSetSchema, describeGroupSet),
@@ -144,9 +152,10 @@ export function queryRoutes(server: ApiServer, facade: ServiceFacade): void {
           response: { 200: schema, ...failures },
         },
       },
-      async ({ params, query }) => {
+      async (request) => {
+        const { params, query } = request;
         await beforeReading(facade, query);
-        return answer(facade, name === undefined ? "" : (params as Readonly<Record<string, string>>)[name]!);
+        return answer(facade, name === undefined ? "" : (params as Readonly<Record<string, string>>)[name]!, request);
       },
     );
   }

@@ -1,7 +1,6 @@
 import * as Type from "typebox";
 import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { quoteWord } from "../../model/quote.ts";
 import { hashOfToken, newUserToken } from "../../security/user-token.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { NameSchema } from "../schemas/common.ts";
@@ -26,10 +25,14 @@ export function userRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async (request) => {
       const { params, body } = request;
-      request.asked = { command: `muster user token ${quoteWord(params.user)}`, role: null };
       const token = newUserToken();
       const untilWallMs = Date.now() + (body.validMs ?? VALID_MS);
-      await change(facade, { verb: "user.token", user: params.user, hash: hashOfToken(token), untilWallMs }, {});
+      await change(
+        facade,
+        request,
+        { verb: "user.token", user: params.user, hash: hashOfToken(token), untilWallMs },
+        {},
+      );
       return { token, expiresAtWallMs: untilWallMs };
     },
   );

@@ -2,6 +2,7 @@ import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { isAdministrator, runnerOf } from "../callers.ts";
 import { HypothesesSchema, PlanSchema } from "../schemas/explanations.ts";
 
 /** Commands with many properties. */
@@ -21,6 +22,6 @@ export function whatIfRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: ref(PlanSchema), ...failures },
       },
     },
-    async (request) => mutable(await facade.whatIf(request.body.steps)),
+    async (request) => mutable(await facade.whatIf(request.body.steps, runnerOf(request), isAdministrator(request))),
   );
 }

@@ -16,9 +16,12 @@ import { NameSchema } from "./common.ts";
 /** The configuration of a cluster as a document, as it crosses the API. What is not known in it is refused. */
 
 const DEPENDENCY_MAX = 4_096;
+/** No section can have more: it is the limit for roles. */
+const ENTRIES_MAX = 10_000;
 
 const properties = Type.Optional(Type.Unsafe<PropertyBag>(BAG_SCHEMA));
-const byName = <Schema extends TSchema>(schema: Schema) => Type.Optional(Type.Record(Type.String(), schema));
+const byName = <Schema extends TSchema>(schema: Schema) =>
+  Type.Optional(Type.Record(Type.String(), schema, { maxProperties: ENTRIES_MAX }));
 const namesOf = (description: string) => Type.Optional(Type.Array(NameSchema, { description }));
 const startsAfter = namesOf("Roles and orders that must be ready first.");
 const rolesOf = namesOf("Names of roles.");

@@ -25,7 +25,7 @@ export function userCommands(program: Program): void {
       `Token: ${tokenText(one)}`,
       `Login name on the nodes: ${one.login ?? "none"}`,
       `Certificate: ${one.certificate ?? "none"}`,
-      "What the user changed: muster events --level audit",
+      "What the user changed: muster audit",
     ].join("\n"),
   );
   declaredCommands(user);

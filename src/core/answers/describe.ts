@@ -75,7 +75,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     groups: namesOf(state, state.groupIdsOwnedBy(node.id)),
     reason: viewOfReason(state, (row.state === "Down" ? refusalOf(state, node.id) : null) ?? row.reason),
     properties: {
-      ...effectiveProperties(nodeProperties, node.properties),
+      ...hideSecrets(nodeProperties, effectiveProperties(nodeProperties, node.properties)),
       DynamicWeight: voteOf(state, node.id),
       FaultDomain: pathOf(state, node.id),
       FaultDomainId: node.faultDomain ?? "",

@@ -10,6 +10,8 @@ import {
 } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
+import { finish, flatMapSliced } from "../../model/sliced.ts";
+import type { Sliced } from "../../model/sliced.ts";
 import { FaultDomainType } from "../../model/states.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
@@ -47,7 +49,23 @@ export interface Changes {
  * @throws MusterError MUSTER_INVALID_ARGUMENT for what cannot be reached by changing; the cluster checks the rest
  */
 export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes: boolean, isWhole = false): Changes {
+  return finish(changesToSliced(state, wanted, deletes, isWhole));
+}
+
+/** {@link changesTo} for a service. `state` must not change meanwhile. */
+export function* changesToSliced(
+  state: ClusterState,
+  wanted: ClusterDocument,
+  deletes: boolean,
+  isWhole = false,
+): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
+  yield;
+  const places = new Map(
+    Object.entries(is.roles ?? {}).flatMap(([group, { resources = {} }]) =>
+      Object.entries(resources).map(([name, resource]) => [foldName(name), { group, resource }] as const),
+    ),
+  );
   const sites = pairsOf(is.sites, wanted.sites).sort(
     (one, other) => FaultDomainType[one.wanted.type] - FaultDomainType[other.wanted.type],
   );
@@ -66,8 +84,8 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
           properties: changed,
         })),
       ),
-      ...roles.flatMap(ofRole),
-      ...roles.flatMap((role) => ofResources(state, is, role)),
+      ...(yield* flatMapSliced(roles, ofRole)),
+      ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role))),
       ...leavingOrders(is, wanted, deletes),
       ...orders.flatMap(ofOrder),
       // Now all that can be waited for is there.
@@ -76,7 +94,7 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
       ...pairsOf(is.rules, wanted.rules).flatMap(ofRule),
       ...pairsOf(is.users, wanted.users).flatMap(ofUser),
       ...pairsOf(is.alerts, wanted.alerts).flatMap((alert) => ofAlert(state, alert)),
-      ...roles.flatMap(running),
+      ...(yield* flatMapSliced(roles, running)),
       ...(deletes ? [...detachingDeleted(is, wanted), ...others.map(({ command }) => command)] : []),
     ],
     others: others.map(({ words }) => words),
@@ -172,12 +190,11 @@ function ofRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
 }
 
 /** Resources are known by their names in the whole cluster: one can have been in another role. */
-function ofResources(state: ClusterState, document: ClusterDocument, role: Pair<RoleDocument>): Command[] {
-  const places = new Map(
-    Object.entries(document.roles ?? {}).flatMap(([group, { resources = {} }]) =>
-      Object.entries(resources).map(([name, resource]) => [foldName(name), { group, resource }] as const),
-    ),
-  );
+function ofResources(
+  state: ClusterState,
+  places: ReadonlyMap<string, { readonly group: string; readonly resource: ResourceDocument }>,
+  role: Pair<RoleDocument>,
+): Command[] {
   const wanted = Object.entries(role.wanted.resources ?? {});
   const made = wanted.flatMap(([name, resource]) => {
     const found = places.get(foldName(name));

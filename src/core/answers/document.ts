@@ -60,7 +60,7 @@ export function describeDocument(state: ClusterState, isWhole = false): ClusterD
           },
         }),
     ...section("sites", sites(state)),
-    ...section("nodes", nodes(state)),
+    ...section("nodes", nodes(state, show)),
     ...section("networks", networks(state)),
     ...section("roles", roles(state, show)),
     ...section("orders", orders(state)),
@@ -111,11 +111,14 @@ function sites(state: ClusterState): (readonly [string, SiteDocument])[] {
 }
 
 /** Only those of which there is something to say. */
-function nodes(state: ClusterState): (readonly [string, NonNullable<ClusterDocument["nodes"]>[string]])[] {
+function nodes(state: ClusterState, show: Show): (readonly [string, NonNullable<ClusterDocument["nodes"]>[string]])[] {
   return rowsOf(state.tables.nodes)
     .map(({ name, faultDomain, properties }) => {
       const site = faultDomain === undefined ? undefined : state.tables.faultDomains.get(faultDomain)?.name;
-      return [name, { ...(site === undefined ? {} : { site }), ...bag(nodeProperties, properties) }] as const;
+      return [
+        name,
+        { ...(site === undefined ? {} : { site }), ...bag(nodeProperties, show(nodeProperties, properties)) },
+      ] as const;
     })
     .filter(([, one]) => Object.keys(one).length > 0);
 }

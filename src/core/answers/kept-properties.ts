@@ -1,8 +1,11 @@
 import type { Command } from "../../model/commands/index.ts";
-import { clusterProperties } from "../../model/properties.ts";
+import type { ResourceTypeRecord } from "../../model/objects.ts";
+import { clusterProperties, nodeProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
-import { findResource, findType } from "../state/resolve.ts";
+import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { HIDDEN, hideAllTexts, mapSecretsOf } from "../../model/secrets.ts";
+import { findNode, findResource, findType } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -22,11 +25,13 @@ export function keptProperties(state: ClusterState, command: Command): KeptPrope
       case "cluster.set":
         return { table: clusterProperties, kept: state.tables.cluster.get(ONLY)!.properties };
       case "resource.create":
-        return { table: findType(state, command.type).privateProperties, kept: {} };
+        return { table: tableOf(findType(state, command.type)), kept: {} };
       case "resource.set": {
         const { type, privateProperties } = findResource(state, command.resource);
-        return { table: findType(state, type).privateProperties, kept: privateProperties };
+        return { table: tableOf(findType(state, type)), kept: privateProperties };
       }
+      case "node.set":
+        return { table: nodeProperties, kept: findNode(state, command.node).properties };
       case "quorum.set": {
         const { witness } = state.tables.cluster.get(ONLY)!;
         const isSame = witness?.kind === command.witness?.kind;
@@ -38,4 +43,20 @@ export function keptProperties(state: ClusterState, command: Command): KeptPrope
   } catch {
     return NONE;
   }
+}
+
+/**
+ * Any value of an OCF agent or a user's type may be a secret. Of a built-in type, commands may be; Muster itself must
+ * read its other values, such as addresses.
+ */
+function tableOf(type: ResourceTypeRecord): PropertyTable {
+  const isBuiltIn = builtInResourceTypes.some(({ name }) => name === type.name);
+  return type.privateProperties.map((one) =>
+    one.secret === undefined && (!isBuiltIn || /Command(Line)?$/.test(one.name)) ? { ...one, secret: "byName" } : one,
+  );
+}
+
+/** The command as it may be shown or recorded. A refused one loses all its text values. */
+export function withoutSecrets(state: ClusterState, command: Command, isRefused = false): Command {
+  return isRefused ? hideAllTexts(command) : mapSecretsOf(command, keptProperties(state, command).table, () => HIDDEN);
 }

@@ -1,5 +1,5 @@
-import type { ResourceRecord } from "../../model/objects.ts";
-import { clusterProperties } from "../../model/properties.ts";
+import type { NodeRecord, ResourceRecord } from "../../model/objects.ts";
+import { clusterProperties, nodeProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import type { LeftoverRow } from "../state/records.ts";
@@ -26,6 +26,7 @@ export function shareState(state: ClusterState): string {
     // How far the log is only dates the answer.
     if (UNDECIDING.has(table) && table !== "position") return null;
     if (table === "resources") return resource(row as ResourceRecord);
+    if (table === "nodes") return { ...row, properties: hideSecrets(nodeProperties, (row as NodeRecord).properties) };
     if (table === "leftovers") return { ...row, resource: resource((row as LeftoverRow).resource) };
     return table === "cluster" ? clusterWithoutSecrets(state) : row;
   });

@@ -2,6 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import { affinityRulesHandlers } from "./affinity-rules.ts";
 import { alertsHandlers } from "./alerts.ts";
+import { auditHandlers } from "./audit.ts";
 import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { coreRecordHandlers } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
@@ -43,6 +44,7 @@ const handlers: Handlers = {
   ...databaseHandlers,
   ...quorumHandlers,
   ...usersHandlers,
+  ...auditHandlers,
   ...alertsHandlers,
 };
 
@@ -60,8 +62,8 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
       problem: `'${String(verb)}' is not a command`,
     });
   const handler: Handlers[Verb] = handlers[verb];
-  // Keys have nothing to do with roles, and there may be thousands of batches a second.
-  if (verb === "database.batch") return handler(configuring, command);
+  // Keys and the audit log have nothing to do with roles, and there may be thousands of batches a second.
+  if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
   refuseOnHold(configuring.state, command as Command);
   const reactions = commandsFor(configuring.state, command as Command).map((one) =>
     handler(configuring, one as CommandOf<Verb>),

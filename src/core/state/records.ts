@@ -1,3 +1,4 @@
+import type { AuditEntry } from "../../model/audit.ts";
 import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
@@ -8,6 +9,22 @@ import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus }
 /** The rows of the core that are nobody else's business. */
 
 // ---- durable ---------------------------------------------------------------
+
+export interface AuditRow extends AuditEntry {
+  /** Of the request; absent for actions outside the log. */
+  readonly id?: string;
+}
+
+/** The numbers of the rows of the audit log are at least `first` and less than `next`. */
+export interface AuditRangeRow {
+  readonly first: number;
+  readonly next: number;
+}
+
+/** Oldest first. */
+export interface AuditCountedRow {
+  readonly entries: readonly AuditEntry[];
+}
 
 /** Which requests of a node were handled: a request sent twice is applied once (docs/safety.md, rule 8). */
 export interface RequestRow {

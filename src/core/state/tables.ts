@@ -15,21 +15,23 @@ import type {
   ResourceTypeRecord,
   UserRecord,
 } from "../../model/objects.ts";
+import type { RevokedLogins } from "../../model/session.ts";
 import type { Weights } from "../../model/votes.ts";
 import type {
   AffinityIgnoredRow,
+  AuditCountedRow,
+  AuditRangeRow,
+  AuditRow,
   AwayRow,
-  RebalancingRow,
   ConnectivityRow,
   DeparturesRow,
   EventRingRow,
   FailbackRow,
   FindingsRow,
   GroupRow,
+  HoldEndRow,
   InterfaceRow,
   LeftoverRow,
-  HoldEndRow,
-  TakeoverWaitRow,
   LocalTimeRow,
   MarkRow,
   NetworkRow,
@@ -39,10 +41,12 @@ import type {
   PreemptedRow,
   QuarantineRow,
   QuorumRow,
+  RebalancingRow,
   RecordingRow,
   RefusalRow,
   RequestRow,
   ResourceRow,
+  TakeoverWaitRow,
   UnrecordedRow,
   ViewRow,
 } from "./records.ts";
@@ -102,6 +106,13 @@ export interface Rows {
   readonly away: AwayRow;
   readonly holdEnd: HoldEndRow;
   readonly findings: FindingsRow;
+  /** Changes by their number, see core/commands/audit.ts. */
+  readonly audit: AuditRow;
+  readonly auditRange: AuditRangeRow;
+  /** Refusals and batches, by user. */
+  readonly auditCounted: AuditCountedRow;
+  /** By user. */
+  readonly revokedLogins: RevokedLogins;
 }
 
 export type TableName = keyof Rows;
@@ -154,6 +165,10 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   away: "volatile",
   holdEnd: "volatile",
   findings: "volatile",
+  audit: "durable",
+  auditRange: "durable",
+  auditCounted: "durable",
+  revokedLogins: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -175,6 +190,10 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "refusals",
   "events",
   "eventRing",
+  "audit",
+  "auditRange",
+  "auditCounted",
+  "revokedLogins",
 ]);
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };

@@ -1,3 +1,5 @@
+import type { AuditReport } from "../audit.ts";
+import type { BrowserLogin } from "../session.ts";
 import { Access } from "../states.ts";
 import { command } from "./declaration.ts";
 import { as, choice, data, name, names, optional, orNone, text } from "./field.ts";
@@ -40,6 +42,18 @@ export const userCommands = {
     api: "DELETE /users/:user",
     words: "Delete a user",
     fields: { user },
+  }),
+  "audit.record": command({
+    names: [],
+    api: null,
+    words: "Record requests that left no entry of their own",
+    fields: { reports: data<readonly AuditReport[]>("the requests", { type: "array" }) },
+  }),
+  "login.revoke": command({
+    names: [],
+    api: null,
+    words: "Revoke the login of a browser",
+    fields: { login: data<BrowserLogin>("the login", { type: "object" }) },
   }),
   /** The service makes the token, and nobody else ever sees it. */
   "user.token": command({

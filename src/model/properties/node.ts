@@ -66,7 +66,8 @@ export const nodeProperties = propertyTable([
     name: "FenceParameters",
     type: "stringList",
     default: [],
-    description: "Muster's own: what FenceAgent needs, NAME=VALUE each. Passwords are read by a script.",
+    secret: "byName",
+    description: "Muster's own: what FenceAgent needs, NAME=VALUE each. Passwords are encrypted, and never shown.",
   },
   {
     name: "NodeCapacity",

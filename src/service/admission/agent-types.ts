@@ -36,8 +36,15 @@ export class AgentTypes {
 
   /** The agent that a command needs and the cluster does not know yet; null = none. */
   missing(command: Command): AgentName | null {
-    const name = command.verb === "resource.create" ? parseAgentName(String(command.type)) : null;
-    return name === null || agentTypeOf(this.#state(), agentTypeName(name)) !== undefined ? null : name;
+    return command.verb === "resource.create" && this.isUnregistered(command.type)
+      ? parseAgentName(command.type)
+      : null;
+  }
+
+  /** Whether the type names an agent that the cluster does not know yet. */
+  isUnregistered(type: string): boolean {
+    const name = parseAgentName(String(type));
+    return name !== null && agentTypeOf(this.#state(), agentTypeName(name)) === undefined;
   }
 
   /** What is needed to make it known. @throws MusterError MUSTER_TYPE_NOT_FOUND when no node has the agent */
@@ -58,9 +65,10 @@ export class AgentTypes {
 
   /** @param type as people write it @throws MusterError MUSTER_TYPE_NOT_FOUND */
   async show(type: string): Promise<ResourceTypeAnswer> {
-    const name = parseAgentName(type);
-    const isNew = name !== null && agentTypeOf(this.#state(), agentTypeName(name)) === undefined;
-    const view = describeResourceType(this.#state(), isNew ? await this.#find(name) : type);
+    const view = describeResourceType(
+      this.#state(),
+      this.isUnregistered(type) ? await this.#find(parseAgentName(type)!) : type,
+    );
     const [own, others] = await Promise.all([
       this.callsHere(),
       this.#others.askOthers<readonly CallFigures[]>("calls", null),

@@ -6,7 +6,7 @@ import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
-import { HIDDEN, isSealed, mapSecrets, mapSecretsOf } from "../../model/secrets.ts";
+import { HIDDEN, isSealed, mapSecrets, mapSecretsOf, propertyTexts, SECRET_MARK } from "../../model/secrets.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import type { Examination } from "./examination.ts";
@@ -14,26 +14,49 @@ import type { Examination } from "./examination.ts";
 /** Where secrets become what the log keeps, and become themselves again. */
 
 /**
- * A command as it was meant: what people are shown of a secret stands for the one that is there, and what a backup says
- * of it for itself.
+ * A command with its secrets in clear text. `(set)` stands for the stored value, and a value from a backup for itself.
  *
- * @throws MusterError MUSTER_INVALID_ARGUMENT for a secret that is not known here
+ * @throws MusterError MUSTER_INVALID_ARGUMENT for a secret that is not known here, or a value that cannot be secret
  */
 export function openCommand(state: ClusterState, secrets: Secrets, command: Command): Command {
+  return mapGivenSecrets(state, secrets, command, (text) => text);
+}
+
+/** A command as it enters the log. @throws MusterError as {@link openCommand} */
+export function sealCommand(state: ClusterState, secrets: Secrets, command: Command): Command {
+  return mapGivenSecrets(state, secrets, command, (text) => secrets.seal(text));
+}
+
+/** A value that is stored as a secret stays one when it is set again, even without the mark. */
+function mapGivenSecrets(
+  state: ClusterState,
+  secrets: Secrets,
+  command: Command,
+  change: (clear: string) => string,
+): Command {
   const { table, kept } = keptProperties(state, command);
   const known = new Map<string, string>();
   mapSecrets(table, kept, (text, name) => (known.set(name, text), text));
-  return mapSecretsOf(command, table, (text, name) => {
+  const others = propertyTexts(mapSecretsOf(command, table, () => HIDDEN));
+  if (table.length > 0 && others.some((text) => text.startsWith(SECRET_MARK)))
+    throw invalid(
+      SECRET_MARK,
+      "Muster must be able to read this property. Mark a variable of Environment, or a command",
+    );
+  const open = (text: string, name: string): string => {
+    if (text.startsWith(SECRET_MARK)) return text.slice(SECRET_MARK.length);
     const meant = text === HIDDEN ? known.get(name) : text;
     if (meant === undefined) throw invalid(name, `${HIDDEN} stands for the one that is there, and there is none`);
     const opened = secrets.read(meant);
     if (isSealed(opened)) throw invalid(name, "another cluster encrypted it; give its value");
     return opened;
-  });
-}
-
-export function sealCommand(state: ClusterState, secrets: Secrets, command: Command): Command {
-  return mapSecretsOf(command, keptProperties(state, command).table, (text) => secrets.seal(text));
+  };
+  return mapSecretsOf(
+    command,
+    table,
+    (text, name) => change(open(text, name)),
+    (name) => known.has(name),
+  );
 }
 
 /**
@@ -52,6 +75,8 @@ export function setsWhatIsKept(state: ClusterState, secrets: Secrets, command: C
       return hasOnly("properties") && isKept(sealed.properties);
     case "resource.set":
       return hasOnly("resource", "privateProperties") && isKept(sealed.privateProperties);
+    case "node.set":
+      return hasOnly("node", "properties") && isKept(sealed.properties);
     case "quorum.set":
       return sealed.witness != null && Object.keys(kept).length > 0 && isKept(sealed.witness.properties);
     case "alert.set":
@@ -59,11 +84,6 @@ export function setsWhatIsKept(state: ClusterState, secrets: Secrets, command: C
     default:
       return false;
   }
-}
-
-/** For people who read what was asked. */
-export function hideSecretsOf(state: ClusterState, command: Command): Command {
-  return mapSecretsOf(command, keptProperties(state, command).table, () => HIDDEN);
 }
 
 /** As it is kept, encrypted; "" = there is none but the cluster's own. */

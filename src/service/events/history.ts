@@ -26,6 +26,7 @@ import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { CoreInput } from "../../model/inputs.ts";
 import { HIDDEN, hideSealed, mapSecretsOf } from "../../model/secrets.ts";
 import type { Handled } from "../../node/core-machine.ts";
+import { runInSlices } from "../../platform/slices.ts";
 import { EventLog } from "./event-log.ts";
 import type { EventLogOptions } from "./event-log.ts";
 import { OwnEvents } from "./own-events.ts";
@@ -55,6 +56,8 @@ export interface ServiceHistoryOptions extends Omit<EventLogOptions, "store"> {
 
 /** Starts of a node that are looked through for the first one after a moment. */
 const STARTS_MAX = 1_000;
+/** Each replay builds a whole state, so they run one at a time. */
+const REPLAYS_WAITING_MAX = 8;
 
 /** What the service of a node remembers, over all its incarnations, and what the others remember with it. */
 export class ServiceHistory {
@@ -64,6 +67,8 @@ export class ServiceHistory {
   readonly events: EventLog;
   /** Of this node alone. */
   readonly own: OwnEvents;
+  #lastReplay = Promise.resolve();
+  #replaysWaiting = 0;
 
   constructor(options: ServiceHistoryOptions) {
     const { path, log } = options;
@@ -142,16 +147,23 @@ export class ServiceHistory {
 
   /** What this node alone remembers of a moment, or why it cannot tell: it is answered to other nodes as well. */
   async pastHere(request: PastRequest): Promise<PastView | ErrorBody> {
-    try {
-      return await this.#past(request);
-    } catch (error) {
-      return MusterError.from(error).toBody();
-    }
+    if (this.#replaysWaiting >= REPLAYS_WAITING_MAX)
+      return new MusterError("MUSTER_BUSY", {
+        what: "The queue of history queries",
+        limit: REPLAYS_WAITING_MAX,
+      }).toBody();
+    this.#replaysWaiting++;
+    const answer = this.#lastReplay
+      .then(() => this.#past(request))
+      .catch((error: unknown) => MusterError.from(error).toBody())
+      .finally(() => this.#replaysWaiting--);
+    this.#lastReplay = answer.then(() => undefined);
+    return answer;
   }
 
   async #past({ atMs, about, of }: PastRequest): Promise<PastView> {
     const from = await this.#store.replayable(atMs);
-    const state = from === null ? null : replay(from);
+    const state = from === null ? null : await runInSlices(replay(from));
     const cluster = state === null ? null : describeCluster(state);
     if (state === null || cluster === null || cluster.wallTimeMs === 0)
       throw new MusterError("MUSTER_HISTORY_BEFORE", { field: "at", time: new Date(atMs).toISOString() });

@@ -30,12 +30,6 @@ export function checkFenceAgent({ name, parameters }: FenceAgent): void {
     if (!/^[a-z0-9_-]+=[^\n]*$/i.test(parameter))
       throw refuse("FenceParameters", `"${key}" must be written NAME=VALUE`);
     if (key === "action") throw refuse("FenceParameters", "Muster itself sets the action");
-    // Every node and every copy of the database would have it.
-    if (/passw(or)?d$/i.test(key))
-      throw refuse(
-        "FenceParameters",
-        `"${key}" would be readable in the whole cluster. Use ${key}_script=FILE, a program on each node`,
-      );
   }
 }
 

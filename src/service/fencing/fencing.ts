@@ -19,6 +19,8 @@ export interface FencingOptions {
   readonly hears: (node: NodeId) => boolean;
   /** The machine is off, and with it everything that ran in this incarnation. */
   readonly onOff: (member: Member) => void;
+  /** Decrypts a value; other text is returned as it is. */
+  readonly openSecret: (text: string) => string;
   readonly log: (line: string) => void;
   readonly nowMs: () => number;
 }
@@ -91,7 +93,9 @@ export class Fencing {
   /** null = the node has no agent. Other parameters begin without trust. */
   #follow(state: ClusterState, id: NodeId, nowMs: number): Watched | null {
     const name = nodeText(state, id, "FenceAgent");
-    const parameters = nodeList(state, id, "FenceParameters");
+    const parameters = nodeList(state, id, "FenceParameters").map((pair) =>
+      pair.replace(/(?<==).*/s, this.#options.openSecret),
+    );
     const known = this.#nodes.get(id);
     if (name === "") {
       this.#nodes.delete(id);

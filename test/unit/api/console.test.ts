@@ -116,18 +116,38 @@ describe("a session of a browser", () => {
   });
 
   test("a code logs in once; a pass at every node, and is no cookie", async () => {
-    const sessions = new ConsoleSessions(OWN);
+    const revocations = { has: () => false, add: async () => undefined };
+    const sessions = new ConsoleSessions(OWN, revocations);
     const shown = { token: OWN, certificate: null, login: null };
     const { code } = sessions.lend(shown);
     assert.deepEqual([sessions.redeem(code), sessions.redeem(code)], [shown, null]);
     const pass = sessions.pass(shown);
-    const other = new ConsoleSessions(OWN);
+    const other = new ConsoleSessions(OWN, revocations);
     assert.deepEqual([other.redeem(pass), other.redeem(pass)], [shown, null]);
     assert.equal(other.read(`${other.cookieName}=${pass.replace("muster-pass-", "")}`), null);
-    assert.deepEqual(other.read(sessions.begin(shown)), shown, "it goes on at another node");
-    assert.equal(new ConsoleSessions("another cluster").read(sessions.begin(shown)), null);
+    assert.deepEqual(other.read(sessions.begin(shown, "root"))?.token, OWN, "it goes on at another node");
+    assert.equal(new ConsoleSessions("another cluster", revocations).read(sessions.begin(shown, "root")), null);
     await cookieOf(other.pass(shown));
   });
+
+  for (const user of ["root", "ada"])
+    test(`of ${user} is revoked on every node by logging out, with its renewals and passes`, async () => {
+      const token = user === "root" ? OWN : await tokenOf(user, "Read");
+      const [cookie, otherBrowser] = [await cookieOf(token), await cookieOf(token)];
+      const headers = { cookie, "muster-console": "1" };
+      const renewed = String((await api.inject({ method: "POST", url: "/v1/session", headers })).headers["set-cookie"]);
+      const pass = (await api.inject({ method: "POST", url: "/v1/session/pass", headers })).json<{ code: string }>();
+      const otherNode = await createApi(facade, { token: OWN });
+      const statusWith = async (shown: Record<string, string>): Promise<number> =>
+        (await otherNode.inject({ url: "/v1/groups", headers: shown })).statusCode;
+      assert.equal(await statusWith({ cookie }), 200);
+
+      assert.equal((await api.inject({ method: "DELETE", url: "/v1/session", headers })).statusCode, 200);
+      assert.equal(await statusWith({ cookie }), 401);
+      assert.equal(await statusWith({ cookie: renewed.split(";")[0]! }), 401);
+      assert.equal(await statusWith({ authorization: `Bearer ${pass.code}` }), 401);
+      assert.equal(await statusWith({ cookie: otherBrowser }), 200);
+    });
 
   test("that has ended locks nobody out", async () => {
     const cookie = await cookieOf(await tokenOf("ada", "Read"));

@@ -4,8 +4,8 @@ import {
   describeResourceType,
   dryRun,
   durableRows,
-  findAlert,
   events,
+  findAlert,
   lossesOf,
   risksOf,
   step,
@@ -14,6 +14,7 @@ import {
 import type { ClusterState } from "../../../src/core/index.ts";
 import { selectEvents } from "../../../src/history/events.ts";
 import { cutUnder, leaseParameters } from "../../../src/lease/rules/parameters.ts";
+import type { Requester } from "../../../src/model/audit.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { UnitFix } from "../../../src/model/findings.ts";
@@ -69,6 +70,7 @@ export class FacadeOfCore implements ServiceFacade {
   };
   readonly agents: ServiceFacade["agents"] = {
     installed: () => [],
+    isUnregistered: () => false,
     show: async (type) => ({ ...describeResourceType(this.#state, type), calls: [] }),
     callsHere: async () => [],
   };
@@ -148,7 +150,9 @@ export class FacadeOfCore implements ServiceFacade {
 
   /** All that commands change, also while the node is in no view; who has asked is remembered for refusals as well. */
   durable(): string {
-    return JSON.stringify(durableRows(this.#state).filter(({ table }) => table !== "requests"));
+    return JSON.stringify(
+      durableRows(this.#state).filter(({ table }) => table !== "requests" && table !== "auditCounted"),
+    );
   }
 
   findings(): readonly [] {
@@ -181,12 +185,13 @@ export class FacadeOfCore implements ServiceFacade {
     return this.#listeners.size + this.#eventListeners.size;
   }
 
-  async command(command: Parameters<ServiceFacade["command"]>[0]) {
+  async command(command: Parameters<ServiceFacade["command"]>[0], _timeoutMs?: number, requester?: Requester) {
     this.state();
     const { outcome } = this.#step({
       kind: "command",
       requestId: { node: 1, incarnation: 1, number: ++this.#number },
       command,
+      ...(requester && command.verb !== "database.batch" && { requester }),
     });
     if (outcome !== null && outcome.error !== null) throw MusterError.fromBody(outcome.error);
     return { error: null, note: outcome?.note ?? null, at: { epoch: 1, index: this.#index } };

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import { beforeEach, describe, test } from "node:test";
+import { afterEach, beforeEach, describe, mock, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { createApi } from "../../../src/api/server.ts";
 import type { ApiServer } from "../../../src/http/http-server.ts";
+import { AUDIT_CHANGES_KEPT } from "../../../src/model/audit.ts";
+import type { AuditEntry } from "../../../src/model/audit.ts";
 import { FacadeOfCore } from "./facade.ts";
 
 const OWN = "token-of-the-cluster";
@@ -197,16 +200,17 @@ test("what has words of its own on the command line is written down in these", a
   );
 });
 
-test("batches that follow each other are counted, for each user and each answer", async ({ mock }) => {
+test("batches that follow each other are counted, for each user and each answer", async (context) => {
+  const { timers } = context.mock;
   const ada = await made("ada", "Full");
   facade.written.splice(0);
-  mock.timers.enable({ apis: ["setTimeout"] });
+  timers.enable({ apis: ["setTimeout"] });
   const batch = (token: string, operation: string): Promise<unknown> =>
     ask(token, "POST", "/v1/database/batch", { operations: [{ operation, key: "a" }] });
   for (const token of [ada, ada, OWN, ada, ada]) await batch(token, "delete");
   await batch(ada, "exists");
   assert.match(facade.written.pop()!, /^Asked: ada .* database.batch. Refused/);
-  mock.timers.tick(1_000);
+  timers.tick(1_000);
   await batch(ada, "delete");
   assert.deepEqual(facade.written, [
     "Asked: ada (192.0.2.9): database.batch",
@@ -214,4 +218,97 @@ test("batches that follow each other are counted, for each user and each answer"
     "Asked: ada (192.0.2.9): database.batch (3 more)",
     "Asked: ada (192.0.2.9): database.batch",
   ]);
+});
+
+test("an operator needs the right for every role that a command affects", async () => {
+  await makeRoles();
+  const operator = await made("ada", "Operate", { roles: ["web"] });
+  await facade.command({ verb: "group.create", name: "tied" });
+  await facade.command({
+    verb: "resource.create",
+    name: "t",
+    group: "tied",
+    type: "Generic Application",
+    privateProperties: { CommandLine: "t" },
+  });
+  for (const group of ["web", "tied"]) await facade.command({ verb: "group.online", group });
+  for (const group of ["web", "tied"]) await facade.command({ verb: "group.move", group, node: "n1" });
+  await facade.command({ verb: "affinity.create", name: "near", type: "SameNode", groups: ["web", "tied"] });
+
+  for (const query of ["", "?dryRun=true"]) {
+    const { status, body } = await ask(operator, "POST", `/v1/groups/web/move${query}`, { node: "n2" });
+    assert.deepEqual([status, body.error?.message], [403, "User 'ada' may not operate role 'tied'."]);
+  }
+  assert.equal((await ask(operator, "POST", "/v1/groups/web/move", { node: "n2", ignoreAffinity: true })).status, 403);
+  assert.equal((await ask(OWN, "GET", "/v1/groups/tied")).body.ownerNode, "n1");
+  assert.equal((await ask(operator, "POST", "/v1/groups/web/restart", {})).status, 200);
+  await ask(OWN, "PATCH", "/v1/users/ada", { roles: ["web", "tied"] });
+  assert.equal((await ask(operator, "POST", "/v1/groups/web/move", { node: "n2" })).status, 200);
+});
+
+describe("the audit log", () => {
+  const audit = async (query = ""): Promise<AuditEntry[]> => (await ask(OWN, "GET", `/v1/audit${query}`)).body;
+  const reported = async (): Promise<void> => {
+    mock.timers.tick(1_000);
+    await setImmediate();
+  };
+  beforeEach(() => mock.timers.enable({ apis: ["setTimeout"] }));
+  afterEach(() => mock.timers.reset());
+
+  test("keeps changes and other users' refusals through a flood of refusals, and counts those", async () => {
+    const [reader, other] = [await made("eve", "Read"), await made("bob", "Read")];
+    await ask(other, "DELETE", "/v1/users/eve");
+    await reported();
+    const before = await audit();
+    facade.written.splice(0);
+    for (let count = 0; count < 600; count++) {
+      await ask(reader, "POST", `/v1/${count}${"x".repeat(5_000)}`);
+      if (count % 50 === 49) await reported();
+    }
+    const after = await audit();
+    assert.deepEqual(
+      after.filter(({ who }) => who !== "eve"),
+      before,
+    );
+    assert.equal(before.length, 5);
+    assert.ok(JSON.stringify(after).length < 50_000 && facade.written.length <= 20);
+    assert.equal(after.at(-1)!.count, 12 * 40, "what exceeds ten different refusals a second is counted together");
+  });
+
+  test("files the change of a resource under its role, and a refused command as refused only", async () => {
+    await ask(OWN, "POST", "/v1/groups", { name: "web" });
+    await facade.command({
+      verb: "resource.create",
+      name: "p",
+      group: "web",
+      type: "Generic Application",
+      privateProperties: { CommandLine: "p" },
+    });
+    await facade.command({ verb: "node.pause", node: "n2" });
+    await ask(OWN, "PATCH", "/v1/resources/p", { privateProperties: { Environment: ["DB_PASS=hunter2"] } });
+    await ask(OWN, "PATCH", "/v1/resources/p", { privateProperties: { Enviroment: ["NAME=hunter2"] } });
+    assert.notEqual((await ask(OWN, "POST", "/v1/groups/web/move", { node: "n2" })).status, 200);
+    await reported();
+    assert.deepEqual(
+      (await audit("?role=web")).map(({ what, refusal }) => [what, refusal !== null]),
+      [
+        ["muster role create web", false],
+        ["muster resource set p 'Environment=DB_PASS=(set)'", false],
+        ["muster resource set p 'Enviroment=(set)'", true],
+        ["muster role move web --to n2", true],
+      ],
+    );
+  });
+
+  test("drops its oldest changes when it is full", async () => {
+    for (let count = 0; count < AUDIT_CHANGES_KEPT + 2; count++)
+      await facade.command({ verb: "cluster.set", name: `c${count}` }, 0, {
+        who: "root",
+        from: "n1",
+        id: String(count),
+      });
+    const all = await audit("?limit=9999");
+    assert.equal(all.length, AUDIT_CHANGES_KEPT);
+    assert.match(all[0]!.what, /\bc2$/);
+  });
 });

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { hearingOf } from "../../../src/console/pages/networks/hearing.ts";
 import { lanesOf } from "../../../src/console/pages/timeline/lanes.ts";
 import { momentAt, placeOf, squeezed } from "../../../src/console/pages/timeline/scale.ts";
-import { askedText, readAsked } from "../../../src/model/asked.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent, EventName } from "../../../src/model/events.ts";
 import type { NetworkInterfaceView } from "../../../src/model/views.ts";
@@ -83,13 +82,4 @@ test("each direction is told apart, and who says nothing is not known to hear no
   assert.equal(hearingOf(all, "n2", "n1"), "silent");
   assert.equal(hearingOf(all, "n3", "n1"), "unknown");
   assert.equal(hearingOf(all, "n1", "n4"), "apart");
-});
-
-test("who asked for what is read as it was written", () => {
-  const all = [
-    { who: "ada", from: "10.0.0.7", what: "muster role move web --to n3", refusal: null },
-    { who: "root", from: "n1", what: "muster role create 'a (b): c'", refusal: "MUSTER: no. Refused: twice" },
-  ];
-  for (const one of all) assert.deepEqual(readAsked(askedText(one)), one);
-  assert.equal(readAsked("n1 joined the active view."), null);
 });

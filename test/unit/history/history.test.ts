@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import type { Worker } from "node:worker_threads";
-import * as core from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
+import * as core from "../../../src/core/index.ts";
 import { HISTORY_LIMITS } from "../../../src/history/contract.ts";
 import type { HistoryStore } from "../../../src/history/contract.ts";
 import { HistoryFile } from "../../../src/history/file.ts";
@@ -15,6 +15,7 @@ import { replay } from "../../../src/history/replay.ts";
 import { createHistory } from "../../../src/history/store.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
+import { finish } from "../../../src/model/sliced.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { Driver } from "../core/driver.ts";
 
@@ -83,7 +84,7 @@ describe("history", () => {
       process.off("worker", count);
       assert.ok(threads.length > 2, `${threads.length} threads`);
       const file = new HistoryFile(path, HISTORY_LIMITS);
-      assert.equal(core.snapshot(replay(file.replayable(driver.now)!)), core.snapshot(driver.state));
+      assert.equal(core.snapshot(finish(replay(file.replayable(driver.now)!))), core.snapshot(driver.state));
       file.close();
     }),
   );
@@ -116,7 +117,7 @@ describe("history", () => {
       for (const { wallTimeMs, snapshot } of driver.past) {
         const from = await store.replayable(wallTimeMs);
         assert.ok(from !== null, `nothing is known of ${wallTimeMs}`);
-        assert.equal(core.snapshot(replay(from)), snapshot);
+        assert.equal(core.snapshot(finish(replay(from))), snapshot);
       }
       assert.equal(await store.replayable(1), null, "before the beginning there is nothing");
       await store.close();
@@ -145,7 +146,7 @@ describe("history", () => {
       const last = driver.past.at(-1);
       const from = await store.replayable(last?.wallTimeMs ?? 0);
       assert.ok(from !== null && last !== undefined);
-      assert.equal(core.snapshot(replay(from)), last.snapshot);
+      assert.equal(core.snapshot(finish(replay(from))), last.snapshot);
       assert.notEqual(core.snapshot(elsewhere), last.snapshot);
       await store.close();
     }),
@@ -278,7 +279,7 @@ describe("history", () => {
       driver.do({ verb: "group.create", name: "kept" });
       const last = driver.past.at(-1);
       const from = await store.replayable(last?.wallTimeMs ?? 0);
-      assert.equal(from === null ? null : core.snapshot(replay(from)), last?.snapshot);
+      assert.equal(from === null ? null : core.snapshot(finish(replay(from))), last?.snapshot);
       await store.close();
     }),
   );

@@ -52,14 +52,13 @@ test("only a node that failed and is not heard is reset, after its delay", () =>
   assert.equal(fenceStep({ ...gone, askedMs: MINUTE_MS }, MINUTE_MS + 29_999), "nothing");
 });
 
-test("a password is not kept in the cluster, and an agent is a program of fence-agents", () => {
+test("an agent is a program of fence-agents", () => {
   const check =
     (name: string, ...parameters: string[]) =>
     (): void =>
       checkFenceAgent({ name, parameters });
   check("fence_ipmilan", "ip=192.0.2.9", "username=admin", "password_script=/etc/muster/board")();
-  assert.throws(check("fence_ipmilan", "password=secret"), /password_script=FILE/);
-  assert.throws(check("fence_ipmilan", "passwd=secret"), /passwd_script=FILE/);
+  check("fence_ipmilan", "password=secret")();
   assert.throws(check("fence_ipmilan", "ip"), /NAME=VALUE/);
   assert.throws(check("fence_ipmilan", "ip=1\naction=off"), /NAME=VALUE/);
   assert.throws(check("fence_ipmilan", "action=off"), /sets the action/);
@@ -109,6 +108,7 @@ describe("a real agent", { skip: SKIP }, () => {
       hears: () => this.isHeard,
       onOff: (member) => this.ended.push(member),
       log: (line) => this.lines.push(line),
+      openSecret: (text) => text,
       nowMs: () => this.nowMs,
     });
 

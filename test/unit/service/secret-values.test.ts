@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
+import { describeNode, describeResource, withoutSecrets } from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { HIDDEN, isSealed } from "../../../src/model/secrets.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
-import { hideSecretsOf, openCommand, sealCommand } from "../../../src/service/admission/secret-values.ts";
+import { openCommand, sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { Driver } from "../core/driver.ts";
 
 const KEY = "s3cret";
@@ -22,7 +23,7 @@ test("a secret is encrypted on its way to the log, and opened by its own cluster
   assert.deepEqual(sealCommand(driver.state, ours, witness(KEY)), sealed, "to set it again changes nothing");
   assert.deepEqual(openCommand(driver.state, ours, sealed), witness(KEY));
   assert.throws(() => openCommand(driver.state, others, sealed), /PrimaryKey: another cluster encrypted it/);
-  assert.deepEqual(hideSecretsOf(driver.state, witness(KEY)), witness(HIDDEN));
+  assert.deepEqual(withoutSecrets(driver.state, witness(KEY)), witness(HIDDEN));
 
   assert.throws(() => openCommand(driver.state, ours, witness(HIDDEN)), /PrimaryKey: .*there is none/);
   driver.do(sealed);
@@ -50,4 +51,33 @@ test("changed or cut, an encrypted secret is no secret of this cluster", () => {
   assert.equal(secrets.open(sealed), KEY);
   for (const text of [sealed.slice(0, -2), `${sealed.slice(0, 12)}AAAA${sealed.slice(16)}`, "sealed:", "sealed:a", KEY])
     assert.equal(secrets.open(text), null, text);
+});
+
+test("values are secret by their name, their form or a mark, and a marked one stays secret", () => {
+  const secrets = new Secrets(randomBytes(32), "ours");
+  const driver = Driver.started(3);
+  const send = (command: Command): void => void driver.do(sealCommand(driver.state, secrets, command));
+  const set = (privateProperties: Record<string, string | string[]>): void =>
+    send({ verb: "resource.set", resource: "p", privateProperties });
+  const shown = (): unknown => describeResource(driver.state, "p").privateProperties["Environment"];
+  driver.do({ verb: "group.create", name: "web" });
+  send({
+    verb: "resource.create",
+    name: "p",
+    group: "web",
+    type: "Generic Application",
+    privateProperties: { CommandLine: "p" },
+  });
+
+  set({ Environment: ["DB_PASS=a", "PRIVATE_KEY=b", "DATABASE_URL=postgres://u:c@h", "LICENSE=secret:d", "PORT=80"] });
+  assert.deepEqual(shown(), ["DB_PASS=(set)", "PRIVATE_KEY=(set)", "DATABASE_URL=(set)", "LICENSE=(set)", "PORT=80"]);
+  const stored = driver.state.tables.resources.get(describeResource(driver.state, "p").id)!.privateProperties;
+  assert.equal((stored["Environment"] as string[])[3], `LICENSE=${secrets.seal("d")}`);
+  set({ Environment: ["LICENSE=e"], CommandLine: "secret:p --pin 1234" });
+  assert.deepEqual(shown(), ["LICENSE=(set)"]);
+  assert.equal(describeResource(driver.state, "p").privateProperties["CommandLine"], HIDDEN);
+  assert.throws(() => set({ CurrentDirectory: "secret:/srv" }), /must be able to read this property/);
+
+  send({ verb: "node.set", node: "1", properties: { FenceParameters: ["ip=192.0.2.1", "secret_key=f"] } });
+  assert.deepEqual(describeNode(driver.state, "1").properties["FenceParameters"], ["ip=192.0.2.1", "secret_key=(set)"]);
 });

@@ -1,12 +1,8 @@
-import { readAsked } from "../../../model/asked.ts";
-import type { AskedChange } from "../../../model/asked.ts";
-import { EventCatalogue } from "../../../model/events.ts";
-import type { ClusterEvent } from "../../../model/events.ts";
+import type { AuditEntry } from "../../../model/audit.ts";
 import { hrefOf, place, setQuery } from "../../app/router.ts";
 import { call } from "../../data/api.ts";
 import { useCalmly } from "../../data/calmly.ts";
 import { nowOfCluster } from "../../data/clock.ts";
-import { nodes } from "../../data/live.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
 import { Find, isFound } from "../../parts/Find.tsx";
 import { momentText } from "../../parts/moments.ts";
@@ -18,7 +14,7 @@ import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 import { People } from "./People.tsx";
 
-type Change = AskedChange & Pick<ClusterEvent, "id" | "wallTimeMs" | "group">;
+type Change = AuditEntry & { readonly id: string; readonly wallTimeMs: number };
 
 const columns: readonly Column<Change>[] = [
   {
@@ -31,49 +27,46 @@ const columns: readonly Column<Change>[] = [
   },
   { name: "Who", value: ({ who }) => who },
   { name: "From", value: ({ from }) => from, isMinor: true },
-  { name: "Role", value: ({ group }) => group ?? "", isMinor: true },
+  { name: "Role", value: ({ role }) => role ?? "", isMinor: true },
   {
     name: "What",
     value: ({ what, refusal }) => `${what} ${refusal === null ? "" : `refused: ${refusal}`}`,
-    cell: ({ what, refusal }) => (
+    cell: ({ what, refusal, count }) => (
       <>
         <code>{what}</code>
+        {count > 1 && ` (${count} times)`}
         {refusal !== null && <div class="refusal">Refused: {refusal}</div>}
       </>
     ),
   },
 ];
 
-function changeOf({ id, wallTimeMs, group, text }: ClusterEvent): Change {
-  const asked = readAsked(text) ?? { who: "?", from: "?", what: text, refusal: null };
-  return { id, wallTimeMs, group, ...asked };
+function changeOf(entry: AuditEntry, position: number): Change {
+  return { ...entry, id: `${entry.atMs}.${position}`, wallTimeMs: entry.atMs };
 }
 
 /** What people asked for, and what came of it, by person, role and time. */
 export function View() {
   const range = chosenRange(nowOfCluster(), "7d");
   const { who = "", role = "" } = place.value.query;
-  const read = (): Promise<readonly ClusterEvent[]> => {
+  const read = (): Promise<readonly AuditEntry[]> => {
     const { fromMs, untilMs, isLive } = chosenRange(nowOfCluster(), "7d");
     const until = isLive ? undefined : String(Math.round(untilMs));
-    const code = String(EventCatalogue.Asked.code);
-    const query = { level: "audit", code, sinceMs: String(Math.round(fromMs)), untilMs: until };
-    return call("GET", "/events", { query });
+    return call("GET", "/audit", { query: { sinceMs: String(Math.round(fromMs)), untilMs: until } });
   };
   const answer = useCalmly(read, `${range.name} ${range.isLive ? "" : range.untilMs}`, EVERYTHING, LEAST_MS).value;
   if (answer.value === null) return <Waiting of={answer} />;
   const changes = answer.value.map(changeOf).reverse();
   const shown = changes
-    .filter((one) => (who === "" || one.who === who) && (role === "" || one.group === role))
+    .filter((one) => (who === "" || one.who === who) && (role === "" || one.role === role))
     .filter((one) => isFound(columns.map(({ value }) => String(value(one)))));
   return (
     <>
       <div class="tools">
         <RangeChoice range={range} />
         <Choice name="who" label="Who" all={changes.map((one) => one.who)} />
-        <Choice name="role" label="Role" all={changes.flatMap(({ group }) => group ?? [])} />
+        <Choice name="role" label="Role" all={changes.flatMap((one) => one.role ?? [])} />
       </div>
-      <Unheard />
       <Picture
         label="Changes"
         first="table"
@@ -92,20 +85,12 @@ export function View() {
         <People changes={shown} fromMs={range.fromMs} untilMs={range.untilMs} />
       </Picture>
       <p>
-        <CommandLine line="muster events --level audit" />
+        <CommandLine line="muster audit" />
       </p>
     </>
   );
 }
 
-/** Each node writes down what it was asked itself. */
-function Unheard() {
-  const down = nodes.value.filter(({ state }) => state === "Down").map(({ name }) => name);
-  if (down.length === 0) return null;
-  return <p class="warn">Changes made through a node that is down are missing here: {down.join(", ")}.</p>;
-}
-
-/** All nodes look into their files for it. */
 const LEAST_MS = 3_000;
 const EVERYTHING = ["cluster", "node", "role", "resource", "type", "order", "rule", "site", "network"] as const;
 

@@ -1,0 +1,185 @@
+import { randomBytes } from "node:crypto";
+import type { FastifyRequest } from "fastify";
+import { auditedAs } from "../core/index.ts";
+import { addressOf, toMusterError } from "../http/http-server.ts";
+import type { ApiServer } from "../http/http-server.ts";
+import { askedText } from "../model/asked.ts";
+import { auditText, BATCH_TEXT } from "../model/audit.ts";
+import type { AuditReport, Requester } from "../model/audit.ts";
+import { MusterError } from "../model/errors.ts";
+import type { Command } from "../model/inputs.ts";
+import { HIDDEN, propertyTexts } from "../model/secrets.ts";
+import type { ServiceFacade } from "../service/facade.ts";
+
+/**
+ * Feeds the audit log. A command carries its requester into the log by itself. Everything else is reported here, in
+ * bounded amounts: refusals, batches, and actions that are no commands. Each also becomes an event of this node.
+ */
+
+declare module "fastify" {
+  interface FastifyInstance {
+    audit: AuditReporter;
+  }
+  interface FastifyRequest {
+    /** The command that the request stands for; "batches" = each batch is reported by itself. */
+    asked: { readonly command: Command; readonly requester: Requester } | "batches" | null;
+    refusal: MusterError | null;
+  }
+}
+
+const REPORT_AFTER_MS = 1_000;
+const REPORT_TIMEOUT_MS = 5_000;
+/** Different reports of one user that wait; further ones are counted together. */
+const WAITING_PER_USER_MAX = 10;
+/** With their ids, they fit into one command. */
+const REPORTS_PER_COMMAND_MAX = 10;
+const IDS_MAX = 100;
+/** Refusals of one user that become events within this period, so that they do not displace other events. */
+const REFUSAL_EVENTS_MAX = 20;
+const REFUSAL_EVENTS_MS = 600_000;
+/** Shorter values appear in messages by chance. */
+const SECRET_LENGTH_MIN = 4;
+
+export function auditRequests(server: ApiServer, facade: ServiceFacade): void {
+  const audit = new AuditReporter(facade);
+  server.decorate("audit", audit);
+  server.decorateRequest("asked", null);
+  server.decorateRequest("refusal", null);
+  server.addHook("onError", async (request, _reply, error) => {
+    request.refusal = toMusterError(error);
+  });
+  server.addHook("onResponse", (request, _reply, done) => {
+    audit.onResponse(request);
+    done();
+  });
+  server.addHook("onClose", () => audit.close());
+}
+
+/** Notes the command that a request stands for. @returns who sends it */
+export function requesterOf(request: FastifyRequest, facade: ServiceFacade, command: Command): Requester {
+  const requester = {
+    ...originOf(request, facade),
+    id: command.verb === BATCH_TEXT ? "" : randomBytes(9).toString("base64url"),
+  };
+  request.asked ??= { command, requester };
+  return requester;
+}
+
+function originOf(request: FastifyRequest, facade: ServiceFacade): Pick<Requester, "who" | "from"> {
+  return { who: request.caller?.name ?? "root", from: addressOf(request) ?? facade.nodeName };
+}
+
+function isChange(request: FastifyRequest): boolean {
+  const { dryRun } = request.query as { readonly dryRun?: string };
+  return (
+    request.method !== "GET" &&
+    request.method !== "HEAD" &&
+    request.routeOptions.config.needs !== "Read" &&
+    dryRun !== "true"
+  );
+}
+
+class AuditReporter {
+  readonly #facade: ServiceFacade;
+  /** By their text. */
+  readonly #waiting = new Map<string, AuditReport>();
+  readonly #refusalEvents = new Map<string, number>();
+  #refusalsSinceMs = 0;
+  #timer: NodeJS.Timeout | null = null;
+  #isClosed = false;
+
+  constructor(facade: ServiceFacade) {
+    this.#facade = facade;
+  }
+
+  onResponse(request: FastifyRequest): void {
+    const { asked, caller, refusal } = request;
+    // Requests of unknown clients are not recorded: any client could fill the disk with them.
+    const isKnown = caller !== null || refusal === null || asked !== null;
+    if (asked === "batches" || !isChange(request) || !isKnown) return;
+    if (asked?.command.verb === BATCH_TEXT) return this.onBatch(request, refusal?.message ?? null);
+    const { what, role } =
+      asked === null
+        ? { what: auditText(`${request.method} ${request.url.split("?")[0]}`), role: null }
+        : this.#describe(asked.command, refusal !== null);
+    const texts =
+      asked === null ? [] : propertyTexts(asked.command).filter(({ length }) => length >= SECRET_LENGTH_MIN);
+    const why =
+      refusal && auditText(texts.reduce((message, text) => message.replaceAll(text, HIDDEN), refusal.message));
+    const change = { ...originOf(request, this.#facade), what, refusal: why };
+    if (why === null || this.#mayReportRefusal(change.who))
+      this.#facade.history.events.own("Asked", askedText(change), { group: role });
+    // After a time-out the command may still take effect, and then its entry is right.
+    const refusedIds = asked === null || refusal?.code === "MUSTER_TIMEOUT" ? [] : [asked.requester.id];
+    if (asked === null || why !== null) this.#add({ ...change, role, count: 1, refusedIds });
+  }
+
+  /** @param refusal why the batch was refused; null = it was not */
+  onBatch(request: FastifyRequest, refusal: string | null): void {
+    if (!isChange(request)) return;
+    const change = { ...originOf(request, this.#facade), what: BATCH_TEXT, refusal: refusal && auditText(refusal) };
+    this.#facade.history.events.repeated.add(change);
+    this.#add({ ...change, role: null, count: 1, refusedIds: [] });
+  }
+
+  #describe(command: Command, isRefused: boolean): Pick<AuditReport, "what" | "role"> {
+    try {
+      return auditedAs(this.#facade.state(), command, isRefused);
+    } catch {
+      // The node is between two incarnations, and has no state to classify values by.
+      return { what: command.verb, role: null };
+    }
+  }
+
+  #mayReportRefusal(who: string): boolean {
+    if (performance.now() - this.#refusalsSinceMs > REFUSAL_EVENTS_MS) {
+      this.#refusalsSinceMs = performance.now();
+      this.#refusalEvents.clear();
+    }
+    const count = (this.#refusalEvents.get(who) ?? 0) + 1;
+    this.#refusalEvents.set(who, count);
+    return count <= REFUSAL_EVENTS_MAX;
+  }
+
+  #add(given: AuditReport): void {
+    const isFull = (): boolean =>
+      [...this.#waiting.values()].filter(({ who }) => who === given.who).length >= WAITING_PER_USER_MAX;
+    const isMerged = given.refusal !== null && !this.#waiting.has(askedText(given)) && isFull();
+    const report = isMerged
+      ? { ...given, from: "several", what: "other requests", role: null, refusal: "for several reasons" }
+      : given;
+    const key = askedText(report);
+    const { count = 0, refusedIds = [] } = this.#waiting.get(key) ?? {};
+    this.#waiting.set(key, {
+      ...report,
+      count: count + report.count,
+      refusedIds: [...refusedIds, ...report.refusedIds].slice(0, IDS_MAX),
+    });
+    if (!this.#isClosed) this.#timer ??= setTimeout(() => void this.#send(), REPORT_AFTER_MS).unref();
+  }
+
+  /** Without a view the reports keep waiting. */
+  async #send(): Promise<void> {
+    const reports = [...this.#waiting.values()];
+    this.#waiting.clear();
+    const unsent: AuditReport[] = [];
+    while (reports.length > 0) {
+      const some = reports.splice(0, REPORTS_PER_COMMAND_MAX);
+      try {
+        await this.#facade.command({ verb: "audit.record", reports: some }, REPORT_TIMEOUT_MS);
+      } catch (error) {
+        if (["MUSTER_NO_QUORUM", "MUSTER_BUSY"].includes(MusterError.from(error).code))
+          unsent.push(...some, ...reports.splice(0));
+      }
+    }
+    this.#timer = null;
+    const waiting = [...unsent, ...this.#waiting.values()];
+    this.#waiting.clear();
+    for (const report of waiting) this.#add(report);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+  }
+}

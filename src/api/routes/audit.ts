@@ -1,0 +1,51 @@
+import * as Type from "typebox";
+import type { Static } from "typebox";
+import { describeAudit } from "../../core/index.ts";
+import { failures } from "../../http/answers.ts";
+import type { ApiServer } from "../../http/http-server.ts";
+import { number, orNull, text } from "../../http/schemas.ts";
+import type { AuditEntry } from "../../model/audit.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import type { Same } from "../schemas/common.ts";
+import { beforeReading } from "./answers.ts";
+
+const LIMIT_DEFAULT = 1_000;
+
+const Digits = (description: string) => Type.Optional(Type.String({ pattern: "^[1-9][0-9]{0,14}$|^0$", description }));
+const Query = Type.Object({
+  who: Type.Optional(Type.String({ maxLength: 64, description: "Only requests of this user." })),
+  role: Type.Optional(Type.String({ maxLength: 64, description: "Only requests about this role or its resources." })),
+  sinceMs: Digits("Only requests at or after this wall time."),
+  untilMs: Digits("Only requests before this wall time."),
+  limit: Digits(`The newest so many; ${LIMIT_DEFAULT} by default.`),
+});
+const AuditEntrySchema = Type.Object({
+  atMs: number("Wall time; of the newest request if there were several."),
+  who: Type.String(),
+  from: text("The client's address, or the name of the node for a local client."),
+  what: text("The command line that does the same, without secrets."),
+  role: orNull(Type.String()),
+  refusal: orNull(text("Why it was refused.")),
+  count: number("How many equal requests this entry stands for."),
+});
+true satisfies Same<AuditEntry, Static<typeof AuditEntrySchema>>;
+
+export function auditRoutes(server: ApiServer, facade: ServiceFacade): void {
+  server.get(
+    "/audit",
+    {
+      schema: {
+        operationId: "auditList",
+        tags: ["event"],
+        summary: "Who changed what, and what was refused, oldest first",
+        querystring: Query,
+        response: { 200: Type.Array(AuditEntrySchema), ...failures },
+      },
+    },
+    async ({ query: { who, role, sinceMs = 0, untilMs = Infinity, limit = LIMIT_DEFAULT } }) => {
+      await beforeReading(facade, {});
+      const numbers = { sinceMs: Number(sinceMs), untilMs: Number(untilMs), limit: Math.max(1, Number(limit)) };
+      return describeAudit(facade.state(), { who, role, ...numbers });
+    },
+  );
+}

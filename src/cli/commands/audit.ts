@@ -1,0 +1,48 @@
+import type { Command as Program } from "commander";
+import { AUDIT_CHANGES_KEPT } from "../../model/audit.ts";
+import type { AuditEntry } from "../../model/audit.ts";
+import { asking } from "../common.ts";
+import type { CommonOptions } from "../common.ts";
+import { connect } from "../connect.ts";
+import { data, json, moment, table, talk } from "../output.ts";
+import { countOption, timeOption } from "../times.ts";
+
+interface AuditOptions extends CommonOptions {
+  readonly user?: string;
+  readonly role?: string;
+  readonly since?: string;
+  readonly until?: string;
+  readonly lines: string;
+  readonly utc?: boolean;
+}
+
+export function auditCommands(program: Program): void {
+  asking(program.command("audit").description("show who changed what, and what was refused"))
+    .option("-n, --lines <count>", `the newest so many, at most ${AUDIT_CHANGES_KEPT}`, "100")
+    .option("--user <user>", "of this user")
+    .option("--role <role>", "about this role or its resources")
+    .option("--since <time>", "from then on: 2026-05-04T02:00, or 90min, 12h, 3d ago")
+    .option("--until <time>", "before then")
+    .option("--utc", "times in UTC")
+    .action(showAudit);
+}
+
+async function showAudit(options: AuditOptions): Promise<void> {
+  const query = {
+    who: options.user,
+    role: options.role,
+    sinceMs: timeOption(options.since, "--since"),
+    untilMs: timeOption(options.until, "--until"),
+    limit: countOption(options.lines, "--lines", AUDIT_CHANGES_KEPT),
+  };
+  const entries = await (await connect(options)).get<readonly AuditEntry[]>("/v1/audit", { query });
+  if (options.json === true) return json(entries);
+  if (entries.length === 0) return talk("No entries match.");
+  const rows = entries.map(({ atMs, who, from, what, refusal, count }) => [
+    moment(atMs, options.utc === true),
+    who,
+    from,
+    `${what}${count > 1 ? ` (${count} times)` : ""}${refusal === null ? "" : `. Refused: ${refusal}`}`,
+  ]);
+  data(table(["TIME", "USER", "FROM", "REQUEST"], rows));
+}

@@ -1,0 +1,56 @@
+import { auditText } from "../../model/audit.ts";
+import type { AuditEntry, AuditQuery } from "../../model/audit.ts";
+import { typedLine } from "../../model/commands/words.ts";
+import type { Command } from "../../model/inputs.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { isRevoked } from "../../model/session.ts";
+import type { BrowserLogin } from "../../model/session.ts";
+import { roleOf } from "../state/instances.ts";
+import { foldName } from "../state/order.ts";
+import { findGroup, findResource } from "../state/resolve.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+import { withoutSecrets } from "./kept-properties.ts";
+
+/** Changes, refusals and counted batches that match, oldest first. */
+export function describeAudit({ tables }: ClusterState, query: AuditQuery): AuditEntry[] {
+  const { who, role, sinceMs = 0, untilMs = Infinity, limit } = query;
+  const { first, next } = tables.auditRange.get(ONLY) ?? { first: 0, next: 0 };
+  const changes: AuditEntry[] = [];
+  for (let number = first; number < next; number++) {
+    const row = tables.audit.get(String(number));
+    if (row === undefined) continue;
+    const { id: _, ...entry } = row;
+    changes.push(entry);
+  }
+  const matches = (name: string | null, wanted?: string): boolean =>
+    wanted === undefined || foldName(name ?? "") === foldName(wanted);
+  return [...changes, ...tables.auditCounted.keys().flatMap((user) => tables.auditCounted.get(user)!.entries)]
+    .filter((one) => matches(one.who, who) && matches(one.role, role) && one.atMs >= sinceMs && one.atMs < untilMs)
+    .sort((left, right) => left.atMs - right.atMs)
+    .slice(-limit);
+}
+
+/** How a command appears in the audit log. Reads only the configuration, as it is before the command. */
+export function auditedAs(state: ClusterState, command: Command, isRefused = false): Pick<AuditEntry, "what" | "role"> {
+  const what =
+    command.verb === "user.token"
+      ? `muster user token ${quoteWord(command.user)}`
+      : typedLine(withoutSecrets(state, command, isRefused));
+  return { what: auditText(what ?? command.verb), role: roleNameOf(state, command) };
+}
+
+function roleNameOf(state: ClusterState, command: Command): string | null {
+  if (command.verb === "group.create") return command.name;
+  try {
+    const named =
+      "group" in command ? command.group : "resource" in command ? findResource(state, command.resource).group : null;
+    return typeof named === "string" ? findGroup(state, roleOf(findGroup(state, named))).name : null;
+  } catch {
+    return null;
+  }
+}
+
+export function isLoginRevoked(state: ClusterState, login: BrowserLogin): boolean {
+  return isRevoked(state.tables.revokedLogins.get(login.who), login);
+}

@@ -1,0 +1,479 @@
+import { MusterError } from "../../model/errors.ts";
+import type { ErrorBody } from "../../model/errors.ts";
+import type { ClusterEvent } from "../../model/events.ts";
+import type { Hypothesis, Plan, PlannedMove, PlannedState } from "../../model/explanations.ts";
+import type { GroupId, Member, NodeId } from "../../model/identifiers.ts";
+import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
+import type { GroupRecord } from "../../model/objects.ts";
+import type { Sliced } from "../../model/sliced.ts";
+import type { OwnerChange } from "../context/context.ts";
+import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
+import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
+import { compareText, sortedText } from "../state/order.ts";
+import { findNode, findResource } from "../state/resolve.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+import { step } from "../step.ts";
+import { storeOf, whyMayForm } from "../votes/may-form.ts";
+import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
+import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
+import { describeRole } from "./roles.ts";
+
+/** A change of the view is followed by few changes of the votes. */
+const VOTE_CHANGES_MAX = 8;
+
+/** A fork of the state that is stepped with assumed inputs. Every order succeeds at once. */
+export class Rehearsal {
+  readonly #before: ClusterState;
+  readonly #state: ClusterState;
+  readonly #events: ClusterEvent[] = [];
+  readonly #moves: PlannedMove[] = [];
+  readonly #notes: string[] = [];
+  /** The orders and changes of owner of each role so far, by its name. */
+  readonly actions = new Map<string, string>();
+  readonly #startMs: number;
+  #epoch: number;
+  #index: number;
+  #now: number;
+  #wall: number;
+  #number = 0;
+  #steps = 0;
+  #quiet = true;
+  /** Orders whose answers are still to come. */
+  #pending: Effect[];
+  /** Nodes that are up, in a view or not. */
+  #there: readonly Member[];
+  #stopped = false;
+  #lives = 0;
+
+  constructor(state: ClusterState) {
+    // What the node that answers cannot see is no part of a plan: it starts from the last that it knew.
+    this.#before = state.sight === null ? state : state.fork();
+    this.#state = state.fork(true);
+    if (state.sight !== null)
+      this.#notes.push(
+        `${nodeName(state, state.sight.self)} is in no active view: this is based on what it knew last.`,
+      );
+    const position = state.tables.position.get(ONLY);
+    this.#epoch = position?.epoch ?? 1;
+    this.#index = position?.index ?? 0;
+    this.#now = position?.clusterTimeMs ?? 0;
+    this.#startMs = this.#now;
+    this.#wall = position?.wallTimeMs ?? 0;
+    this.#pending = ordersUnderWay(state);
+    this.#there = state.tables.view.get(ONLY)?.members ?? [];
+  }
+
+  /** Returns the refusal, if it is one. */
+  assume(hypothesis: Hypothesis): ErrorBody | null {
+    try {
+      switch (hypothesis.what) {
+        case "nodeDown":
+          this.#lose([findNode(this.#state, hypothesis.node).id]);
+          return null;
+        case "nodesDown":
+          this.#lose(findNodes(this.#state, hypothesis.nodes));
+          return null;
+        case "networkCut":
+          this.#cut(findNodes(this.#state, hypothesis.nodes));
+          return null;
+        case "nodeUp":
+          this.#rejoin(findNode(this.#state, hypothesis.node).id);
+          return null;
+        case "witness":
+          this.#witness(hypothesis.state);
+          return null;
+        case "resourceFails":
+          return this.#command({
+            verb: "resource.fail",
+            resource: findResource(this.#state, hypothesis.resource).name,
+          });
+        case "command":
+          return this.#command(hypothesis.command);
+      }
+    } catch (error) {
+      return MusterError.from(error).toBody();
+    }
+  }
+
+  /** Answers and waits until nothing more would happen. */
+  *settle(): Sliced<void> {
+    while (!this.#stopped) {
+      yield;
+      const effect = this.#pending.shift();
+      if (effect !== undefined) {
+        this.#answer(effect);
+      } else {
+        this.#leaveOutRegularWork();
+        const deadline = this.#state.nextDeadline();
+        if (deadline === null) return;
+        if (deadline > this.#startMs + PLAN_HORIZON_MS)
+          return this.#cutOff("The plan covers one day. What happens later was not checked.");
+        this.#pass(Math.max(0, deadline - this.#now));
+        this.#step({ kind: "due" });
+      }
+      if (this.#steps >= PLAN_STEPS_MAX) return this.#cutOff(`The plan was cut off after ${PLAN_STEPS_MAX} steps.`);
+    }
+  }
+
+  /** What comes every half hour has nothing to do with the question, and would never end. */
+  #leaveOutRegularWork(): void {
+    if (this.#state.tables.balancing.get(ONLY)?.isRegular !== true) return;
+    this.#state.begin("react");
+    this.#state.tables.balancing.remove(ONLY);
+    this.#state.commit();
+  }
+
+  get after(): ClusterState {
+    return this.#state;
+  }
+
+  plan(): Plan {
+    return {
+      moves: this.#moves,
+      groups: differencesOf(this.#before, this.#state, this.#stopped),
+      events: this.#events,
+      durationMs: this.#now - this.#startMs,
+      stopped: this.#stopped,
+      quiet: this.#quiet,
+      notes: this.#notes,
+    };
+  }
+
+  #cutOff(note: string): void {
+    this.#quiet = false;
+    this.#notes.push(note);
+  }
+
+  #command(command: Command): ErrorBody | null {
+    this.#number += 1;
+    // Node 0 asks: no real node has that number.
+    if (this.#stopped) throw new MusterError("MUSTER_NO_QUORUM", { reason: "by then the cluster has stopped" });
+    const { outcome } = this.#step({
+      kind: "command",
+      requestId: { node: 0, incarnation: 1, number: this.#number },
+      command,
+    });
+    if (outcome?.note !== null && outcome?.note !== undefined) this.#notes.push(outcome.note);
+    this.#followVotes();
+    return outcome?.error ?? null;
+  }
+
+  // ---- who is there ----------------------------------------------------------------
+
+  #lose(nodes: readonly NodeId[]): void {
+    for (const node of nodes)
+      if (!this.#isThere(node))
+        throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+          field: "node",
+          problem: `${nodeName(this.#state, node)} is down already`,
+        });
+    this.#goOnWith(this.#there.filter((member) => !nodes.includes(member.node)));
+  }
+
+  #rejoin(node: NodeId): void {
+    if (this.#isThere(node))
+      throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+        field: "node",
+        problem: `${nodeName(this.#state, node)} is up already`,
+      });
+    this.#goOnWith([...this.#there, this.#newLife(node)]);
+  }
+
+  /** Of two sides one may go on at most: the one with the votes, or the one that wins the witness. */
+  #cut(nodes: readonly NodeId[]): void {
+    const sides = [
+      this.#there.filter((member) => nodes.includes(member.node)),
+      this.#there.filter((member) => !nodes.includes(member.node)),
+    ];
+    if (sides.some((side) => side.length === 0))
+      throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+        field: "nodes",
+        problem: "both sides of the cut need a node that is up",
+      });
+    const able = sides
+      .filter((side) => whyMayForm(this.#state, side) !== null)
+      .sort((left, right) => (left[0]?.node ?? 0) - (right[0]?.node ?? 0));
+    if (able.length === 2)
+      this.#notes.push(
+        `Either side could win the vote of the witness. This plan assumes that ${this.#names(able[0] ?? [])} does.`,
+      );
+    const [winners] = able;
+    if (winners !== undefined) {
+      const losers = sides.find((side) => side !== winners) ?? [];
+      this.#notes.push(
+        `${this.#names(winners)} ${winners.length === 1 ? "continues" : "continue"}.`,
+        `${this.#names(losers)} ${losers.length === 1 ? "stops" : "stop"}.`,
+      );
+    }
+    // Who cannot go on stops what it runs: for the others it is as if it were down.
+    this.#goOnWith(winners ?? []);
+  }
+
+  #goOnWith(members: readonly Member[]): void {
+    const wasStopped = this.#stopped;
+    const present = [...members].sort((left, right) => left.node - right.node);
+    this.#there = present;
+    const how = present.length === 0 ? null : whyMayForm(this.#state, present);
+    if (how === null) {
+      this.#stopped = true;
+      this.#pending = [];
+      this.#notes.push(
+        present.length === 0
+          ? "No node can continue: the cluster stops, and no role runs."
+          : `${this.#names(present)} ${present.length === 1 ? "has" : "have"} no quorum: the cluster stops, and ` +
+              "no role runs until more nodes are up (see: muster quorum show).",
+      );
+      return;
+    }
+    this.#stopped = false;
+    // Who had to stop comes back with a new incarnation: what it ran has ended.
+    if (wasStopped) this.#there = present.map((member) => this.#newLife(member.node));
+    this.#changeView(how === "witness");
+  }
+
+  #changeView(claimed: boolean): void {
+    const [first] = this.#there;
+    if (first === undefined) return;
+    const learners = this.#state.tables.view.get(ONLY)?.learners ?? [];
+    const known = new Map(
+      this.#there.map((member) => [member.node, nodeRow(this.#state, member.node).incarnation === member.incarnation]),
+    );
+    this.#epoch += 1;
+    this.#index = -1;
+    this.#pending = this.#pending.filter((effect) => known.has(effect.node));
+    const stores = this.#there.map((member) => storeOf(this.#state, member.node));
+    this.#step({
+      kind: "view",
+      members: this.#there,
+      learners: learners.filter((id) => known.has(id)),
+      orderer: first.node,
+      stores,
+      ...(claimed ? { claimed } : {}),
+    });
+    for (const member of this.#there)
+      if (known.get(member.node) !== true) this.#step({ kind: "inventory", from: member, resources: [] });
+    this.#followVotes();
+  }
+
+  #witness(to: "lost" | "back"): void {
+    const witness = configuredWitness(this.#state);
+    const [first] = this.#there;
+    if (witness === null)
+      throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "witness", problem: "no witness is configured" });
+    if (first === undefined || this.#stopped)
+      throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+        field: "witness",
+        problem: "the cluster has stopped by then",
+      });
+    this.#step({
+      kind: "witness",
+      from: first,
+      witness: witness.id,
+      state: to === "lost" ? "failed" : "online",
+      reason: to === "lost" ? "it is assumed to be lost" : "",
+    });
+    this.#followVotes();
+  }
+
+  /** The votes follow what is there, one change at a time (Windows: dynamic quorum). */
+  #followVotes(): void {
+    for (let changes = 0; changes < VOTE_CHANGES_MAX; changes++) {
+      const weights = wantedWeights(this.#state, knownWeights(this.#state));
+      if (weights === null) return;
+      this.#step({ kind: "weights", weights });
+    }
+  }
+
+  #isThere(node: NodeId): boolean {
+    return this.#there.some((member) => member.node === node);
+  }
+
+  #newLife(node: NodeId): Member {
+    this.#lives += 1;
+    return { node, incarnation: (nodeRow(this.#state, node).incarnation ?? 0) + this.#lives };
+  }
+
+  #names(members: readonly Member[]): string {
+    return members.map((member) => nodeName(this.#state, member.node)).join(", ");
+  }
+
+  #answer(effect: Effect): void {
+    const row = nodeRow(this.#state, effect.node);
+    if (row.incarnation === null) return;
+    const answer: ReportInput = {
+      kind: "report",
+      from: { node: effect.node, incarnation: row.incarnation },
+      resource: effect.resource.id,
+      generation: effect.generation,
+      effect: effect.id,
+      state: effect.action === "online" ? "online" : "offline",
+      reason: "",
+      processId: null,
+    };
+    this.#step(answer);
+  }
+
+  #pass(ms: number): void {
+    this.#now += ms;
+    this.#wall += ms;
+  }
+
+  #step(input: CoreInput): ReturnType<typeof step> {
+    this.#steps += 1;
+    this.#index += 1;
+    const result = step(
+      this.#state,
+      { epoch: this.#epoch, index: this.#index, clusterTimeMs: this.#now, wallTimeMs: this.#wall },
+      input,
+    );
+    this.#pending.push(...result.effects);
+    for (const event of result.events) this.#events.push(event);
+    for (const { group, action, node } of result.effects) this.#noteAction(group, `${action} ${node}`);
+    for (const { group, to } of result.ownerChanges) this.#noteAction(group, `owner ${to}`);
+    this.#noteMoves(result.ownerChanges);
+    if (result.fault !== null) throw MusterError.fromBody(result.fault);
+    return result;
+  }
+
+  #noteAction(group: GroupId, action: string): void {
+    const role = this.#nameOfRole(group);
+    this.actions.set(role, `${this.actions.get(role) ?? ""}${action};`);
+  }
+
+  #nameOfRole(id: string): string {
+    const { groups } = this.#state.tables;
+    return groups.get(groups.get(id)?.instance?.of ?? id)?.name ?? id;
+  }
+
+  #noteMoves(changes: readonly OwnerChange[]): void {
+    for (const { group, from, to } of changes) {
+      this.#moves.push({
+        group: this.#nameOfRole(group),
+        from: from === null ? null : nodeName(this.#state, from),
+        to: to === null ? null : nodeName(this.#state, to),
+        reason: groupRow(this.#state, group).reason.text,
+      });
+    }
+  }
+}
+
+function findNodes(state: ClusterState, names: readonly string[]): NodeId[] {
+  if (!Array.isArray(names) || names.length === 0)
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "nodes", problem: "node names are required" });
+  return [...new Set(names.map((name) => findNode(state, name, "nodes").id))];
+}
+
+/** Orders that were given and whose answers are on their way. */
+function ordersUnderWay(state: ClusterState): Effect[] {
+  return [...ordersToResources(state), ...ordersToLeftovers(state)];
+}
+
+function ordersToResources(state: ClusterState): Effect[] {
+  const orders: Effect[] = [];
+  for (const id of state.tables.resourceRuntime.keys()) {
+    const row = state.tables.resourceRuntime.get(id);
+    const resource = state.tables.resources.get(id);
+    const group = resource === undefined ? undefined : state.tables.groups.get(resource.group);
+    if (row?.pendingEffect === undefined || row.pendingEffect === null || resource === undefined || group === undefined)
+      continue;
+    const { owner, generation } = groupRow(state, group.id);
+    if (owner === null) continue;
+    orders.push({
+      id: row.pendingEffect,
+      node: owner,
+      action: row.pendingAction,
+      group: group.id,
+      groupName: group.name,
+      generation,
+      resource,
+      reason: "",
+    });
+  }
+  return orders;
+}
+
+function ordersToLeftovers(state: ClusterState): Effect[] {
+  const orders: Effect[] = [];
+  for (const id of state.tables.leftovers.keys()) {
+    const leftover = state.tables.leftovers.get(id);
+    for (const place of leftover?.places ?? []) {
+      orders.push({
+        id: place.effect,
+        node: place.node,
+        action: "terminate",
+        group: leftover?.group ?? "",
+        groupName: leftover?.groupName ?? "",
+        generation: place.generation,
+        resource: leftover?.resource as Effect["resource"],
+        reason: "",
+      });
+    }
+  }
+  return orders;
+}
+
+/**
+ * Groups whose state or owner differs between a state and its fork, by name.
+ *
+ * @param stopped the cluster has stopped in the fork: nothing runs
+ */
+function differencesOf(before: ClusterState, after: ClusterState, stopped: boolean): PlannedState[] {
+  const ids =
+    (stopped ? null : changedGroups(before, after)) ??
+    new Set([...before.tables.groups.keys(), ...after.tables.groups.keys()]);
+  const found: PlannedState[] = [];
+  for (const id of rolesOf(before, after, ids)) {
+    const old = before.tables.groups.get(id);
+    const now = after.tables.groups.get(id);
+    const owner = now === undefined || stopped ? null : nodesOf(after, now);
+    const states = {
+      before: stateOf(before, old),
+      after: stopped && now !== undefined ? ("Offline" as const) : stateOf(after, now),
+    };
+    if (states.before === states.after && owner === (old === undefined ? null : nodesOf(before, old))) continue;
+    found.push({ group: now?.name ?? old?.name ?? id, ...states, ownerNode: owner });
+  }
+  return found.sort((left, right) => compareText(left.group, right.group));
+}
+
+/** People see roles, not their instances. */
+function rolesOf(before: ClusterState, after: ClusterState, ids: Iterable<GroupId>): ReadonlySet<GroupId> {
+  const found = new Set<GroupId>();
+  for (const id of ids) {
+    const group = after.tables.groups.get(id) ?? before.tables.groups.get(id);
+    found.add(group === undefined ? id : roleOf(group));
+  }
+  return found;
+}
+
+function stateOf(state: ClusterState, group: GroupRecord | undefined): PlannedState["before"] {
+  if (group === undefined) return null;
+  return hasInstances(state, group.id) ? describeRole(state, group.id).state : groupStateOf(state, group);
+}
+
+/** Where it is; null = nowhere. */
+function nodesOf(state: ClusterState, group: GroupRecord): string | null {
+  const owners = instancesOf(state, group.id).flatMap((id) => groupRow(state, id).owner ?? []);
+  return sortedText(owners.map((owner) => nodeName(state, owner))).join(", ") || null;
+}
+
+/** Groups with any change; null = so much has changed that the fork no longer keeps track of it. */
+function changedGroups(before: ClusterState, after: ClusterState): Set<string> | null {
+  const { groups, groupRuntime, resources, resourceRuntime } = after.tables;
+  const ofGroups = [groups.changedKeys(), groupRuntime.changedKeys()];
+  const ofResources = [resources.changedKeys(), resourceRuntime.changedKeys()];
+  const found = new Set<string>();
+  for (const keys of ofGroups) {
+    if (keys === null) return null;
+    for (const key of keys) found.add(key);
+  }
+  for (const keys of ofResources) {
+    if (keys === null) return null;
+    for (const key of keys) {
+      const group = resources.get(key)?.group ?? before.tables.resources.get(key)?.group;
+      if (group !== undefined) found.add(group);
+    }
+  }
+  return found;
+}

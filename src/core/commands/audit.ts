@@ -1,0 +1,61 @@
+import { AUDIT_CHANGES_KEPT, AUDIT_COUNTED_KEPT, BATCH_TEXT } from "../../model/audit.ts";
+import type { AuditEntry } from "../../model/audit.ts";
+import { withRevoked } from "../../model/session.ts";
+import { USERS_MAX } from "../state/limits.ts";
+import type { AuditRow } from "../state/records.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+import { NO_REACTION } from "./handler.ts";
+import type { Handlers } from "./handler.ts";
+
+/** A refusal is reported within seconds, so its command is among the newest changes. */
+const SEARCHED_MAX = 1_000;
+
+/** Changes and refusals are kept apart, and refusals by user: no number of refusals displaces another user's record. */
+export const auditHandlers: Pick<Handlers, "audit.record" | "login.revoke"> = {
+  "audit.record": ({ state, stamp }, { reports }) => {
+    for (const { refusedIds, ...report } of reports) {
+      const entry = { ...report, atMs: stamp.wallTimeMs };
+      if (refusedIds.length > 0) removeChanges(state, refusedIds);
+      if (report.refusal === null && report.what !== BATCH_TEXT) recordChange(state, entry);
+      else count(state, entry);
+    }
+    return NO_REACTION;
+  },
+  "login.revoke": ({ state }, { login }) => {
+    const { revokedLogins } = state.tables;
+    revokedLogins.put(login.who, withRevoked(revokedLogins.get(login.who), login));
+    return NO_REACTION;
+  },
+};
+
+/** Appends to the audit log, and drops its oldest change when it is full. For the configure phase. */
+export function recordChange({ tables: { audit, auditRange } }: ClusterState, row: AuditRow): void {
+  const { first, next } = auditRange.get(ONLY) ?? { first: 0, next: 0 };
+  audit.put(String(next), row);
+  let oldest = first;
+  while (audit.size > AUDIT_CHANGES_KEPT) audit.remove(String(oldest++));
+  auditRange.put(ONLY, { first: oldest, next: next + 1 });
+}
+
+/** A command that is refused because of what runs has passed the configure phase, which recorded it as a change. */
+function removeChanges({ tables: { audit, auditRange } }: ClusterState, ids: readonly string[]): void {
+  const { first, next } = auditRange.get(ONLY) ?? { first: 0, next: 0 };
+  for (let number = Math.max(first, next - SEARCHED_MAX); number < next; number++)
+    if (ids.includes(audit.get(String(number))?.id ?? "")) audit.remove(String(number));
+}
+
+function count({ tables: { auditCounted } }: ClusterState, entry: AuditEntry): void {
+  const before = auditCounted.get(entry.who)?.entries ?? [];
+  const same = before.find(
+    (one) => one.from === entry.from && one.what === entry.what && one.refusal === entry.refusal,
+  );
+  const newest = { ...entry, count: entry.count + (same?.count ?? 0) };
+  auditCounted.put(entry.who, {
+    entries: [...before.filter((one) => one !== same), newest].slice(-AUDIT_COUNTED_KEPT),
+  });
+  if (auditCounted.size <= USERS_MAX + 1) return;
+  // Only deleted users make it that large.
+  const lastMs = (who: string): number => auditCounted.get(who)!.entries.at(-1)!.atMs;
+  auditCounted.remove(auditCounted.keys().reduce((oldest, who) => (lastMs(who) < lastMs(oldest) ? who : oldest)));
+}

@@ -1,0 +1,52 @@
+/** The audit log: who changed what. It is part of the Cluster Database, so every node has all of it. */
+
+/** Who sent a command. It travels in the command's entry of the log. */
+export interface Requester {
+  /** The name of the user, or "root". */
+  readonly who: string;
+  /** The client's address, or the name of the node for a local client. */
+  readonly from: string;
+  /** Identifies the request, so that a refusal that is recorded later can be matched with it. */
+  readonly id: string;
+}
+
+export interface AuditEntry extends Omit<Requester, "id"> {
+  /** Wall time; of the newest request if there were several. */
+  readonly atMs: number;
+  /** The command line that does the same, without secrets. */
+  readonly what: string;
+  /** The role that it concerns, also through one of its resources. */
+  readonly role: string | null;
+  /** Why it was refused; null = it was carried out. */
+  readonly refusal: string | null;
+  /** How many equal requests this entry stands for. */
+  readonly count: number;
+}
+
+/** What a node records for requests that left no entry of their own: refusals, batches, and actions outside the log. */
+export interface AuditReport extends Omit<AuditEntry, "atMs"> {
+  /** {@link Requester.id} of commands among them that may have been recorded before they were refused. */
+  readonly refusedIds: readonly string[];
+}
+
+export interface AuditQuery {
+  readonly who?: string | undefined;
+  readonly role?: string | undefined;
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+  /** The newest so many. */
+  readonly limit: number;
+}
+
+/** Changes that are kept. */
+export const AUDIT_CHANGES_KEPT = 5_000;
+/** Refusals and batches that are kept for each user, beside the changes. */
+export const AUDIT_COUNTED_KEPT = 50;
+/** How a batch of the database appears. Batches are counted, because programs send thousands a second. */
+export const BATCH_TEXT = "database.batch";
+const TEXT_MAX = 500;
+
+/** A text that is short enough for the audit log. */
+export function auditText(text: string): string {
+  return text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX - 1)}…`;
+}
