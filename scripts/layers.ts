@@ -260,7 +260,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "security"],
     about: "the typed client of the cluster's API, made from the declarations in `model`",
   },
-  http: { uses: ["model"], about: "what every web server here needs" },
+  http: { uses: ["model", "platform"], about: "what every web server here needs" },
   browser: {
     uses: ["model", "platform", "security", "http"],
     about: "what a web server needs to have the console: its files, and the sessions of browsers",

@@ -30,7 +30,9 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   models: { command: ["node", "test/models/check.ts", "lease", "hold"] },
   // Ceph takes longer to install and start than any other program.
   "object store": null,
-  corosync: { files: ["configuration", "connectivity", "datagrams", "lease-datagrams", "membership", "roster"] },
+  corosync: {
+    files: ["configuration", "connectivity", "datagrams", "heartbeat", "lease-datagrams", "membership", "roster"],
+  },
   "load balancing": {
     files: ["api", "carrying-out", "changes", "control", "nft-filter", "xdp-hosts", "xdp-random"],
     needs: [...WIRE, "tc"],

@@ -7,6 +7,7 @@ import { createLocalServer, createPublicServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { listen } from "../http/listeners.ts";
 import { MusterError } from "../model/errors.ts";
+import { limitConnections } from "../platform/connection-limits.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
 import { collectWhenCalm } from "../platform/garbage.ts";
 import { LineWriter } from "../platform/line-writer.ts";
@@ -108,7 +109,9 @@ class NodeProcess {
     chmodSync(socket, 0o600);
     let url: string | null = null;
     if (tcp !== null) {
-      const { address, port } = (await this.#listen(createServer(api.routing), tcp)).address() as AddressInfo;
+      const { address, port } = (
+        await this.#listen(limitConnections(createServer(api.routing)), tcp)
+      ).address() as AddressInfo;
       url = `http://${address}:${port}`;
     }
     if (configuration.host !== undefined) {

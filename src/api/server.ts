@@ -70,6 +70,8 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     token: options.token,
     sessions,
     callerOf: (shown) => callerOf(facade, shown),
+    onWrongTokens: (address) =>
+      facade.history.events.own("WrongTokens", `${address} keeps sending wrong tokens to ${facade.nodeName}.`),
     isOpen: (url) => url === JOIN_PATH || url === READY_PATH,
     explain: (error) => withNearest(error, stateOf(facade)),
     components: [...components, ...bodySchemas],

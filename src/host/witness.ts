@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import type { Server } from "node:https";
 import { hostname } from "node:os";
@@ -20,12 +21,14 @@ export interface ServeWitnessOptions {
  */
 export async function serveWitness(
   options: ServeWitnessOptions,
-): Promise<{ readonly server: Server; readonly fingerprint: string }> {
+): Promise<{ readonly server: Server; readonly fingerprint: string; readonly admissionCode: string }> {
   const { directory, listen, log } = options;
   let identity: KeyPair;
+  let admissionCode: string;
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     identity = await identityIn(directory);
+    admissionCode = admissionCodeIn(directory);
   } catch (error) {
     if (error instanceof MusterError) throw error;
     throw new MusterError(
@@ -34,7 +37,7 @@ export async function serveWitness(
       { cause: error },
     );
   }
-  const server = createWitnessDaemon({ directory: join(directory, "clusters"), identity, log });
+  const server = createWitnessDaemon({ directory: join(directory, "clusters"), identity, admissionCode, log });
   await new Promise<void>((resolve, reject) => {
     server.once("error", (error) =>
       reject(
@@ -47,7 +50,7 @@ export async function serveWitness(
     );
     server.listen(listen, () => resolve());
   });
-  return { server, fingerprint: fingerprint(identity.certificate) };
+  return { server, fingerprint: fingerprint(identity.certificate), admissionCode };
 }
 
 /** Made once: clusters know the daemon by it. */
@@ -60,4 +63,14 @@ async function identityIn(directory: string): Promise<KeyPair> {
   // Last: with it the identity is whole.
   writeWhole(paths.certificate, identity.certificate);
   return identity;
+}
+
+/** A missing or damaged code is replaced. Clusters that were admitted do not need it again. */
+function admissionCodeIn(directory: string): string {
+  const path = join(directory, "admission-code");
+  const stored = existsSync(path) ? readFileSync(path, "utf8").trim() : "";
+  if (/^[0-9a-f]{32}$/.test(stored)) return stored;
+  const code = randomBytes(16).toString("hex");
+  writeWhole(path, `${code}\n`);
+  return code;
 }

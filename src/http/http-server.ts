@@ -18,6 +18,7 @@ import type { TSchema } from "typebox";
 import { MusterError } from "../model/errors.ts";
 import type { BrowserLogin } from "../model/session.ts";
 import type { Access } from "../model/states.ts";
+import { markAuthenticated } from "../platform/connection-limits.ts";
 import { Attempts } from "./attempts.ts";
 import type { ApiOutline } from "./description.ts";
 import { allowWhile } from "./event-stream.ts";
@@ -37,6 +38,8 @@ export type ApiServer = FastifyInstance<
 >;
 
 const BODY_BYTES_MAX = 64 * 1024;
+/** Local users cannot use up the service's file descriptors. Root has a socket of its own. */
+const PUBLIC_CONNECTIONS_MAX = 1_024;
 
 /** What a caller shows to be known. */
 export interface Shown {
@@ -108,6 +111,8 @@ export interface HttpServerOptions {
   /** Others who may ask; null = these are nobody's. */
   readonly callerOf?: (shown: Shown) => Caller | null;
   readonly sessions?: Sessions;
+  /** An address keeps sending wrong tokens. */
+  readonly onWrongTokens?: (address: string) => void;
   /** A machine that wants to join has a token of another kind; it is checked there, and what is said is encrypted. */
   readonly isOpen: (url: string) => boolean;
   /** Schemas with a name, which routes refer to. */
@@ -131,7 +136,7 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
     if (body === "") done(null, {});
     else parse(request, body as string, done);
   });
-  const attempts = new Attempts();
+  const attempts = new Attempts(options.onWrongTokens);
   server.decorateRequest("caller", null);
   server.decorateRequest("shown", null);
   server.decorateRequest("behind", null);
@@ -202,7 +207,9 @@ const logins = new WeakMap<Socket, Promise<string | null>>();
 
 /** The server for a Unix socket that everybody may open: who it is, the kernel says. */
 export function createPublicServer(api: ApiServer, loginOf: (socket: Socket) => Promise<string | null>): Server {
-  return createServer(api.routing).on("connection", (socket: Socket) => logins.set(socket, loginOf(socket)));
+  const server = createServer(api.routing);
+  server.maxConnections = PUBLIC_CONNECTIONS_MAX;
+  return server.on("connection", (socket: Socket) => logins.set(socket, loginOf(socket)));
 }
 
 const asking = new AsyncLocalStorage<Behind>();
@@ -256,19 +263,18 @@ async function authorize(request: FastifyRequest, options: HttpServerOptions, at
   if (connection.encrypted === true && isOpen(request.url)) return;
   const login = (await logins.get(from.socket)) ?? null;
   if (login === "root") return;
-  // Who tries tokens on this machine keeps none of its other users out.
   const address = login ?? from.socket.remoteAddress ?? "";
-  attempts.check(address, performance.now());
   const session = sessionOf(from, options);
   const shown = session ?? { token: tokenOf(from), certificate: fingerprintOf(connection), login };
   request.shown = shown;
-  if (isSame(shown.token, token)) return;
+  if (isSame(shown.token, token)) return markAuthenticated(from.socket);
   request.caller = callerOf?.(shown) ?? null;
   if (request.caller === null) {
     // A session that has ended was right once: nobody tries tokens with it.
     if (shown.token !== "" && session === null) attempts.failed(address, performance.now());
     throw new MusterError("MUSTER_UNAUTHORIZED");
   }
+  markAuthenticated(from.socket);
   checkRights(request, request.caller);
 }
 

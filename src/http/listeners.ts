@@ -3,14 +3,15 @@ import { createServer } from "node:https";
 import type { Server as TlsServer, ServerOptions } from "node:https";
 import type { ListenOptions } from "node:net";
 import { MusterError } from "../model/errors.ts";
+import { limitConnections } from "../platform/connection-limits.ts";
 
 /** Until the TLS handshake is done, a client is not authenticated. */
 const HANDSHAKE_LIMIT_MS = 10_000;
 
-/** An HTTPS server that limits the time of the TLS handshake, and ignores clients that abort it. */
+/** An HTTPS server that limits unauthenticated clients, and ignores those that abort the TLS handshake. */
 export function createTlsServer(options: ServerOptions, handler: RequestListener): TlsServer {
   const server = createServer({ handshakeTimeout: HANDSHAKE_LIMIT_MS, ...options }, handler);
-  return server.on("tlsClientError", (_error, socket) => socket.destroy());
+  return limitConnections(server).on("tlsClientError", (_error, socket) => socket.destroy());
 }
 
 /** Resolves when the server listens. @throws MusterError MUSTER_INVALID_ARGUMENT for `field`, with the address */

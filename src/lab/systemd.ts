@@ -55,6 +55,9 @@ for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local
     *) ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
   esac
 done
+# Its private directory would be left in the machine's /var/tmp when the host loses power.
+mkdir -p /etc/systemd/system/systemd-logind.service.d
+{ echo '[Service]'; echo PrivateTmp=no; } > /etc/systemd/system/systemd-logind.service.d/muster-lab.conf
 mkdir -p /run/log/journal
 echo "ready $1" >&3
 exec 3>&- </dev/null >/dev/null 2>&1

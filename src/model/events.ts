@@ -129,7 +129,8 @@ export const EventCatalogue = {
   NodeProblem: { code: 20080, level: "warning", title: "a node found a problem of its own" },
   NodeProblemOver: { code: 20081, level: "information", title: "a problem that a node had found is over" },
   NodeSilent: { code: 20086, level: "information", title: "for how long nothing came from a node that was lost" },
-  Asked: { code: 20098, level: "audit", title: "somebody changed something, or was refused it" },
+  WrongTokens: { code: 20120, level: "warning", title: "a client keeps sending wrong tokens" },
+  Asked: { code: 20098, level: "audit", title: "a user changed something, or was refused" },
   ServiceStarted: { code: 20083, level: "information", title: "the service of a node was started" },
   ServiceStopped: { code: 20084, level: "information", title: "the service of a node was stopped" },
   ServiceLeft: { code: 20085, level: "error", title: "a node had to leave the cluster and ended what it ran" },
@@ -194,6 +195,7 @@ export const OWN_EVENTS = [
   "ServiceLeft",
   "ServiceStarted",
   "ServiceStopped",
+  "WrongTokens",
 ] as const satisfies readonly EventName[];
 
 export type OwnEventName = (typeof OWN_EVENTS)[number];

@@ -23,6 +23,7 @@ import { clusterPaths } from "./directory/cluster-files.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { Fencing } from "./fencing/fencing.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
+import { Housekeeping } from "./housekeeping.ts";
 import { askNode } from "./peers/rpc.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
@@ -91,6 +92,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { findings: () => typeFindings(self, node.machine.state, options.types()) },
     peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
     separate,
+    new Housekeeping(options.directory, self.name, () => (isActive() ? node.machine.state : null)),
     { tick: () => losses.tick(monotonicMs) },
     { tick: (nowMs) => isActive() && incarnation.files.tick(nowMs) },
   ];

@@ -1,27 +1,31 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { Server } from "node:https";
 import { join } from "node:path";
+import { limitConnections, markAuthenticated } from "../platform/connection-limits.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import type { KeyPair } from "../security/certificates.ts";
+import { ADMISSION_HEADER } from "./daemon.ts";
 import { fileShareStore } from "./file-share.ts";
 import { positionOf } from "./record-store.ts";
 
 /**
- * The witness daemon: a third machine that keeps the records of many clusters and decides nothing. A cluster is known
- * by the token it showed first. Records are files, created once; see `file-share.ts`.
+ * The witness daemon: a third machine that keeps the records of many clusters and decides nothing. A cluster is
+ * admitted with the daemon's admission code, and is known by its own token from then on. Records are files, created
+ * once; see `file-share.ts`.
  */
 export interface WitnessDaemonOptions {
   readonly directory: string;
   readonly identity: KeyPair;
+  /** What a new cluster must show. The daemon's administrator passes it on. */
+  readonly admissionCode: string;
   readonly log: (line: string) => void;
 }
 
 const CLUSTERS_MAX = 1_000;
 const RECORD_BYTES_MAX = 64 * 1024;
-const CONNECTIONS_MAX = 256;
 const REQUEST_LIMIT_MS = 10_000;
 const PART = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 
@@ -52,7 +56,7 @@ export function createWitnessDaemon(options: WitnessDaemonOptions): Server {
       });
     },
   );
-  server.maxConnections = CONNECTIONS_MAX;
+  limitConnections(server);
   server.on("tlsClientError", (_error, socket) => socket.destroy());
   return server;
 }
@@ -68,6 +72,7 @@ async function answer(
     throw new Refusal(404, "there is nothing at this path");
   if (name !== undefined && positionOf(name) === null) throw new Refusal(404, "this is not the name of a record");
   authorize(options, cluster, request);
+  markAuthenticated(request.socket);
   const store = fileShareStore(options.directory, join(cluster, witness));
   if (name === undefined) {
     if (request.method !== "GET") throw new Refusal(405, "GET only");
@@ -102,7 +107,7 @@ function reply(response: ServerResponse, status: number, body: string): void {
   response.end(body);
 }
 
-/** The first token that is shown for a cluster is the cluster's from then on. */
+/** The first token that is shown with the admission code is the cluster's from then on. */
 function authorize(options: WitnessDaemonOptions, cluster: string, request: IncomingMessage): void {
   const token = request.headers.authorization?.replace(/^Bearer /i, "") ?? "";
   if (token === "") throw new Refusal(401, "a token is required");
@@ -111,6 +116,12 @@ function authorize(options: WitnessDaemonOptions, cluster: string, request: Inco
   // One that a power cut tore was never the cluster's: no token can match what it holds.
   const known = existsSync(path) ? Buffer.from(readFileSync(path, "utf8"), "hex") : null;
   if (known === null || known.length !== hash.length) {
+    const digest = (text: unknown): Buffer => createHash("sha256").update(String(text)).digest();
+    if (!timingSafeEqual(digest(request.headers[ADMISSION_HEADER]), digest(options.admissionCode)))
+      throw new Refusal(
+        403,
+        "this cluster is not admitted. Set AdmissionCode to what the daemon prints when it starts",
+      );
     if (known === null && readdirSync(options.directory).length >= CLUSTERS_MAX)
       throw new Refusal(507, `this witness already serves ${CLUSTERS_MAX} clusters, the maximum`);
     mkdirSync(join(options.directory, cluster), { recursive: true, mode: 0o700 });

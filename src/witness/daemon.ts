@@ -9,10 +9,13 @@ export interface DaemonAddress {
   readonly fingerprint: string;
   /** What the daemon knows this cluster by. */
   readonly token: string;
+  /** Needed until the daemon knows the cluster. */
+  readonly admissionCode: string;
   readonly cluster: string;
   readonly witness: string;
 }
 
+export const ADMISSION_HEADER = "muster-admission-code";
 const ASK_LIMIT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
@@ -57,6 +60,7 @@ async function ask(
 ): Promise<{ readonly status: number; readonly body: string }> {
   const headers = {
     authorization: `Bearer ${daemon.token}`,
+    [ADMISSION_HEADER]: encodeURIComponent(daemon.admissionCode),
     ...(content === undefined ? {} : { "if-none-match": "*", "content-length": String(Buffer.byteLength(content)) }),
   };
   const socket = await connectPinned(

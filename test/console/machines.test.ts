@@ -86,6 +86,7 @@ async function witness({ cluster, root }: Seat): Promise<void> {
   await root.reads("This witness is not working.");
   await root.accessible();
   await fingerprint.fill(/Fingerprint=(\S+)/.exec(printed)![1]!);
+  await root.page.getByLabel("AdmissionCode", { exact: true }).fill(/AdmissionCode=(\S+)/.exec(printed)![1]!);
   await root.click("button", "Use this witness");
   await root.page.getByRole("alert").waitFor({ state: "hidden" });
   await root.click("link", "Votes");

@@ -21,7 +21,7 @@ export function witnessCommands(program: Program): void {
     .option("--directory <dir>", "where the records are kept", "/var/lib/muster-witness")
     .action(async (options: ServeOptions) => {
       const { serveWitness } = await import("../../host/witness.ts");
-      const { server, fingerprint } = await serveWitness({
+      const { server, fingerprint, admissionCode } = await serveWitness({
         directory: options.directory,
         listen: parseListen(options.listen),
         log: (line) => talk(`${new Date().toISOString()} ${line}`),
@@ -31,7 +31,8 @@ export function witnessCommands(program: Program): void {
         `The witness daemon serves on port ${port} and keeps its records in ${options.directory}. On a node of each ` +
           `cluster:`,
       );
-      data(`muster witness set daemon Address=${hostname()}:${port} Fingerprint=${fingerprint}`);
+      const properties = `Address=${hostname()}:${port} Fingerprint=${fingerprint} AdmissionCode=${admissionCode}`;
+      data(`muster witness set daemon ${properties}`);
       await new Promise<void>((resolve) => {
         for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => resolve());
       });

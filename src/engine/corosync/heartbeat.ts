@@ -1,5 +1,5 @@
 import type { KeyObject } from "node:crypto";
-import { createHash, createHmac, createSecretKey, timingSafeEqual } from "node:crypto";
+import { createHash, createHmac, createSecretKey, randomBytes, timingSafeEqual } from "node:crypto";
 import type { NodeId } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { Chore } from "../../platform/chores.ts";
@@ -64,7 +64,14 @@ type Beat = [
   hasView?: boolean,
   machine?: string,
   isCalm?: boolean,
+  /** The nonce of the {@link Challenge} that this heartbeat answers. */
+  nonce?: string,
 ];
+/**
+ * The answer to a heartbeat of an incarnation that is not known to be alive. A signature does not show that a heartbeat
+ * is new, so it counts only when its sender has repeated the nonce. `incarnation` and `sequence` are the sender's.
+ */
+type Challenge = { readonly challenge: string; readonly incarnation: number; readonly sequence: number };
 /**
  * Answers to a node with another list and to a machine that is not a node; `incarnation` is that of what it sent, so
  * that a recording cannot be used later.
@@ -94,6 +101,7 @@ const HEARD_MS = 3_000;
 /** Another program may have the port for a while, and a machine without IPv6 gets it later or never. */
 const OPEN_RETRY_MS = 30_000;
 const SIGNATURE_BYTES = 16;
+const NONCE_BYTES = 12;
 const HASH_CHARACTERS = 16;
 const MESSAGE_BYTES_MAX = 16 * 1024;
 
@@ -106,6 +114,10 @@ export class Heartbeat {
   readonly #standing: StandingAside;
   /** Newest row of each node, told by itself or passed on. */
   readonly #rows = new Map<NodeId, Known>();
+  /** The newest heartbeat that came from each node itself. Unlike its row, it is kept when the node is silent. */
+  readonly #newest = new Map<NodeId, { readonly incarnation: number; readonly sequence: number }>();
+  /** Challenges that wait for their answer. */
+  readonly #nonces = new Map<NodeId, { readonly nonce: string; readonly atMs: number }>();
   readonly #pace = new HeartbeatPace();
   /** The newest address of each node: it may have got another one while this node was down. */
   readonly #heardFrom = new Map<NodeId, string>();
@@ -247,7 +259,7 @@ export class Heartbeat {
     if (votes.version > this.#votes.version) this.#votes = votes;
   }
 
-  #encode(rows: readonly Known[], isCalm: boolean): Buffer {
+  #encode(rows: readonly Known[], isCalm: boolean, nonce?: string): Buffer {
     const { self, machine, nodeList, hasView } = this.#options;
     const text = nodeList();
     if (text !== this.#list.text) this.#list = { text, hash: hashOf(text) };
@@ -260,10 +272,11 @@ export class Heartbeat {
       hasView(),
       machine,
       isCalm,
+      nonce,
     ]);
   }
 
-  #signed(said: Beat | News | Stranger): Buffer {
+  #signed(said: Beat | News | Stranger | Challenge): Buffer {
     const body = Buffer.from(JSON.stringify(said));
     return Buffer.concat([this.#sign(body), body]);
   }
@@ -295,10 +308,13 @@ export class Heartbeat {
     this.#send(this.#signed({ nodeList, to: from, incarnation }), address);
   }
 
-  #onAnswer(said: News | Stranger): void {
+  #onAnswer(said: News | Stranger | Challenge, address: string): void {
     const { self, hasView, onNodeList, onUnknown } = this.#options;
     if (said.incarnation !== this.#incarnation) return;
-    if ("unknown" in said) {
+    if ("challenge" in said) {
+      if (this.#sequence - said.sequence <= HEARD_PERIODS)
+        this.#send(this.#encode([...this.#rows.values()], false, said.challenge), address);
+    } else if ("unknown" in said) {
       if (said.unknown === self) onUnknown(said.by, said.successor ?? null);
     } else if (said.to === self && !hasView()) onNodeList(said.nodeList);
   }
@@ -307,15 +323,15 @@ export class Heartbeat {
     if (message.length <= SIGNATURE_BYTES || message.length > MESSAGE_BYTES_MAX) return;
     const body = message.subarray(SIGNATURE_BYTES);
     if (!timingSafeEqual(message.subarray(0, SIGNATURE_BYTES), this.#sign(body))) return;
-    const said = JSON.parse(body.toString()) as Beat | News | Stranger;
-    if (!Array.isArray(said)) return this.#onAnswer(said);
+    const said = JSON.parse(body.toString()) as Beat | News | Stranger | Challenge;
+    if (!Array.isArray(said)) return this.#onAnswer(said, address);
     const [from, version, votes, rows, , , machine, isCalm = false] = said;
     const sender = this.#options.nodes().find((node) => node.id === from);
     const isOther = machine !== undefined && sender?.machine !== undefined && sender.machine !== machine;
     if (sender === undefined || isOther) return this.#answerStranger(said, sender?.name ?? null, address);
-    this.#tellOfNodes(said, address);
     const now = this.#options.nowMs();
-    this.#addressAtMs.set(address, now);
+    if (!this.#isFresh(said, address, now)) return;
+    this.#tellOfNodes(said, address);
     this.#learn({ version, votes: votes.slice(0, NODES_MAX) });
     for (const [node, incarnation, sequence, heard] of rows.slice(0, NODES_MAX)) {
       if (node === this.#options.self) continue;
@@ -327,10 +343,30 @@ export class Heartbeat {
       )
         continue;
       this.#rows.set(node, { row: { node, heard }, incarnation, sequence, atMs: now });
-      if (node !== from) continue;
-      this.#pace.onHeartbeat(from, isCalm, now);
-      this.#heardFrom.set(from, address);
     }
+    this.#pace.onHeartbeat(from, isCalm, now);
+    this.#heardFrom.set(from, address);
+  }
+
+  /** Whether a heartbeat is newer than all that came from its node. Challenges the sender if that is not known. */
+  #isFresh([from, , , rows, , , , , nonce]: Beat, address: string, nowMs: number): boolean {
+    const [, incarnation = 0, sequence = 0] = rows.find(([node]) => node === from) ?? [];
+    const newest = this.#newest.get(from);
+    const asked = this.#nonces.get(from);
+    const isAsking = asked !== undefined && nowMs - asked.atMs < HEARD_MS;
+    if (newest?.incarnation !== incarnation && !(isAsking && nonce === asked.nonce)) {
+      if (!isAsking) this.#nonces.set(from, { nonce: randomBytes(NONCE_BYTES).toString("base64url"), atMs: nowMs });
+      this.#send(this.#signed({ challenge: this.#nonces.get(from)!.nonce, incarnation, sequence }), address);
+      return false;
+    }
+    const isSame = newest?.incarnation === incarnation;
+    // The same heartbeat comes over every link.
+    const isOwnAddress = this.#options.nodes().some(({ addresses }) => addresses.includes(address));
+    if (isOwnAddress && !(isSame && sequence < newest.sequence)) this.#addressAtMs.set(address, nowMs);
+    if (isSame && sequence <= newest.sequence) return false;
+    if (!isSame) this.#nonces.delete(from);
+    this.#newest.set(from, { incarnation, sequence });
+    return true;
   }
 }
 

@@ -1,12 +1,13 @@
 import type { Socket } from "node:net";
 import { connect, createServer } from "node:tls";
 import type { Server, TLSSocket } from "node:tls";
-import { MusterError, invalid } from "../../model/errors.ts";
-import type { Member, NodeId } from "../../model/identifiers.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import { sameMember } from "../../model/identifiers.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import { limitConnections, limitLogLines, markAuthenticated } from "../../platform/connection-limits.ts";
 import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../contract.ts";
 import { Channel } from "../local/channel.ts";
-import { Frame, frame, frameHeader } from "../local/frames.ts";
+import { frame, Frame, frameHeader } from "../local/frames.ts";
 import { decodeGreeting, encodeGreeting, GREETING_BYTES_MAX } from "./greeting.ts";
 
 /**
@@ -40,9 +41,8 @@ interface Identity {
 
 type Answer = (from: Member, request: Uint8Array) => Promise<Uint8Array>;
 
-/** So many requests are served at once, and so many callers may be in their handshake. */
+/** So many requests are served at once. */
 const SERVED_MAX = 8;
-const CALLERS_MAX = 32;
 const HANDSHAKE_MS = 3_000;
 /** An address that does not answer in this time is given up for the next one. */
 const CONNECT_MS = 1_500;
@@ -67,6 +67,7 @@ export class Transfer {
   readonly #fetches = new Set<(problem: string) => void>();
   readonly #retries = new Set<NodeJS.Timeout>();
   readonly #answering = new Map<NodeId, string>();
+  readonly #logLimited = limitLogLines((line) => this.#options.onNotice(line));
   #answer: Answer | null = null;
   #served = 0;
   #isOver = false;
@@ -115,7 +116,8 @@ export class Transfer {
         return await this.#fetchOnce(from, request, until, timeoutMs);
       } catch (error) {
         // Many ask at once after a start of the whole cluster: a refusal for that reason is not a failure.
-        const isLast = performance.now() + BUSY_MS >= until || this.#isOver;
+        // A retry needs time for its handshake. Otherwise the caller would see a time-out instead of the reason.
+        const isLast = performance.now() + 2 * BUSY_MS >= until || this.#isOver;
         if (isLast || !(error instanceof MusterError && error.code === "MUSTER_BUSY")) throw error;
         await new Promise((resolve) => setTimeout(resolve, BUSY_MS));
       }
@@ -180,11 +182,13 @@ export class Transfer {
       minVersion: "TLSv1.3",
       handshakeTimeout: HANDSHAKE_MS,
     });
-    server.on("connection", (socket) => this.#bound(socket));
+    limitConnections(server).on("connection", (socket: Socket) => {
+      this.#callers.add(socket);
+      socket.once("close", () => this.#callers.delete(socket));
+    });
     server.on("tlsClientError", (error, socket) => {
-      this.#options.onNotice(
-        `a transfer from ${String(socket.remoteAddress)} was refused: ${certificateProblem(error)}`,
-      );
+      // Without an address, the client has closed the connection itself, as port scanners do.
+      if (socket.remoteAddress !== undefined) this.#logRefusal(socket, certificateProblem(error));
       socket.destroy();
     });
     server.on("secureConnection", (socket) => this.#receive(socket));
@@ -214,12 +218,8 @@ export class Transfer {
     this.#retries.add(timer);
   }
 
-  /** Before the handshake: who only connects must not keep others out. */
-  #bound(socket: Socket): void {
-    this.#callers.add(socket);
-    socket.once("close", () => this.#callers.delete(socket));
-    const [oldest] = this.#callers;
-    if (this.#callers.size > CALLERS_MAX) oldest?.destroy();
+  #logRefusal({ remoteAddress }: Socket, problem: string): void {
+    this.#logLimited(remoteAddress, `a transfer from ${String(remoteAddress)} was refused: ${problem}`);
   }
 
   #receive(socket: TLSSocket): void {
@@ -229,7 +229,7 @@ export class Transfer {
       const problem = certificateProblem(
         Object.assign(new Error(String(socket.authorizationError)), { code: String(socket.authorizationError) }),
       );
-      this.#options.onNotice(`a transfer from ${String(socket.remoteAddress)} was refused: ${problem}`);
+      this.#logRefusal(socket, problem);
       return refuse(channel, problem);
     }
     const timer = setTimeout(() => channel.close("the greeting took too long"), HANDSHAKE_MS);
@@ -238,8 +238,9 @@ export class Transfer {
     channel.onFrame = (type, body) => {
       if (from === null) {
         from = this.#admit(channel, socket, type, body);
-        if (from !== null) channel.reader.bodyBytesMax = MESSAGE_BYTES_MAX;
-        return;
+        if (from === null) return;
+        channel.reader.bodyBytesMax = MESSAGE_BYTES_MAX;
+        return markAuthenticated(socket);
       }
       if (type !== Frame.Request) return channel.close("not a request");
       if (this.#served >= SERVED_MAX) return refuse(channel, REFUSED_BUSY);

@@ -193,8 +193,8 @@ export const requestsErrors = {
   MUSTER_TOO_MANY_ATTEMPTS: {
     httpStatus: 429,
     exitCode: 77,
-    message: "From {address} came {count} wrong tokens within a minute.",
-    next: "Wait {seconds} s, then use the right one.",
+    message: "{address} has sent {count} wrong tokens within a minute.",
+    next: "Use the right token. An administrator makes a new one, on a node: muster user token NAME",
   },
   MUSTER_COMMAND_NOT_FOUND: {
     httpStatus: 400,

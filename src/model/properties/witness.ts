@@ -77,5 +77,12 @@ export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
       default: "",
       description: "SHA-256 of the daemon's certificate; it prints it when it starts.",
     },
+    {
+      name: "AdmissionCode",
+      type: "string",
+      default: "",
+      secret: true,
+      description: "Lets a new cluster use the daemon, which prints it when it starts.",
+    },
   ],
 };

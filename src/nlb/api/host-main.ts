@@ -4,6 +4,7 @@ import { createLocalServer } from "../../http/http-server.ts";
 import { createTlsServer, listen } from "../../http/listeners.ts";
 import { MusterError } from "../../model/errors.ts";
 import { LineWriter } from "../../platform/line-writer.ts";
+import { ROTATE_EVERY_MS, rotateLog } from "../../platform/log-rotation.ts";
 import { preferThisProcess } from "../../platform/priority.ts";
 import { NlbAgent } from "../host/agent.ts";
 import { balancedHost, hostPaths, peerToken, readSecrets } from "../host/files.ts";
@@ -26,6 +27,7 @@ export async function runBalancedHost(directory: string, observer: NlbObserver |
   const log = (line: string): void => lines.line(`${new Date().toISOString()} ${line}`);
   try {
     await run(directory, observer, log);
+    setInterval(() => void rotateLog(hostPaths.log(directory)), ROTATE_EVERY_MS).unref();
   } catch (error) {
     const known = MusterError.from(error);
     log(`cannot start: ${known.message} ${known.next}`);

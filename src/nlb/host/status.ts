@@ -39,7 +39,9 @@ export function statusOf(
       why: isWell(snapshot.state) ? null : { text: snapshot.why.reason, next: snapshot.why.next },
       heardAgoMs: null,
     }),
-    ...snapshot.peers.map(({ host, address, heartbeat, heardAgoMs }) => {
+    ...snapshot.peers.map(({ host, address, heartbeat, heardAgoMs, isMutual }) => {
+      // A heartbeat that does not name this host's incarnation may be a recording.
+      const state = isMutual || !isWell(heartbeat.state) ? heartbeat.state : "converging";
       // It wants to be in, and is kept out: its heartbeats say what it wants, and this host's map what counts.
       const differs =
         heartbeat.reason === "none" && map !== null && !members.has(host) && heartbeat.wanted !== map.parameters;
@@ -48,9 +50,9 @@ export function statusOf(
         id: host,
         name: names.get(host) ?? null,
         address,
-        state: heartbeat.state,
+        state,
         reason,
-        why: whyNot(host, heartbeat.state, reason, differs ? self.host : heartbeat.reasonHost),
+        why: whyNot(host, state, reason, differs ? self.host : heartbeat.reasonHost),
         heardAgoMs,
       });
     }),

@@ -94,6 +94,7 @@ export const clusterPaths = {
   checkpoints: (directory: string, node: string) => join(directory, "nodes", node, "checkpoints"),
   history: (directory: string, node: string) => join(directory, "nodes", node, "history.sqlite"),
   initialStore: (directory: string, node: string) => join(directory, "nodes", node, "initial-store"),
+  corosyncLog: (directory: string) => join(directory, "corosync", "corosync.log"),
   serviceLog: (directory: string, node: string) => join(directory, "nodes", node, "service.log"),
   diskCheck: (directory: string, node: string) => join(directory, "nodes", node, "disk-check"),
   /** Names the watchdog of this machine for what systemd does after the service has ended. */

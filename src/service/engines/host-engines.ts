@@ -393,7 +393,7 @@ export class HostEngines implements EngineSource {
       tokenMs: this.#members.tokenMs,
       keyFile: join(place, "authkey"),
       stateDirectory: place,
-      logFile: join(place, "corosync.log"),
+      logFile: clusterPaths.corosyncLog(this.#directory),
     });
   }
 }

@@ -49,6 +49,7 @@ function connect({ id, kind, properties }: WitnessRecord, clusterId: string, key
           address: text("Address"),
           fingerprint: text("Fingerprint"),
           token: createHmac("sha256", key).update("witness").digest("base64url"),
+          admissionCode: new Secrets(key, clusterId).read(text("AdmissionCode")),
           cluster: clusterId,
           witness: place,
         }),

@@ -24,13 +24,14 @@ const BUCKET = "witness";
 export class Witnesses {
   readonly #scene: Scene;
   readonly #daemon: ChildProcess;
-  readonly #fingerprint: string;
+  readonly #credentials: Readonly<Record<string, string>>;
   readonly #store: ObjectStore;
 
-  private constructor(scene: Scene, daemon: ChildProcess, fingerprint: string, store: ObjectStore) {
+  private constructor(scene: Scene, daemon: ChildProcess, printed: string, store: ObjectStore) {
     this.#scene = scene;
     this.#daemon = daemon;
-    this.#fingerprint = fingerprint;
+    const [, Fingerprint = "", AdmissionCode = ""] = /Fingerprint=(\S+) AdmissionCode=(\S+)/.exec(printed)!;
+    this.#credentials = { Fingerprint, AdmissionCode };
     this.#store = store;
   }
 
@@ -58,7 +59,7 @@ export class Witnesses {
       const socket = join(scene.shared, STORE_SOCKET);
       const passing = await passOn({ path: socket }, { host: "127.0.0.1", port: Number(new URL(store.endpoint).port) });
       client.spawn([...NODE, RELAY, ADDRESS, String(STORE_PORT), socket], { stdio: ["ignore", "ignore", "inherit"] });
-      const witnesses = new Witnesses(scene, daemon, /Fingerprint=(\S+)/.exec(printed)![1]!, store);
+      const witnesses = new Witnesses(scene, daemon, printed, store);
       try {
         await body(witnesses);
       } finally {
@@ -100,7 +101,7 @@ export class Witnesses {
       case "fileShare":
         return { SharePath: this.sharePath };
       case "daemon":
-        return { Address: `${ADDRESS}:${DAEMON_PORT}`, Fingerprint: this.#fingerprint };
+        return { Address: `${ADDRESS}:${DAEMON_PORT}`, ...this.#credentials };
       case "cloud":
         return {
           EndpointInfo: `http://${ADDRESS}:${STORE_PORT}`,

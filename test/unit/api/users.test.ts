@@ -157,12 +157,15 @@ describe("rights", () => {
     assert.ok(!shown.includes(token) && !/[0-9a-f]{64}/.test(shown), shown);
   });
 
-  test("who tries many tokens has to wait, also with the right one", async () => {
+  test("many wrong tokens are reported once, and do not lock out the right one", async () => {
     const token = await made("ada", "Read");
-    for (let number = 0; number < 20; number++) await ask(`wrong-${number}`, "GET", "/v1/groups");
-    const { status, body } = await ask(token, "GET", "/v1/groups");
-    assert.equal(status, 429);
-    assert.match(body.error.message, /20 wrong tokens/);
+    facade.written.splice(0);
+    const statuses: number[] = [];
+    for (let number = 0; number < 30; number++)
+      statuses.push((await ask(`wrong-${number}`, "GET", "/v1/groups")).status);
+    assert.deepEqual([statuses[19], statuses[20]], [401, 429]);
+    assert.deepEqual(facade.written, ["WrongTokens: 192.0.2.9 keeps sending wrong tokens to n1."]);
+    for (const right of [token, OWN]) assert.equal((await ask(right, "GET", "/v1/groups")).status, 200);
   });
 });
 

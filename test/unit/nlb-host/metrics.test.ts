@@ -14,7 +14,7 @@ const CLUSTER = cluster([rule()]);
 const KEY = "tcp all:80-80";
 
 /** What host 1 says of a cluster of two, of which the other one converges. */
-function status(journal: Journal): NlbStatus {
+function status(journal: Journal, peer = { isMutual: true, state: "converging" }): NlbStatus {
   const reports = [{ value: 255, capacity: 100, isHealthy: true, state: "enabled" }] as const;
   const map = proposeMap({
     counter: 7,
@@ -39,9 +39,9 @@ function status(journal: Journal): NlbStatus {
         incarnation: 2,
         address: "10.77.0.102",
         heardAgoMs: 40,
-        isMutual: true,
+        isMutual: peer.isMutual,
         heartbeat: {
-          state: "converging",
+          state: peer.state,
           reason: "listening",
           reasonHost: 0,
           wanted: parametersDigest(CLUSTER),
@@ -122,4 +122,10 @@ describe("metrics of a balancing host", () => {
       [20, 19, 1],
     );
   });
+});
+
+test("a host whose heartbeats may be a recording does not count as serving", () => {
+  const stateOf = (isMutual: boolean): string =>
+    status(new Journal(), { isMutual, state: "converged" }).hosts[1]!.state;
+  assert.deepEqual([stateOf(true), stateOf(false)], ["converged", "converging"]);
 });

@@ -241,9 +241,9 @@ describe("rights of management tools", () => {
     assert.equal((await api.inject({ method: "POST", url: "/cimom", headers, payload })).statusCode, 400);
   });
 
-  test("who tries tokens has to wait here too", async () => {
+  test("wrong tokens are counted here too", async () => {
     address = 999;
     for (let number = 0; number < 20; number++) await send("/cimom", "", `wrong-${number}`);
-    assert.equal((await send("/wsman", "", tokens["all"]!)).status, 429);
+    assert.equal((await send("/wsman", "", "wrong")).status, 429);
   });
 });

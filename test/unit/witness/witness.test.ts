@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import type { Server } from "node:https";
+import { connect } from "node:net";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,7 +26,12 @@ let pin = "";
 before(async () => {
   const identity = await createIdentity("witness.test");
   pin = fingerprint(identity.certificate);
-  daemon = createWitnessDaemon({ directory: join(base, "daemon"), identity, log: () => undefined });
+  daemon = createWitnessDaemon({
+    directory: join(base, "daemon"),
+    identity,
+    admissionCode: "welcome",
+    log: () => undefined,
+  });
   await new Promise<void>((resolve) => daemon.listen({ host: "127.0.0.1", port: 0 }, resolve));
 });
 
@@ -40,6 +46,7 @@ function daemonOf(witness: string, changed: Partial<Parameters<typeof daemonStor
     address: `127.0.0.1:${(daemon.address() as AddressInfo).port}`,
     fingerprint: pin,
     token: "secret",
+    admissionCode: "welcome",
     cluster: "cluster",
     witness,
     ...changed,
@@ -238,4 +245,25 @@ test("daemon: another certificate, another token, names and methods that are non
   assert.match(await reasonOf(daemonOf("guarded", { address: "127.0.0.1:1" })), /ECONNREFUSED/);
   await assert.rejects(daemonOf("guarded").create("claim-1", "{}"));
   await assert.rejects(daemonOf("guarded").create(nameOf(9), "x".repeat(70_000)));
+});
+
+test("daemon: a new cluster needs the admission code, and leaves no trace without it", async () => {
+  for (const admissionCode of ["", "wrong"])
+    await assert.rejects(daemonOf("w", { cluster: "stranger", admissionCode }).list(), /not admitted/);
+  assert.ok(!existsSync(join(base, "daemon", "stranger")));
+  assert.equal(await daemonOf("w", { cluster: "stranger" }).list(), null);
+  assert.equal(await daemonOf("w", { cluster: "stranger", admissionCode: "" }).list(), null, "it is known now");
+});
+
+test("daemon: silent connections do not keep a cluster out", async () => {
+  const { port } = daemon.address() as AddressInfo;
+  const silent = Array.from({ length: 600 }, (_, number) =>
+    connect({ host: "127.0.0.1", port, localAddress: `127.0.9.${1 + (number % 3)}` }).on("error", () => undefined),
+  );
+  try {
+    await Promise.all(silent.map((socket) => new Promise((done) => socket.once("connect", done).once("close", done))));
+    assert.equal(await daemonOf("busy").list(), null);
+  } finally {
+    for (const socket of silent) socket.destroy();
+  }
 });

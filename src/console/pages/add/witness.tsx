@@ -61,7 +61,8 @@ export function View() {
         />
         {kind === "daemon" && (
           <p>
-            Start it on that machine first. It prints its fingerprint: <CommandLine line="muster witness serve" />
+            Start it on that machine first. It prints its fingerprint and admission code:{" "}
+            <CommandLine line="muster witness serve" />
           </p>
         )}
         <Properties table={table} values={values} onChange={setValues} />
