@@ -76,7 +76,7 @@ class Simulated {
       dynamicQuorum: true,
       withoutWeight: [],
       lowerQuorumPriorityNode: 0,
-      holdMs: 0,
+      takeoverWaitMs: 0,
     };
     this.world = new World({
       seed,
@@ -103,7 +103,7 @@ class Simulated {
         ...given,
         order: (order) => environment.act(() => monitor.order(order)),
         inventory: () => monitor.inventory(),
-        holdsOf: (excluded) => world.holdsOf(excluded),
+        takeoverWaitsOf: (excluded) => world.takeoverWaitsOf(excluded),
         onEvents: () => undefined,
         onStatus: () => undefined,
       });

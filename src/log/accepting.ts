@@ -7,9 +7,9 @@ import type { LogWrite } from "./types.ts";
  * Part 2: how long those that the view leaves out may still be serving, as far as this node can tell. Asked when the
  * base is in the log, also when no member is left out: the ACCEPT acknowledges the base, and with it the weights in it.
  */
-export function askForHolds(state: LogState, installing: Installing): void {
+export function askForTakeoverWaits(state: LogState, installing: Installing): void {
   const { install } = installing;
-  if (state.options.holdMs === 0) return;
+  if (state.options.takeoverWaitMs === 0) return;
   const excluded = [
     ...state.lastMembers,
     ...install.leftOut.filter((member) => !includes(state.lastMembers, member)),
@@ -22,13 +22,13 @@ export function askForHolds(state: LogState, installing: Installing): void {
   const absent = [...new Set(known)]
     .filter((node) => !install.members.some((member) => member.node === node))
     .sort((a, b) => a - b);
-  installing.ownHolds = null;
-  state.effects.push({ kind: "askHolds", epoch: install.epoch, excluded, absent, weights });
+  installing.ownWaits = null;
+  state.effects.push({ kind: "askTakeoverWaits", epoch: install.epoch, excluded, absent, weights });
 }
 
 export function accept(state: LogState, installing: Installing, write: LogWrite): void {
   const { epoch, lineage, forcedFrom, members } = installing.install;
-  askForHolds(state, installing);
+  askForTakeoverWaits(state, installing);
   const descent = lineage === state.lineage.number ? {} : { lineage: { number: lineage, from: forcedFrom } };
   if (descent.lineage !== undefined) {
     state.lineage = descent.lineage;
@@ -50,8 +50,8 @@ export function accept(state: LogState, installing: Installing, write: LogWrite)
 }
 
 export function sendAccept(state: LogState, installing: Installing): void {
-  if (!installing.isDurable || installing.ownHolds === null) return;
-  send(state, { kind: "accept", epoch: installing.install.epoch, holds: installing.ownHolds });
+  if (!installing.isDurable || installing.ownWaits === null) return;
+  send(state, { kind: "accept", epoch: installing.install.epoch, holds: installing.ownWaits });
   sendActiveIfAccepted(state);
   tryActivate(state);
 }

@@ -56,8 +56,8 @@ export function sendActiveIfAccepted(state: LogState): void {
 }
 
 /** What is out of the ordinary about a view. */
-function remarksOf(state: LogState, { install, holds }: Installing): Partial<ViewInput> {
-  const { holdMs, permitHoldMs } = timesOf(state);
+function remarksOf(state: LogState, { install, waits }: Installing): Partial<ViewInput> {
+  const { takeoverWaitMs, permitWaitMs } = timesOf(state);
   const { build } = state.options;
   return {
     ...(build === undefined ? {} : { ordererBuild: build }),
@@ -65,9 +65,9 @@ function remarksOf(state: LogState, { install, holds }: Installing): Partial<Vie
     ...(install.claim === null ? {} : { claimed: true }),
     ...(install.forced ? { forced: true } : {}),
     ...(install.discarded.length === 0 ? {} : { discarded: install.discarded }),
-    ...(holds.length === 0 ? {} : { holds }),
-    ...(install.runtime === null && holdMs > 0
-      ? { holdAbsentMs: holdMs, ...(permitHoldMs === undefined ? {} : { holdAbsentPermitMs: permitHoldMs }) }
+    ...(waits.length === 0 ? {} : { holds: waits }),
+    ...(install.runtime === null && takeoverWaitMs > 0
+      ? { holdAbsentMs: takeoverWaitMs, ...(permitWaitMs === undefined ? {} : { holdAbsentPermitMs: permitWaitMs }) }
       : {}),
   };
 }

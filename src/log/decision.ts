@@ -44,8 +44,8 @@ function bestLog(states: readonly MemberState[]): MemberState | undefined {
 }
 
 /**
- * Lives that have served and were not in a view that another one accepted. One that accepted something newer since was
- * let in by a quorum: had that view been active, one of that quorum would have accepted it too.
+ * Incarnations that have served and were not in a view that another one accepted. One that accepted something newer
+ * since was let in by a quorum: had that view been active, one of that quorum would have accepted it too.
  */
 export function whoMissedAView(states: readonly MemberState[]): (Exclusion & { readonly accepter: Member })[] {
   return states.flatMap((one) => {

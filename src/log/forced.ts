@@ -20,12 +20,12 @@ import type { Install } from "./types.ts";
 const EPOCH_ZERO_MS = 1_577_836_800_000;
 const MINUTE_MS = 60_000;
 
-/** Starts once the hold has passed; called on every tick. */
+/** Starts once the takeover wait has passed; called on every tick. */
 export function forcedTick(state: LogState): void {
   if (!isForcing(state) || state.installing !== null) return;
   const { nowMs, wallTimeMs } = state.clock;
   state.startedAtMs ??= nowMs;
-  const leftMs = state.startedAtMs + timesOf(state).holdMs - nowMs;
+  const leftMs = state.startedAtMs + timesOf(state).takeoverWaitMs - nowMs;
   if (leftMs > 0) {
     setStatus(state, {
       phase: "forming",

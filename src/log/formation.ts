@@ -1,6 +1,6 @@
 import type { Member } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
-import type { Hold } from "../model/votes.ts";
+import type { TakeoverWait } from "../model/votes.ts";
 import { accept, sendAccept } from "./accepting.ts";
 import { tryActivate } from "./activation.ts";
 import { claimingTick } from "./claiming.ts";
@@ -104,8 +104,8 @@ export function onState(state: LogState, message: Extract<LogMessage, { kind: "s
 }
 
 /**
- * Rule 3: a life that has served, and was not in a view that another one accepted, may not return. That one may
- * have been restarted since, and others may run by now what the excluded life believes to be its own.
+ * Rule 3: an incarnation that has served, and was not in a view that another one accepted, may not return. That one may
+ * have been restarted since, and others may run by now what the excluded incarnation believes to be its own.
  */
 function leaveOutWhoMissed(state: LogState, ballot: Ballot): boolean {
   const missed = whoMissedAView([...ballot.states.values()]);
@@ -147,7 +147,7 @@ export function onInstall(state: LogState, from: Member, install: Install): void
   if (state.installing?.install.epoch === install.epoch || state.accepted >= install.epoch) return;
   for (const member of install.leftOut) exclude(state, member, install.epoch);
   const otherLineage = install.lineage !== state.lineage.number;
-  // What this life knows and runs is of a history that was given up (rule 13): another life takes part.
+  // What this incarnation knows and runs is of a history that was given up (rule 13): another incarnation takes part.
   if (otherLineage && state.lastMembers.length > 0) {
     state.effects.push({
       kind: "leave",
@@ -187,10 +187,10 @@ export function onInstall(state: LogState, from: Member, install: Install): void
   state.effects.push({ kind: "fetchLog", epoch: install.epoch, from: install.source, after, upTo: base.sequence });
 }
 
-export function onHolds(state: LogState, epoch: number, holds: readonly Hold[]): void {
+export function onTakeoverWaits(state: LogState, epoch: number, waits: readonly TakeoverWait[]): void {
   const { installing } = state;
-  if (installing === null || installing.install.epoch !== epoch || installing.ownHolds !== null) return;
-  installing.ownHolds = holds;
+  if (installing === null || installing.install.epoch !== epoch || installing.ownWaits !== null) return;
+  installing.ownWaits = waits;
   sendAccept(state, installing);
 }
 
@@ -296,7 +296,7 @@ function fetchAfter(state: LogState, install: Install): number {
 function sayPresent(state: LogState): void {
   const isFetching = fetchesWhatItLacks(state);
   const isWaiting = state.status.phase === "waiting" && state.clock.nowMs >= state.presentAtMs;
-  // A life that has not been in a view yet runs nothing: the others can be patient with it.
+  // An incarnation that has not been in a view yet runs nothing: the others can be patient with it.
   const isNew = state.installing !== null && state.lastMembers.length === 0;
   if (!isFetching && !isWaiting && !isNew) return;
   state.presentAtMs = state.clock.nowMs + PRESENT_EVERY * state.options.silenceMs;

@@ -38,7 +38,7 @@ export class Fragmenter {
   }
 }
 
-/** Tells one life of a node from the others. */
+/** Tells one incarnation of a node from the others. */
 export function senderOf(member: Member): string {
   return `${member.node}.${member.incarnation}`;
 }
@@ -47,7 +47,7 @@ export function senderOf(member: Member): string {
 export class Assembler {
   readonly #open = new Map<string, { readonly number: number; readonly pieces: Uint8Array[] }>();
 
-  /** @param sender one life of one node @returns a whole message, or null while pieces are missing */
+  /** @param sender one incarnation of one node @returns a whole message, or null while pieces are missing */
   add(sender: string, bytes: Uint8Array): Uint8Array | null {
     if (bytes[0] !== MARK) return bytes;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -70,7 +70,7 @@ export class Assembler {
     return join(open.pieces);
   }
 
-  /** Pieces of lives that are not in the list will never be completed. */
+  /** Pieces of incarnations that are not in the list will never be completed. */
   keepOnly(senders: readonly string[]): void {
     for (const sender of this.#open.keys()) if (!senders.includes(sender)) this.#open.delete(sender);
   }

@@ -7,7 +7,7 @@ import { flush, sendOwed } from "./direct.ts";
 import {
   formationTick,
   onFetchFailed,
-  onHolds,
+  onTakeoverWaits,
   onInstall,
   onLogFetched,
   onMembers,
@@ -18,7 +18,6 @@ import {
   onWaiting,
 } from "./formation.ts";
 import { onGathered } from "./gathering.ts";
-import { longestHolds } from "./holds.ts";
 import { onHeard, onOwnRead, onPresent, onRead, onReadAt, onTick, presenceTick } from "./presence.ts";
 import {
   advanceCommit,
@@ -34,6 +33,7 @@ import {
 } from "./replication.ts";
 import type { LogState, View, Way } from "./state.ts";
 import { clusterNowMs, createLogState, includes, isOrderer } from "./state.ts";
+import { longestTakeoverWaits } from "./takeover-waits.ts";
 import { noteDirectTick, restMs } from "./ticking.ts";
 import type {
   Clock,
@@ -180,8 +180,8 @@ function handle(state: LogState, input: LogInput): void {
       return flush(state);
     case "claimed":
       return onClaimed(state, input.epoch, input.outcome);
-    case "holds":
-      return onHolds(state, input.epoch, input.holds);
+    case "takeoverWaits":
+      return onTakeoverWaits(state, input.epoch, input.waits);
     case "gathered":
       onGathered(state, input.index);
       return flush(state);
@@ -266,7 +266,7 @@ function onAccept(state: LogState, from: Member, { epoch, holds }: Extract<LogMe
   const { installing } = state;
   if (installing?.install.epoch !== epoch) return;
   installing.accepts.add(from.node);
-  installing.holds = longestHolds([...installing.holds, ...holds]);
+  installing.waits = longestTakeoverWaits([...installing.waits, ...holds]);
   sendActiveIfAccepted(state);
 }
 

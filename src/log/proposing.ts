@@ -7,7 +7,7 @@ import type { PresentState } from "./types.ts";
 /** A fetch that failed more often will not succeed in this formation. */
 export const FAILED_FETCHES_MAX = 3;
 
-/** As long as the others give a new life to copy everything. */
+/** As long as the others give a new incarnation to copy everything. */
 export const NEWCOMER_PATIENCE_MS = 60_000;
 
 /** Ends the epoch; the lowest candidate proposes at once, the others when no other node did. */

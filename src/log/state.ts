@@ -1,7 +1,7 @@
 import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
 import type { Divergence } from "../model/version.ts";
-import type { Hold, Voter } from "../model/votes.ts";
+import type { TakeoverWait, Voter } from "../model/votes.ts";
 import { EntryStore } from "./entries.ts";
 import { EXCLUSIONS_MAX } from "./types.ts";
 import type {
@@ -26,7 +26,10 @@ export interface LogState {
   readonly entries: EntryStore;
   promised: number;
   accepted: number;
-  /** Whom the view of the accepted epoch was to have: a life that is not among them is left out for good (rule 3). */
+  /**
+   * Whom the view of the accepted epoch was to have: an incarnation that is not among them is left out for good (rule
+   * 3).
+   */
   acceptedMembers: readonly Member[];
   committed: number;
   applied: number;
@@ -36,13 +39,16 @@ export interface LogState {
   /** Cluster time of the newest entry seen: the next epoch continues from there. */
   clusterTimeMs: number;
   lineage: Lineage;
-  /** Clock of the first input: the start of this life. */
+  /** Clock of the first input: the start of this incarnation. */
   startedAtMs: number | null;
-  /** What this life was started with; "force" and "prevent" are over once it has been in a view. */
+  /** What this incarnation was started with; "force" and "prevent" are over once it has been in a view. */
   start: "force" | "prevent" | "normal";
 
   engineMembers: readonly Member[];
-  /** Lives that a formation left out, or that were in a view and not in a later one: they may not return (rule 3). */
+  /**
+   * Incarnations that a formation left out, or that were in a view and not in a later one: they may not return (rule
+   * 3).
+   */
   excluded: Exclusion[];
   /** Members of the last view known. */
   lastMembers: readonly Member[];
@@ -109,10 +115,10 @@ export interface Installing {
   state: "own" | "empty" | "fetched";
   /** ACCEPTs seen, for the orderer. */
   readonly accepts: Set<NodeId>;
-  /** Newest holds that the ACCEPTs told, the longest of each node. */
-  holds: readonly Hold[];
+  /** Newest takeover waits that the ACCEPTs told, the longest of each node. */
+  waits: readonly TakeoverWait[];
   /** What this node knows of those that were left out; null = it has been asked, and has not answered. */
-  ownHolds: readonly Hold[] | null;
+  ownWaits: readonly TakeoverWait[] | null;
   isDurable: boolean;
   activeSent: boolean;
   /** Entries of this epoch that came before everything was ready. */
@@ -239,8 +245,8 @@ export function createInstalling(state: LogState, install: Install): Installing 
     applied: state.applied,
     state: "own",
     accepts: new Set<NodeId>(),
-    holds: [],
-    ownHolds: [],
+    waits: [],
+    ownWaits: [],
     isDurable: false,
     activeSent: false,
     buffer: [],
@@ -280,7 +286,7 @@ export function isOrderer(state: LogState): boolean {
   return state.view !== null && sameMember(state.view.install.orderer, state.options.self);
 }
 
-/** A view was formed without this life of the node: only another may return (rule 3). */
+/** A view was formed without this incarnation of the node: only another may return (rule 3). */
 export function leaveIfLeftOut(state: LogState, from: Member, epoch: number, leftOut: readonly Member[]): void {
   if (epoch <= state.lastActive || state.start === "force" || !includes(leftOut, state.options.self)) return;
   state.effects.push({

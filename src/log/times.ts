@@ -14,16 +14,16 @@ export function timesOf(state: LogState): TokenTimes {
 
 /**
  * The weights that follow when no node can act by the former token; null = not yet, or there is none. A lease
- * by the former token got its evidence before the change was committed, so it has run out one hold after this node knew
- * of the commit; a member that ticked by it has been heard by then, or is detected as failed.
+ * by the former token got its evidence before the change was committed, so it has run out one takeover wait after this
+ * node knew of the commit; a member that ticked by it has been heard by then, or is detected as failed.
  */
 export function settledWeights(state: LogState, view: View): Weights | null {
   const [current, pending] = state.entries.weightsInForce(state.committed);
   if (current === undefined || pending !== undefined || current.formerTokenMs === undefined) return null;
   const { nowMs } = state.clock;
   if (view.settling?.version !== current.version) view.settling = { version: current.version, sinceMs: nowMs };
-  const { holdMs, permitHoldMs = holdMs, detectionMs } = timesOf(state);
-  if (nowMs - view.settling.sinceMs < Math.max(holdMs, permitHoldMs, detectionMs)) return null;
+  const { takeoverWaitMs, permitWaitMs = takeoverWaitMs, detectionMs } = timesOf(state);
+  if (nowMs - view.settling.sinceMs < Math.max(takeoverWaitMs, permitWaitMs, detectionMs)) return null;
   const { formerTokenMs: _former, ...settled } = current;
   return { ...settled, version: current.version + 1 };
 }

@@ -1,6 +1,6 @@
 import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import type { Divergence } from "../model/version.ts";
-import type { Hold, Voter, Weights, WeightsInForce, WitnessVote } from "../model/votes.ts";
+import type { TakeoverWait, Voter, Weights, WeightsInForce, WitnessVote } from "../model/votes.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome } from "../quorum/witness.ts";
 
@@ -10,7 +10,7 @@ export interface RuntimePosition {
   readonly index: number;
 }
 
-/** Who asked, and the number of the request; later requests of one life have higher numbers. */
+/** Who asked, and the number of the request; later requests of one incarnation have higher numbers. */
 export interface Origin {
   readonly node: NodeId;
   readonly incarnation: number;
@@ -48,7 +48,7 @@ export interface MemberState {
   readonly tag: LogTag;
   /** Whom the view of the accepted epoch was to have. */
   readonly acceptedMembers: readonly Member[];
-  /** This life has been in a view: it may be serving something. */
+  /** This incarnation has been in a view: it may be serving something. */
   readonly hasServed: boolean;
   readonly committed: number;
   /** Lowest sequence it still has as an entry. */
@@ -97,7 +97,7 @@ export type LogMessage =
       readonly leftOut: readonly Exclusion[];
     }
   | { readonly kind: "install"; readonly install: Install }
-  | { readonly kind: "accept"; readonly epoch: number; readonly holds: readonly Hold[] }
+  | { readonly kind: "accept"; readonly epoch: number; readonly holds: readonly TakeoverWait[] }
   | {
       readonly kind: "entries";
       readonly epoch: number;
@@ -149,7 +149,7 @@ export type LogMessage =
 export type PresentState = "over" | "fetching" | "waiting" | "claiming";
 
 /**
- * A life of a node that was left out of the formation of this epoch, or of its view: it may not return (rule
+ * An incarnation of a node that was left out of the formation of this epoch, or of its view: it may not return (rule
  * 3).
  */
 export interface Exclusion {
@@ -219,8 +219,8 @@ export type LogInput =
   | { readonly kind: "weightsWanted"; readonly weights: Weights }
   /** What came of asking the witness; counts for this epoch alone. */
   | { readonly kind: "claimed"; readonly epoch: number; readonly outcome: ClaimOutcome }
-  /** How long each of those that `askHolds` names may still be serving. */
-  | { readonly kind: "holds"; readonly epoch: number; readonly holds: readonly Hold[] }
+  /** How long each of those that `askTakeoverWaits` names may still be serving. */
+  | { readonly kind: "takeoverWaits"; readonly epoch: number; readonly waits: readonly TakeoverWait[] }
   /** Send what was ordered since the last flush. */
   | { readonly kind: "flush" };
 
@@ -284,9 +284,9 @@ export type LogEffect =
   | { readonly kind: "fetchState"; readonly epoch: number; readonly from: Member }
   /** Ask the witness for its vote, once; answer with `claimed`. */
   | { readonly kind: "claim"; readonly epoch: number; readonly witness: WitnessVote; readonly request: ClaimRequest }
-  /** The base of an INSTALL is in the log: answer with `holds`, which go into the ACCEPT. */
+  /** The base of an INSTALL is in the log: answer with `takeoverWaits`, which go into the ACCEPT. */
   | {
-      readonly kind: "askHolds";
+      readonly kind: "askTakeoverWaits";
       readonly epoch: number;
       readonly excluded: readonly Member[];
       readonly absent: readonly NodeId[];
@@ -364,9 +364,9 @@ export interface LogOptions {
    * How long a node that is not heard may still be serving (docs/safety.md, "The lease": H); 0 = the machine proves
    * more.
    */
-  readonly holdMs: number;
+  readonly takeoverWaitMs: number;
   /** The same for processes that only their own permit ends; absent = as long. */
-  readonly permitHoldMs?: number;
+  readonly permitWaitMs?: number;
   /** The engine can send datagrams past the group's order. */
   readonly direct?: boolean;
   /** The engine's token where the weights carry none; absent = the engine has no token. */
@@ -380,7 +380,7 @@ export interface LogOptions {
 }
 
 /** The times that follow from the engine's token. */
-export type TokenTimes = Pick<LogOptions, "tickMs" | "detectionMs" | "permitMs" | "holdMs" | "permitHoldMs">;
+export type TokenTimes = Pick<LogOptions, "tickMs" | "detectionMs" | "permitMs" | "takeoverWaitMs" | "permitWaitMs">;
 
 /** What the log finds on the disk at start. */
 export interface LogRecovery {

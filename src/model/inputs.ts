@@ -4,7 +4,7 @@ import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { Divergence } from "./version.ts";
-import type { Hold, Weights } from "./votes.ts";
+import type { TakeoverWait, Weights } from "./votes.ts";
 
 export type { DatabaseOperation } from "./commands/cluster.ts";
 export type { Command, CommandOf, MoveFlags } from "./commands/index.ts";
@@ -52,7 +52,7 @@ export interface ViewInput {
   /** Nodes that left the previous view because their state differed. */
   readonly diverged?: readonly Divergence[];
   /** Nodes that were left out and may still be serving. */
-  readonly holds?: readonly Hold[];
+  readonly holds?: readonly TakeoverWait[];
   /** Nobody knows what ran before: every configured node that is not here may be serving for that long. */
   readonly holdAbsentMs?: number;
   /** The same for processes that only their own permit ends; absent = as long. */

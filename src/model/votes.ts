@@ -51,7 +51,7 @@ export type WeightsInForce = readonly Weights[];
  * How long a node that was left out may still be serving, counted from the delivery of ACTIVE (docs/safety.md, "The
  * lease").
  */
-export interface Hold {
+export interface TakeoverWait {
   readonly node: NodeId;
   readonly incarnation: number | null;
   /** For what the kernel gate protects. */

@@ -7,7 +7,7 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Member, NodeId, Recipients } from "../model/identifiers.ts";
 import type { InventoryItem, Stamp } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
-import type { Hold, Weights, WitnessVote } from "../model/votes.ts";
+import type { TakeoverWait, Weights, WitnessVote } from "../model/votes.ts";
 import type { MonitorOrder } from "../monitor/contract.ts";
 import type { AdapterReader } from "../network/adapters.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
@@ -43,7 +43,7 @@ export interface ReplicaEnvironment<Result> {
   /** Asks the witness for its vote, once. */
   claim(witness: WitnessVote, request: ClaimRequest, done: (outcome: ClaimOutcome) => void): void;
   /** How long each of these may still be serving, as far as this node can tell (docs/safety.md, "The lease"). */
-  holdsOf(excluded: readonly Member[], install: AcceptedInstall): readonly Hold[];
+  takeoverWaitsOf(excluded: readonly Member[], install: AcceptedInstall): readonly TakeoverWait[];
   /** Who keeps the lease is told what it is given under, before anything that follows from it is sent. */
   readonly lease?: LeaseKeeper;
   /** This incarnation is over. Called once; the replica does nothing afterwards. */
@@ -94,7 +94,7 @@ export interface NodeEnvironment extends Pick<
    * How long each of these may still be serving (docs/safety.md, "The lease"); absent = the machine proves that they
    * cannot.
    */
-  holdsOf?(excluded: readonly Member[], install: AcceptedInstall): readonly Hold[];
+  takeoverWaitsOf?(excluded: readonly Member[], install: AcceptedInstall): readonly TakeoverWait[];
   /** Who keeps this node's lease; then permits come from it ({@link ClusterNode.onPermit}) and not from the log. */
   readonly lease?: LeaseKeeper & {
     released(node: NodeId, incarnation: number): void;

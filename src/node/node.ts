@@ -93,7 +93,7 @@ export class ClusterNode {
           });
         }
       },
-      holdsOf: (excluded, install) => environment.holdsOf?.(excluded, install) ?? [],
+      takeoverWaitsOf: (excluded, install) => environment.takeoverWaitsOf?.(excluded, install) ?? [],
     });
     this.#keeper = new WitnessKeeper(
       options.self,

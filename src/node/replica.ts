@@ -215,11 +215,11 @@ export class Replica<Result> {
           this.#step({ kind: "claimed", epoch, outcome }),
         );
       }
-      case "askHolds":
+      case "askTakeoverWaits":
         return this.#step({
-          kind: "holds",
+          kind: "takeoverWaits",
           epoch: effect.epoch,
-          holds: environment.holdsOf(effect.excluded, {
+          waits: environment.takeoverWaitsOf(effect.excluded, {
             epoch: effect.epoch,
             excluded: effect.absent,
             weights: effect.weights,

@@ -255,7 +255,7 @@ function environmentOf(
       : { heardThrough: (addresses: readonly string[]) => engines.heardThrough!(addresses) }),
     ...(lease === null
       ? {}
-      : { lease, holdsOf: (_excluded: readonly Member[], install: AcceptedInstall) => lease.accept(install) }),
+      : { lease, takeoverWaitsOf: (_excluded: readonly Member[], install: AcceptedInstall) => lease.accept(install) }),
     ...(engines.connectWitness === undefined ? {} : { connectWitness: engines.connectWitness }),
     ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
     adapters: engines.adapters ?? machineAdapters,

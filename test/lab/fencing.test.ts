@@ -7,7 +7,7 @@ import { parseHeartbeats } from "./support/heartbeats.ts";
 import { Scene } from "./support/scene.ts";
 
 const SKIP = existsSync("/usr/sbin/fence_dummy") ? false : "needs Debian's fence-agents";
-const { permitHoldMs } = leaseParameters({ tokenMs: 500 });
+const { permitWaitMs } = leaseParameters({ tokenMs: 500 });
 
 describe("what resets a node", { skip: SKIP }, () => {
   test("a lost node that is off is not waited for, and a frozen one is reset", async (context) => {
@@ -50,7 +50,7 @@ describe("what resets a node", { skip: SKIP }, () => {
         const last = beats().findLast(({ node }) => node === lost)!;
         const first = beats().find(({ node, atMs }) => node !== lost && atMs > last.atMs)!;
         inner.diagnostic(`it began ${(first.atMs - last.atMs).toFixed(0)} ms after the last sign of the old one`);
-        assert.ok(first.atMs - last.atMs < permitHoldMs, `${first.atMs - last.atMs} ms`);
+        assert.ok(first.atMs - last.atMs < permitWaitMs, `${first.atMs - last.atMs} ms`);
         assert.ok(others.some((name) => logOf(name).includes(`${lost} is off, as fence_dummy reports`)));
       });
 

@@ -2,13 +2,13 @@
  * The lease (docs/safety.md, chapters "The lease" and "Models"; the names of the steps are theirs).
  *
  * Node 0 holds a role through its gate. Nodes 1 and 2 echo its ticks, form views with or without
- * it, and take the role when the hold of a view without it has elapsed. Nobody's steps have any
+ * it, and take the role when the takeover wait of a view without it has elapsed. Nobody's steps have any
  * order but their own, and time passes between any two: every pause of every thread is covered.
  *
  * Bounds: 3 nodes, ticks 1 to TICKS in SLOTS slots, epochs 1 to EPOCHS (1 is active at the start), one
- * WEIGHTS, to the votes of VOTERS, RESTARTS new lives of nodes 1 and 2, L = LENGTH steps of time. With TOKEN the
+ * WEIGHTS, to the votes of VOTERS, RESTARTS new incarnations of nodes 1 and 2, L = LENGTH steps of time. With TOKEN the
  * WEIGHTS changes no votes but the token: L = OLD under W 1, NEW under W 2, which tells OLD as the former one. (The W
- * that forgets it is in the simulation.) Then an append is acknowledged in a step of its own, and lost with the life before.
+ * that forgets it is in the simulation.) Then an append is acknowledged in a step of its own, and lost with the incarnation before.
  *
  * With WITNESS, a witness has one vote under W 1, and a set with half of the node votes may claim it. WITNESS is the
  * number of nodes. 2: nodes 0 and 1. 4: node 1 stands for two nodes that always act together, so that {0, 2} and {1} are
@@ -23,8 +23,8 @@
  * - PROPOSE, STATE and the choice of the base are one step for all members of a formation: a
  *   promise only takes steps away. log.pml has them apart. An entry is acknowledged when it is appended: an
  *   acknowledgement that comes later, or never, only means that others learn less, later.
- * - hold[e] is that of the first quorum of ACCEPTs: more of them could only make it longer.
- * - A taker's own lease is not looked at: it serves as soon as its holds allow, which is earlier
+ * - wait[e] is that of the first quorum of ACCEPTs: more of them could only make it longer.
+ * - A taker's own lease is not looked at: it serves as soon as its takeover waits allow, which is earlier
  *   than it could.
  * - A claim is judged and written in the step of its formation. log.pml has the races for the witness.
  *
@@ -135,12 +135,12 @@
 #endif
 /* H: W 2 tells both tokens, and the longer one counts. By the base alone: the code counts what was in force before, too. */
 #ifdef BUG_SHORTER_H_WHEN_APPENDED
-#define holdOf(w, committed) ((w) == 1 -> OLD : NEW)
+#define waitOf(w, committed) ((w) == 1 -> OLD : NEW)
 #else
 #ifdef BUG_NO_FORMER_TOKEN
-#define holdOf(w, committed) ((w) == 1 -> OLD : ((committed) -> NEW : LONGEST))
+#define waitOf(w, committed) ((w) == 1 -> OLD : ((committed) -> NEW : LONGEST))
 #else
-#define holdOf(w, committed) ((w) == 1 -> OLD : LONGEST)
+#define waitOf(w, committed) ((w) == 1 -> OLD : LONGEST)
 #endif
 #endif
 
@@ -151,12 +151,12 @@ byte onDisk[3] = 1;             /* W as it is on the disk; a promise is written 
 #endif
 bit knowsCommitted[3];
 bit installing[3];              /* between the two halves of ACCEPT */
-bit formerLife[3];              /* what it promised, a former life did */
+bit restarted[3];              /* what it promised, a former incarnation did */
 byte excludedAt[3];
 bit leftOutBy[3];               /* durable: it accepted an INSTALL without node 0 */
 byte lastEcho[3];               /* of node 0's ticks: what is left of the longest H since then */
-byte holdLeft[3];
-#ifdef BUG_HOLD_FROM_ACCEPT
+byte waitLeft[3];
+#ifdef BUG_WAIT_FROM_ACCEPT
 byte sinceAccept[3];
 #endif
 
@@ -175,7 +175,7 @@ byte tickEpoch[TICKS + 1], tickWeights[TICKS + 1];
 
 /* Views. */
 byte formation = 1;
-byte members[EPOCHS + 1], accepters[EPOCHS + 1], base[EPOCHS + 1], hold[EPOCHS + 1];
+byte members[EPOCHS + 1], accepters[EPOCHS + 1], base[EPOCHS + 1], wait[EPOCHS + 1];
 bit baseCommitted[EPOCHS + 1], isActive[EPOCHS + 1];
 
 #ifdef WITNESS
@@ -207,12 +207,12 @@ byte weightsEpoch, weightsAcks, restarts;
 #define echoersOf(k) ((vouched >= (k) -> 1 : 0) + (echoed[1] >= (k) -> 2 : 0) + (echoed[2] >= (k) -> 4 : 0))
 #define isEvidence(k) (tick >= (k) && evidenced < (k) && (k) >= firstOfTerms && \
   (evidenceQuorum(echoersOf(k), workerWeights[0], workerKnowsCommitted) || workerIsOnClaim(echoersOf(k))))
-/* Its hold has elapsed: it takes the role at once, and keeps it in whatever views follow. */
-#define serves(i) (epoch[i] > 1 && !has(members[epoch[i]], 0) && holdLeft[i] == 0)
+/* Its takeover wait has elapsed: it takes the role at once, and keeps it in whatever views follow. */
+#define serves(i) (epoch[i] > 1 && !has(members[epoch[i]], 0) && waitLeft[i] == 0)
 #define gateIsOpen (pointed != NOWHERE && slot[pointed] > 0)
 
 inline noteEcho(node) { lastEcho[node] = LONGEST }
-#define leftOfHold(i) (lastEcho[i] + holdOf(weights[i], knowsCommitted[i]) > LONGEST -> lastEcho[i] + holdOf(weights[i], knowsCommitted[i]) - LONGEST : 0)
+#define leftOfWait(i) (lastEcho[i] + waitOf(weights[i], knowsCommitted[i]) > LONGEST -> lastEcho[i] + waitOf(weights[i], knowsCommitted[i]) - LONGEST : 0)
 
 /* It vouches for its own tick, by the rule for all echoes. */
 inline vouch() {
@@ -326,7 +326,7 @@ end:
   od
 }
 
-#define isIn(i, e) (has(members[e], i) && !formerLife[i])
+#define isIn(i, e) (has(members[e], i) && !restarted[i])
 #define follows(i) (!installing[i] && epoch[i] == promised[i] && epoch[i] > 0)
 /* Rule 10: other votes leave the view a majority by its nodes. Only a view on a claim could commit any others. */
 #if defined(WITNESS) && !defined(TOKEN) && !defined(BUG_VOTES_LEAVE_THE_VIEW)
@@ -335,10 +335,10 @@ end:
 #define mayChangeVotes(e) 1
 #endif
 
-/* hold[e] is the maximum over the ACCEPTs. */
+/* wait[e] is the maximum over the ACCEPTs. */
 inline readLastEcho(i, e) {
   if
-  :: !has(members[e], 0) && !isActive[e] -> hold[e] = maximum(hold[e], maximum(leftOfHold(i), holdLeft[i]))
+  :: !has(members[e], 0) && !isActive[e] -> wait[e] = maximum(wait[e], maximum(leftOfWait(i), waitLeft[i]))
   :: else
   fi
 }
@@ -387,7 +387,7 @@ end:
 #else
        readLastEcho(i, promised[i]);
 #endif
-#ifdef BUG_HOLD_FROM_ACCEPT
+#ifdef BUG_WAIT_FROM_ACCEPT
        sinceAccept[i] = LENGTH;
 #endif
        installing[i] = 0;
@@ -405,10 +405,10 @@ end:
        :: i == 0 || serves(i)
        :: i > 0 && has(members[promised[i]], 0) -> noteEcho(i)
        :: i > 0 && !has(members[promised[i]], 0) && !serves(i) ->
-#ifdef BUG_HOLD_FROM_ACCEPT
-          if :: hold[promised[i]] + sinceAccept[i] > LENGTH -> holdLeft[i] = maximum(holdLeft[i], hold[promised[i]] + sinceAccept[i] - LENGTH) :: else fi
+#ifdef BUG_WAIT_FROM_ACCEPT
+          if :: wait[promised[i]] + sinceAccept[i] > LENGTH -> waitLeft[i] = maximum(waitLeft[i], wait[promised[i]] + sinceAccept[i] - LENGTH) :: else fi
 #else
-          holdLeft[i] = maximum(holdLeft[i], hold[promised[i]])
+          waitLeft[i] = maximum(waitLeft[i], wait[promised[i]])
 #endif
        fi;
 #ifdef WITNESS
@@ -452,10 +452,10 @@ end:
        if :: i > 0 && has(members[epoch[i]], 0) -> noteEcho(i) :: else fi
 #endif
      }
-  /* A new life: lastEcho is the process start; what it promised and accepted is durable. */
+  /* A new incarnation: lastEcho is the process start; what it promised and accepted is durable. */
   :: d_step {
        i > 0 && restarts < RESTARTS ->
-       restarts++; formerLife[i] = 1; epoch[i] = 0; installing[i] = 0; excludedAt[i] = 0; holdLeft[i] = 0;
+       restarts++; restarted[i] = 1; epoch[i] = 0; installing[i] = 0; excludedAt[i] = 0; waitLeft[i] = 0;
 #ifdef BUG_EXCLUSION_IS_FORGOTTEN
        leftOutBy[i] = 0;
 #endif
@@ -481,9 +481,9 @@ inline state(i) {
 
 inline promise(i) {
 #ifdef TOKEN
-  if :: has(set, i) -> promised[i] = formation; formerLife[i] = 0; onDisk[i] = weights[i] :: else fi
+  if :: has(set, i) -> promised[i] = formation; restarted[i] = 0; onDisk[i] = weights[i] :: else fi
 #else
-  if :: has(set, i) -> promised[i] = formation; formerLife[i] = 0 :: else fi
+  if :: has(set, i) -> promised[i] = formation; restarted[i] = 0 :: else fi
 #endif
 }
 
@@ -564,9 +564,9 @@ proctype clock() {
 end:
   do
   :: d_step {
-       slot[0] > 0 || slot[SLOTS - 1] > 0 || lastEcho[1] > 0 || lastEcho[2] > 0 || holdLeft[1] > 0 || holdLeft[2] > 0 ->
-       runDown(slot[0]); if :: SLOTS > 1 -> runDown(slot[SLOTS - 1]) :: else fi; runDown(lastEcho[1]); runDown(lastEcho[2]); runDown(holdLeft[1]); runDown(holdLeft[2]);
-#ifdef BUG_HOLD_FROM_ACCEPT
+       slot[0] > 0 || slot[SLOTS - 1] > 0 || lastEcho[1] > 0 || lastEcho[2] > 0 || waitLeft[1] > 0 || waitLeft[2] > 0 ->
+       runDown(slot[0]); if :: SLOTS > 1 -> runDown(slot[SLOTS - 1]) :: else fi; runDown(lastEcho[1]); runDown(lastEcho[2]); runDown(waitLeft[1]); runDown(waitLeft[2]);
+#ifdef BUG_WAIT_FROM_ACCEPT
        runDown(sinceAccept[1]); runDown(sinceAccept[2]);
 #endif
      }
@@ -584,7 +584,7 @@ end:
 inline begin(i) {
   if
   :: has(FIRST_SET, i) -> confirmed[i] = 1; if :: i > 0 -> noteEcho(i) :: else fi
-  :: else -> promised[i] = 0; accepted[i] = 0; epoch[i] = 0; workerEpoch[i] = 0; formerLife[i] = 1
+  :: else -> promised[i] = 0; accepted[i] = 0; epoch[i] = 0; workerEpoch[i] = 0; restarted[i] = 1
   fi
 }
 #endif

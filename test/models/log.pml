@@ -79,7 +79,7 @@
 /* Durable, by node. */
 byte promised[3], accepted[3], entries[3];
 bit knowsCommitted[3];          /* that its WEIGHTS is committed */
-byte firstEpoch[3] = 1;         /* of this life and store */
+byte firstEpoch[3] = 1;         /* of this incarnation and store */
 byte wiped, admitted;
 
 /* Views. */
@@ -203,7 +203,7 @@ end:
   :: d_step { e < newest -> e++ }
   :: d_step { e > 1 -> e-- }
 #endif
-  /* Its store is wiped: another store, without what it promised, and another life. */
+  /* Its store is wiped: another store, without what it promised, and another incarnation. */
   :: d_step {
        wipes < WIPES ->
        wipes++; wiped = wiped | (1 << i); promised[i] = 0; accepted[i] = 0; entries[i] = 0; knowsCommitted[i] = 0; firstEpoch[i] = newest + 1

@@ -184,7 +184,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
       connectWitness: (record) => this.#witness(record.id),
       ...this.#cluster.cables.of(this.#slot.node),
       onClaim: (outcome) => world.countClaim(this.#slot, outcome),
-      holdsOf: (excluded) => world.holdsOf(excluded),
+      takeoverWaitsOf: (excluded) => world.takeoverWaitsOf(excluded),
       witnessTimes: { probeMs: 1_000, retryMs: 1_500 },
       onEvents: (events) => {
         for (const event of events)

@@ -146,7 +146,7 @@ class LogProcess extends ReplicaProcess implements SimulatedProcess {
         this.#waiting.get(entry.origin!.number)?.(entry.sequence!);
         this.#waiting.delete(entry.origin!.number);
       },
-      holdsOf: (excluded) => world.holdsOf(excluded),
+      takeoverWaitsOf: (excluded) => world.takeoverWaitsOf(excluded),
       onPermit: () => {},
       onRead: (id, ok) => {
         const done = this.#reads.get(id);

@@ -11,7 +11,7 @@ export interface QuorumMode {
   readonly withoutWeight: readonly number[];
   readonly lowerQuorumPriorityNode: number;
   /** How long a node that was left out may still be serving, as the nodes tell; 0 = the machine proves more. */
-  readonly holdMs: number;
+  readonly takeoverWaitMs: number;
 }
 
 const SIZES = [3, 4, 5, 2, 3, 4, 5, 2, 3, 7, 4, 5, 2, 3, 4, 6, 2, 3, 5, 9] as const;
@@ -28,6 +28,6 @@ export function quorumModeOf(seed: number): QuorumMode {
     dynamicQuorum,
     withoutWeight,
     lowerQuorumPriorityNode: random.chance(0.2) ? random.integer(1, nodes) : 0,
-    holdMs: random.pick([0, 0, 700]),
+    takeoverWaitMs: random.pick([0, 0, 700]),
   };
 }

@@ -24,7 +24,7 @@ const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: strin
       dynamicQuorum: true,
       withoutWeight: [],
       lowerQuorumPriorityNode: 0,
-      holdMs: 700,
+      takeoverWaitMs: 700,
     },
     commands: [
       { verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/witness" } } },

@@ -3,7 +3,7 @@ import type { Clock, LeaveCause, LogEntry, LogOptions, LogStatus, TokenTimes } f
 import { waitingTokenMs } from "../../src/model/heartbeat.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import type { ViewInput } from "../../src/model/inputs.ts";
-import type { Hold, Weights, WeightsInForce, WitnessVote } from "../../src/model/votes.ts";
+import type { TakeoverWait, Weights, WeightsInForce, WitnessVote } from "../../src/model/votes.ts";
 import type { ReplicaEnvironment } from "../../src/node/environment.ts";
 import { LINEAGE_KEY, WEIGHTS_KEY } from "../../src/node/recovery.ts";
 import type { Row } from "../../src/node/state-machine.ts";
@@ -117,8 +117,8 @@ const LOG_LIMITS = {
 /** The token that weights without one stand for, and another one: silence counts twice the longest that is about. */
 export const TOKENS_MS = [500, 400] as const;
 
-function timesUnder(weights: WeightsInForce, holdMs: number): TokenTimes {
-  return { ...LOG_LIMITS, holdMs, detectionMs: 2 * waitingTokenMs(weights, TOKENS_MS[0]) };
+function timesUnder(weights: WeightsInForce, takeoverWaitMs: number): TokenTimes {
+  return { ...LOG_LIMITS, takeoverWaitMs, detectionMs: 2 * waitingTokenMs(weights, TOKENS_MS[0]) };
 }
 
 /** A cluster on simulated machines, network and disks. Everything random comes from the seed. */
@@ -223,8 +223,8 @@ export class World {
         ...LOG_LIMITS,
         self: member,
         store: durable.storeId,
-        holdMs: this.mode.holdMs,
-        timesUnder: (weights) => timesUnder(weights, this.mode.holdMs),
+        takeoverWaitMs: this.mode.takeoverWaitMs,
+        timesUnder: (weights) => timesUnder(weights, this.mode.takeoverWaitMs),
         direct: this.hasDatagrams,
         ...(start === undefined ? {} : { start }),
       },
@@ -495,12 +495,12 @@ export class World {
   }
 
   /** What a node tells of those that were left out: the longest, each time. */
-  holdsOf(excluded: readonly Member[]): readonly Hold[] {
+  takeoverWaitsOf(excluded: readonly Member[]): readonly TakeoverWait[] {
     return excluded.map(({ node, incarnation }) => ({
       node,
       incarnation,
-      leaseMs: this.mode.holdMs / 2,
-      permitMs: this.mode.holdMs,
+      leaseMs: this.mode.takeoverWaitMs / 2,
+      permitMs: this.mode.takeoverWaitMs,
     }));
   }
 

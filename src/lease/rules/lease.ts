@@ -82,13 +82,13 @@ export class LeaseWorker {
     return this.#ended;
   }
 
-  /** Slots of a former life must open nothing: before anything else. */
+  /** Slots of a former incarnation must open nothing: before anything else. */
   *begin(): LeaseProgram {
     yield { do: "close" };
     yield { do: "own", addresses: [] };
   }
 
-  /** An earlier life has left the gate open, because the cluster is on hold: it stays so. */
+  /** An earlier incarnation has left the gate open, because the cluster is on hold: it stays so. */
   *resume(pointedSlot: number, heldUntilMs: number): LeaseProgram {
     this.#pointedSlot = pointedSlot;
     this.#heldSlots.add(pointedSlot);
@@ -231,7 +231,7 @@ export class LeaseWorker {
   *#echoes(terms: LeaseTerms): LeaseProgram<readonly (readonly [NodeId, number])[]> {
     const echoes: (readonly [NodeId, number])[] = [];
     for (const [node, known] of [...this.#heard].sort((a, b) => a[0] - b[0])) {
-      // Not needed for safety; without it the hold of an excluded node would grow.
+      // Not needed for safety; without it the takeover wait of an excluded node would grow.
       if (yield* this.#isExcluded(node, terms)) continue;
       const { heard } = known;
       if (heard > known.echoed) {

@@ -1,10 +1,10 @@
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import type { Hold, Voter, Weights, WeightsInForce } from "../../model/votes.ts";
-import { HoldBook, holdSince, longerHold } from "./holds.ts";
+import type { TakeoverWait, Voter, Weights, WeightsInForce } from "../../model/votes.ts";
 import { LeaseLengths } from "./lengths.ts";
 import type { LeaseParameters } from "./parameters.ts";
 import { OWN, weightsNumber } from "./steps.ts";
 import type { LeaseMember, LeaseProgram, LeaseTerms } from "./steps.ts";
+import { TakeoverWaitBook, waitSince, longerWait } from "./takeover-waits.ts";
 
 /** What of ACTIVE matters here. */
 export interface ActiveView {
@@ -12,7 +12,7 @@ export interface ActiveView {
   readonly members: readonly LeaseMember[];
   readonly claim: readonly Voter[] | null;
   readonly weights: readonly Weights[];
-  readonly holds: readonly Hold[];
+  readonly holds: readonly TakeoverWait[];
 }
 
 /** What of an INSTALL matters here. */
@@ -34,7 +34,7 @@ export class LeaseLedger {
   readonly #lengths: LeaseLengths;
   readonly #startedAtMs: number;
   /** Counted from the delivery of ACTIVE on this node. */
-  readonly holds = new HoldBook();
+  readonly waits = new TakeoverWaitBook();
   #terms: LeaseTerms | null = null;
   /** The newest weights known to be committed. */
   #committed = 0;
@@ -43,9 +43,9 @@ export class LeaseLedger {
    * became known to be committed.
    */
   readonly #assumedAtMs = new Map<NodeId, number>();
-  /** The newest life of a node that was seen in a view. */
-  readonly #lives = new Map<NodeId, number>();
-  /** Lives up to this one serve nothing any more. */
+  /** The newest incarnation of a node that was seen in a view. */
+  readonly #incarnations = new Map<NodeId, number>();
+  /** Incarnations up to this one serve nothing any more. */
   readonly #released = new Map<NodeId, number>();
 
   /** @param parameters for weights that carry no token */
@@ -55,7 +55,7 @@ export class LeaseLedger {
     this.#startedAtMs = startedAtMs;
   }
 
-  /** What is in force here now; empty = this life has not been in a view. */
+  /** What is in force here now; empty = this incarnation has not been in a view. */
   get weights(): WeightsInForce {
     return this.#terms?.weights ?? [];
   }
@@ -71,14 +71,15 @@ export class LeaseLedger {
     const { epoch, members, claim, weights } = view;
     yield* this.#change({ number: (this.#terms?.number ?? 0) + 1, epoch, members, claim, weights });
     for (const { node, incarnation } of members) {
-      // A life that serves now counts, whatever was known of one with a higher number: a clock may have been set back.
-      this.#lives.set(node, incarnation);
+      // An incarnation that serves now counts, whatever was known of one with a higher number: a clock may have been
+      // set back.
+      this.#incarnations.set(node, incarnation);
       if ((this.#released.get(node) ?? 0) >= incarnation) this.#released.delete(node);
     }
     const nowMs = yield* this.#assume(members);
     // With ACTIVE the whole base is committed.
     this.#committed = Math.max(this.#committed, weights[0]?.version ?? 0);
-    this.holds.activeDelivered(view.holds, nowMs);
+    this.waits.activeDelivered(view.holds, nowMs);
   }
 
   /** A quorum has begun the view. Until now, a member may have renewed its lease on an earlier claim. */
@@ -106,11 +107,11 @@ export class LeaseLedger {
   }
 
   /**
-   * An INSTALL was carried out: its base is in the log. @returns the holds that go into the
+   * An INSTALL was carried out: its base is in the log. @returns the takeover waits that go into the
    * ACCEPT: for every configured node that it leaves out. First all of `excludedAt`, then
    * `lastEcho`, or an echo in between would be missed.
    */
-  *accept(install: AcceptedInstall): LeaseProgram<Hold[]> {
+  *accept(install: AcceptedInstall): LeaseProgram<TakeoverWait[]> {
     const { epoch, weights } = install;
     const nodes = [...install.excluded].sort((a, b) => a - b);
     const terms = this.#terms;
@@ -128,29 +129,34 @@ export class LeaseLedger {
     this.#committed = Math.max(this.#committed, learned);
     // By what was in force here and by what is from now on: the longer of all.
     const inForce = [...(terms?.weights ?? []), ...weights];
-    return nodes.map((node) => this.#hold(node, lastEchoMs.get(node)!, nowMs, this.#lengths.waiting(inForce)));
+    return nodes.map((node) => this.#waitFor(node, lastEchoMs.get(node)!, nowMs, this.#lengths.waiting(inForce)));
   }
 
-  /** RELEASED(node, incarnation) was stepped, or a clean inventory of the life after it. */
+  /** RELEASED(node, incarnation) was stepped, or a clean inventory of the incarnation after it. */
   released(node: NodeId, incarnation: number): void {
     this.#released.set(node, Math.max(this.#released.get(node) ?? 0, incarnation));
-    this.holds.released(node, incarnation);
+    this.waits.released(node, incarnation);
   }
 
-  #hold(node: NodeId, workerMs: number, nowMs: number, { holdMs, permitHoldMs }: LeaseParameters): Hold {
-    const incarnation = this.#lives.get(node) ?? null;
-    // Who was never seen may have lives that this one knows nothing of.
+  #waitFor(
+    node: NodeId,
+    workerMs: number,
+    nowMs: number,
+    { takeoverWaitMs, permitWaitMs }: LeaseParameters,
+  ): TakeoverWait {
+    const incarnation = this.#incarnations.get(node) ?? null;
+    // Who was never seen may have incarnations that this one knows nothing of.
     if (incarnation !== null && (this.#released.get(node) ?? 0) >= incarnation)
       return { node, incarnation, leaseMs: 0, permitMs: 0 };
     const lastEchoMs = Math.max(workerMs, this.#assumedAtMs.get(node) ?? 0, this.#startedAtMs);
-    const own: Hold = {
+    const own: TakeoverWait = {
       node,
       incarnation,
-      leaseMs: holdSince(lastEchoMs, holdMs, nowMs),
-      permitMs: holdSince(lastEchoMs, permitHoldMs, nowMs),
+      leaseMs: waitSince(lastEchoMs, takeoverWaitMs, nowMs),
+      permitMs: waitSince(lastEchoMs, permitWaitMs, nowMs),
     };
-    const running = this.holds.of(node, nowMs);
-    return running === null ? own : longerHold(own, running);
+    const running = this.waits.of(node, nowMs);
+    return running === null ? own : longerWait(own, running);
   }
 
   /**

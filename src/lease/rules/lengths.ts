@@ -36,12 +36,12 @@ export class LeaseLengths {
 
   /** All of them as they are now, for people. */
   show(weights: WeightsInForce): LeaseParameters & { readonly waitingTokenMs: number } {
-    const { tokenMs, holdMs, permitHoldMs, detectionMs } = this.waiting(weights);
+    const { tokenMs, takeoverWaitMs, permitWaitMs, detectionMs } = this.waiting(weights);
     return {
       ...this.acting(weights),
       tickMs: this.sending(weights).tickMs,
-      holdMs,
-      permitHoldMs,
+      takeoverWaitMs,
+      permitWaitMs,
       detectionMs,
       waitingTokenMs: tokenMs,
     };

@@ -3,7 +3,7 @@ import type { CutView } from "../../model/heartbeat.ts";
 
 /**
  * The lengths of time that safety rests on (docs/safety.md, "The lease"). Whole milliseconds and per mille,
- * rounded so that a hold never gets shorter than the formula.
+ * rounded so that a takeover wait never gets shorter than the formula.
  */
 export interface LeaseParameters {
   readonly tokenMs: number;
@@ -14,13 +14,13 @@ export interface LeaseParameters {
   /** A member whose ticks stay away that long is treated as lost (rule 3). */
   readonly detectionMs: number;
   /** H: after that a lease of which the last echo was given now has certainly run out. */
-  readonly holdMs: number;
+  readonly takeoverWaitMs: number;
   /** g: how late the kernel's timers may be. It is part of H. */
   readonly granularityMs: number;
   /** Lp: for processes that only their own deadline ends. */
   readonly permitMs: number;
   /** The same as H for the permit, with the time that killing takes. */
-  readonly permitHoldMs: number;
+  readonly permitWaitMs: number;
   /** Main loop that stands still for longer: the worker closes the gate and exits. */
   readonly mainLoopLimitMs: number;
   /** What does not follow from the token. */
@@ -92,10 +92,10 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
     leaseMs,
     tickMs: Math.trunc(leaseMs / GATE_SLOTS),
     detectionMs: divideUp(11 * tokenMs, 5),
-    holdMs: holdFor(leaseMs, driftPerMille, granularityMs),
+    takeoverWaitMs: takeoverWaitFor(leaseMs, driftPerMille, granularityMs),
     granularityMs,
     permitMs,
-    permitHoldMs: holdFor(permitMs, driftPerMille, granularityMs) + killBudgetMs,
+    permitWaitMs: takeoverWaitFor(permitMs, driftPerMille, granularityMs) + killBudgetMs,
     mainLoopLimitMs: MAIN_LOOP_LIMIT_MS,
     bounds: { driftPerMille, granularityMs, permitMs: settings.permitMs ?? DEFAULT_PERMIT_MS, killBudgetMs },
   };
@@ -121,7 +121,7 @@ function leaseFor(tokenMs: number): number {
 }
 
 /** H = L(1+rho)/(1-rho) + g: the holder's clock may be slow by rho, and the taker's fast by rho. */
-export function holdFor(lengthMs: number, driftPerMille: number, granularityMs: number): number {
+export function takeoverWaitFor(lengthMs: number, driftPerMille: number, granularityMs: number): number {
   return divideUp(lengthMs * (1_000 + driftPerMille), 1_000 - driftPerMille) + granularityMs;
 }
 

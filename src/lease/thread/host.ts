@@ -2,7 +2,7 @@ import { Worker } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WatchdogView } from "../../model/views.ts";
-import type { Hold, Weights } from "../../model/votes.ts";
+import type { TakeoverWait, Weights } from "../../model/votes.ts";
 import { programUrl } from "../../platform/programs.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
 import { LateRenewals } from "../rules/late-renewals.ts";
@@ -28,20 +28,23 @@ export interface LeaseHostOptions {
   readonly parameters: LeaseParameters;
   /** Name of the gate's tables: `gateTable` of the cluster's name. */
   readonly table: string;
-  /** Addresses that the gate is for, as far as they are known. What a former life's gate was for stays among them. */
+  /**
+   * Addresses that the gate is for, as far as they are known. What a former incarnation's gate was for stays among
+   * them.
+   */
   readonly clustered: readonly string[];
-  /** The machine's own: the gate is for none of these, also if a former life's was. */
+  /** The machine's own: the gate is for none of these, also if a former incarnation's was. */
   readonly exempt: readonly string[];
   readonly channel: ChannelDescription;
   /** Real-time priority of the worker, 1 to 99; null = as everything else. */
   readonly realTimePriority: number | null;
-  /** An earlier life has left the gate open until then, because the cluster is on hold; absent = it has not. */
+  /** An earlier incarnation has left the gate open until then, because the cluster is on hold; absent = it has not. */
   readonly heldUntilMs?: number;
   /** Processes without a gate may run until then (CLOCK_MONOTONIC, ms). */
   onPermit(untilMs: number): void;
   /**
-   * Nothing is left of a life of another node: its service died, and its monitor has ended everything. May be told
-   * again.
+   * Nothing is left of an incarnation of another node: its service died, and its monitor has ended everything. May be
+   * told again.
    */
   onReleased?(member: Member): void;
   /** Somebody else had changed the gate's tables, and it was made anew. For a short time nothing was gated. */
@@ -52,7 +55,7 @@ export interface LeaseHostOptions {
   onExit(reason: string): void;
 }
 
-/** What a life of the service adds. */
+/** What an incarnation of the service adds. */
 export type LeaseListener = Pick<LeaseHostOptions, "heldUntilMs" | "onPermit" | "onExit" | "onReleased">;
 
 /** For `muster lease show`. */
@@ -61,7 +64,7 @@ export interface LeaseStatus extends WorkerStatus {
   /** As the token in force has them; `waitingTokenMs` is longer than it while the token changes. */
   readonly parameters: ReturnType<LeaseLengths["show"]>;
   /** What is left of the bound on everybody's lease that this node counts. */
-  readonly holds: readonly Hold[];
+  readonly holds: readonly TakeoverWait[];
   readonly realTime: RealTimeOutcome | null;
 }
 
@@ -192,12 +195,12 @@ export class LeaseHost {
     this.#run(this.#ledger.weightsCommitted());
   }
 
-  /** An INSTALL was carried out. @returns the holds for its ACCEPT, which must be sent after this */
-  accept(install: AcceptedInstall): Hold[] {
+  /** An INSTALL was carried out. @returns the takeover waits for its ACCEPT, which must be sent after this */
+  accept(install: AcceptedInstall): TakeoverWait[] {
     return this.#run(this.#ledger.accept(install));
   }
 
-  /** RELEASED(node, incarnation) was stepped, or a clean inventory of the life after it. */
+  /** RELEASED(node, incarnation) was stepped, or a clean inventory of the incarnation after it. */
   released(node: NodeId, incarnation: number): void {
     this.#ledger.released(node, incarnation);
   }
@@ -235,9 +238,9 @@ export class LeaseHost {
     return this.#realTime?.problems.join("; ") || null;
   }
 
-  /** The holds that run on this node's clock. */
-  remainingHolds(): Hold[] {
-    return this.#ledger.holds.remaining(monotonicMs());
+  /** The takeover waits that run on this node's clock. */
+  remainingTakeoverWaits(): TakeoverWait[] {
+    return this.#ledger.waits.remaining(monotonicMs());
   }
 
   // ---- what the worker is asked --------------------------------------------
@@ -264,7 +267,7 @@ export class LeaseHost {
       ...known,
       holder: self,
       parameters: this.#lengths.show(this.#ledger.weights),
-      holds: this.remainingHolds(),
+      holds: this.remainingTakeoverWaits(),
       realTime: this.#realTime,
     };
   }
@@ -272,8 +275,8 @@ export class LeaseHost {
   /**
    * Closes the gate for good, and ends the worker. The tables stay, closed, unless `remove` says that no
    * clustered address is left on this machine. Where something of a role may be left (`isEmpty` is false), the watchdog
-   * continues counting, and resets the machine. With `keep` the gate stays as it is, for the next life (docs/safety.md,
-   * "On hold").
+   * continues counting, and resets the machine. With `keep` the gate stays as it is, for the next incarnation
+   * (docs/safety.md, "On hold").
    */
   async close(
     options: { readonly remove?: boolean; readonly isEmpty?: boolean; readonly keep?: boolean } = {},
@@ -352,7 +355,7 @@ export class LeaseHost {
         this.late.add(message.renewal);
         return;
       case "released":
-        // Before an ACCEPT is sent that would name a hold for it.
+        // Before an ACCEPT is sent that would name a takeover wait for it.
         this.released(message.member.node, message.member.incarnation);
         this.#options.onReleased?.(message.member);
         return;

@@ -23,7 +23,9 @@ export interface WorkerOptions {
   readonly channel: ChannelDescription;
   /** 1 to 99; null = none is asked for. */
   readonly realTimePriority: number | null;
-  /** An earlier life has left the gate open until then, because the cluster is on hold; null = it is made anew. */
+  /**
+   * An earlier incarnation has left the gate open until then, because the cluster is on hold; null = it is made anew.
+   */
   readonly heldUntilMs: number | null;
 }
 
@@ -46,7 +48,8 @@ export type ToWorker =
   | ({ readonly type: "watchdog" } & WatchdogOrder)
   /**
    * Closes the gate for good. `remove`: and takes its tables away, because no clustered address is left here.
-   * `isEmpty`: nothing of a role runs here, so the watchdog stops. `keep`: the gate stays as it is for the next life.
+   * `isEmpty`: nothing of a role runs here, so the watchdog stops. `keep`: the gate stays as it is for the next
+   * incarnation.
    */
   | {
       readonly type: "close";
@@ -69,7 +72,7 @@ export type FromWorker =
   | { readonly type: "held"; readonly isHeld: boolean }
   /** Little was left of the lease when it was renewed, or nothing. */
   | { readonly type: "late"; readonly renewal: Renewal }
-  /** The monitor of a service that died says that nothing of that life is left. */
+  /** The monitor of a service that died says that nothing of that incarnation is left. */
   | { readonly type: "released"; readonly member: Member }
   /** Somebody else had changed the gate's tables; it is whole again. */
   | { readonly type: "repaired"; readonly problem: string }

@@ -77,7 +77,7 @@ export async function openRelease({ channel: description }: ReleaseOptions): Pro
 }
 
 /**
- * Tells the others that nothing of this life is left. Resolves when it was said often enough.
+ * Tells the others that nothing of this incarnation is left. Resolves when it was said often enough.
  *
  * @param opened by {@link openRelease}; it is closed afterwards
  */

@@ -149,7 +149,7 @@ class LeaseThread {
 
   #close({ order, remove, isEmpty, keep }: Extract<ToWorker, { type: "close" }>): void {
     this.#isClosing = true;
-    // The next life feeds it: until then nothing does.
+    // The next incarnation feeds it: until then nothing does.
     this.#watchdog.close(isEmpty || keep);
     if (!keep) this.#run(this.#worker.end("the service closes its lease"));
     if (remove) this.#gate.remove();

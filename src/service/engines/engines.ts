@@ -79,7 +79,7 @@ export function embeddedEngines(
   log: (line: string) => void,
 ): EngineSource {
   return {
-    times: { ...COMMON_TIMES, silenceMs: 500, tickMs: 100, detectionMs: 1_500, holdMs: 0 },
+    times: { ...COMMON_TIMES, silenceMs: 500, tickMs: 100, detectionMs: 1_500, takeoverWaitMs: 0 },
     loopMs: 100,
     start: async () => undefined,
     create: (self) =>

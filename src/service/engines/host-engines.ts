@@ -403,12 +403,12 @@ const TICKS_IN_DETECTION = 4;
 
 /** What the log goes by follows from the lengths of the lease. */
 function tokenTimes(lengths: LeaseLengths, weights: WeightsInForce): TokenTimes {
-  const { detectionMs, holdMs, permitHoldMs } = lengths.waiting(weights);
+  const { detectionMs, takeoverWaitMs, permitWaitMs } = lengths.waiting(weights);
   return {
     tickMs: Math.floor(lengths.sending(weights).detectionMs / TICKS_IN_DETECTION),
     detectionMs,
-    holdMs,
-    permitHoldMs,
+    takeoverWaitMs,
+    permitWaitMs,
     permitMs: lengths.acting(weights).permitMs,
   };
 }

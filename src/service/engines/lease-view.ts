@@ -3,8 +3,17 @@ import type { LeaseView } from "../../model/views.ts";
 
 export function leaseView(node: string, status: LeaseStatus, nameOf: (id: number) => string): LeaseView {
   const { parameters, figures, gate, terms, realTime, holds } = status;
-  const { tokenMs, leaseMs, tickMs, granularityMs, holdMs, permitMs, permitHoldMs, detectionMs, waitingTokenMs } =
-    parameters;
+  const {
+    tokenMs,
+    leaseMs,
+    tickMs,
+    granularityMs,
+    takeoverWaitMs,
+    permitMs,
+    permitWaitMs,
+    detectionMs,
+    waitingTokenMs,
+  } = parameters;
   return {
     node,
     tokenMs,
@@ -12,9 +21,9 @@ export function leaseView(node: string, status: LeaseStatus, nameOf: (id: number
     leaseMs,
     tickMs,
     granularityMs,
-    holdMs,
+    holdMs: takeoverWaitMs,
     permitMs,
-    permitHoldMs,
+    permitHoldMs: permitWaitMs,
     detectionMs,
     gate:
       gate === null

@@ -149,7 +149,7 @@ export class LeaseCluster {
     this.trace.add(this.scheduler.nowMs, node, what, detail);
   }
 
-  // ---- lives --------------------------------------------------------------
+  // ---- incarnations --------------------------------------------------------------
 
   start(machine: Machine): void {
     if (machine.life !== null) return;
@@ -253,7 +253,9 @@ export class LeaseCluster {
     this.#services.delete(machine.node);
   }
 
-  /** It learns that it was left out: it closes its gate and ends what it runs, and comes back as another life. */
+  /**
+   * It learns that it was left out: it closes its gate and ends what it runs, and comes back as another incarnation.
+   */
   #leave(machine: Machine, life: Life): void {
     if (machine.life !== life) return;
     this.count("left out, returned");
@@ -439,22 +441,22 @@ export class LeaseCluster {
       excluded: install.excluded,
       weights: install.weights.map((one) => this.#told(one)),
     });
-    const holds = accepted.map((hold) => ({
-      ...hold,
-      leaseMs: Math.max(0, hold.leaseMs - forgets.leaseMs),
-      permitMs: Math.max(0, hold.permitMs - forgets.permitMs),
+    const holds = accepted.map((wait) => ({
+      ...wait,
+      leaseMs: Math.max(0, wait.leaseMs - forgets.leaseMs),
+      permitMs: Math.max(0, wait.permitMs - forgets.permitMs),
     }));
     service.acceptedAtMs = yield { do: "readClock" };
     this.#toMembers(life.self.node, [proposer], () => this.#accepted(formation, proposer, life.self.node, holds));
     this.#mayStandStill(life);
   }
 
-  /** For the bug of that name: by how much the holds are shorter than they should be. */
+  /** For the bug of that name: by how much the takeover waits are shorter than they should be. */
   #forgets({ life }: Service, install: readonly Weights[]): { readonly leaseMs: number; readonly permitMs: number } {
     if (this.#bug !== "the echoer uses a shorter H at once") return { leaseMs: 0, permitMs: 0 };
     const right = LENGTHS.waiting([...life.ledger.weights, ...install]);
     const wrong = LENGTHS.acting(install.slice(0, 1));
-    return { leaseMs: right.holdMs - wrong.holdMs, permitMs: right.permitHoldMs - wrong.permitHoldMs };
+    return { leaseMs: right.takeoverWaitMs - wrong.takeoverWaitMs, permitMs: right.permitWaitMs - wrong.permitWaitMs };
   }
 
   #told(weights: Weights): Weights {
@@ -469,23 +471,23 @@ export class LeaseCluster {
     from: number,
     holds: Parameters<Formation["accepts"]["set"]>[1],
   ): LeaseProgram {
-    for (const hold of holds)
-      if (hold.leaseMs > LONGEST.holdMs || hold.permitMs > LONGEST.permitHoldMs)
-        throw new TwoServe(`a hold of ${hold.leaseMs} ms is longer than H`);
+    for (const wait of holds)
+      if (wait.leaseMs > LONGEST.takeoverWaitMs || wait.permitMs > LONGEST.permitWaitMs)
+        throw new TwoServe(`a takeover wait of ${wait.leaseMs} ms is longer than H`);
     yield* [];
     if (formation.active !== null) return;
     formation.accepts.set(from, holds);
     formation.active = activate(formation, (members) => this.random.pick(members), this.#bug);
     if (formation.active === null) return;
     this.count("ACTIVE");
-    if (formation.active.holds.some((hold) => hold.leaseMs > 0)) this.count("ACTIVE with a hold");
+    if (formation.active.holds.some((wait) => wait.leaseMs > 0)) this.count("ACTIVE with a takeover wait");
     this.note(
       proposer.node,
       "ACTIVE",
       `${formation.epoch}: ` +
         `${formation.active.members.map((member) => `${member.node}/${member.incarnation}`).join(" ")} W ` +
         `${formation.active.weights.version} holds ` +
-        `${formation.active.holds.map((hold) => `${hold.node}:${hold.leaseMs}`).join(" ")}`,
+        `${formation.active.holds.map((wait) => `${wait.node}:${wait.leaseMs}`).join(" ")}`,
     );
     this.#toMembers(proposer.node, formation.members, (service) => this.#activate(service, formation), "ACTIVE");
   }
@@ -495,13 +497,13 @@ export class LeaseCluster {
     const active = formation.active!;
     if (disk.promised !== active.epoch || disk.accepted !== active.epoch) return;
     let { holds } = active;
-    if (this.#bug === "hold counted from ACCEPT") {
+    if (this.#bug === "takeover wait counted from ACCEPT") {
       const nowMs = yield { do: "readClock" };
       const passedMs = nowMs - service.acceptedAtMs;
-      holds = holds.map((hold) => ({
-        ...hold,
-        leaseMs: Math.max(0, hold.leaseMs - passedMs),
-        permitMs: Math.max(0, hold.permitMs - passedMs),
+      holds = holds.map((wait) => ({
+        ...wait,
+        leaseMs: Math.max(0, wait.leaseMs - passedMs),
+        permitMs: Math.max(0, wait.permitMs - passedMs),
       }));
     }
     yield* life.ledger.activeDelivered({
@@ -571,13 +573,13 @@ export class LeaseCluster {
     const { view, life } = service;
     const inventories = service.inventories.get(view.active.epoch);
     if (this.hasMoves && view.active.members.some((member) => inventories?.has(member.node) !== true)) return;
-    const holds = life.ledger.holds.remaining(machine.clock.nowMs);
+    const holds = life.ledger.waits.remaining(machine.clock.nowMs);
     for (const [role, { owner }] of view.roles) {
       if (!isOwner(life, owner) || service.runs.has(role)) continue;
       const isProcess = role.startsWith("process");
-      if (holds.some((hold) => (isProcess ? hold.permitMs : hold.leaseMs) > 0)) {
+      if (holds.some((wait) => (isProcess ? wait.permitMs : wait.leaseMs) > 0)) {
         this.count("a start waits");
-        const waitMs = Math.max(...holds.map((hold) => (isProcess ? hold.permitMs : hold.leaseMs)));
+        const waitMs = Math.max(...holds.map((wait) => (isProcess ? wait.permitMs : wait.leaseMs)));
         this.scheduler.after(machine.clock.realMs(waitMs) + 0.01, () =>
           life.mainThread.run(this.#startLater(machine, life)),
         );
@@ -603,7 +605,7 @@ export class LeaseCluster {
     if (machine.life === life) this.#startRoles(machine);
   }
 
-  /** Planned move: out of the owned set, then told to all; the taker waits for no hold of this node. */
+  /** Planned move: out of the owned set, then told to all; the taker waits for no takeover wait of this node. */
   move(machine: Machine): void {
     const service = this.#services.get(machine.node);
     if (
@@ -689,9 +691,9 @@ export class LeaseCluster {
     if (service === undefined || current?.formerTokenMs === undefined || !this.#numbers(service)) return;
     const { nowMs } = machine.clock;
     if (service.settling?.version !== current.version) service.settling = { version: current.version, sinceMs: nowMs };
-    const { holdMs, permitHoldMs } = LENGTHS.waiting([current]);
+    const { takeoverWaitMs, permitWaitMs } = LENGTHS.waiting([current]);
     if (
-      nowMs - service.settling.sinceMs < Math.max(holdMs, permitHoldMs) &&
+      nowMs - service.settling.sinceMs < Math.max(takeoverWaitMs, permitWaitMs) &&
       this.#bug !== "the former token is forgotten at once"
     )
       return;

@@ -129,7 +129,7 @@ export class Thread {
   }
 }
 
-/** What a life of a node does to the rest of the world. */
+/** What an incarnation of a node does to the rest of the world. */
 export interface Surroundings {
   sendTick(tick: LeaseTick): void;
   /** A tick has begun. */
@@ -144,7 +144,7 @@ export interface Surroundings {
   postDelayMs(): number;
 }
 
-/** One life of a node's service on a machine: a worker, a main thread, and what they share. */
+/** One incarnation of a node's service on a machine: a worker, a main thread, and what they share. */
 export class Life {
   readonly self: Member;
   readonly worker: LeaseWorker;

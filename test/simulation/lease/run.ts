@@ -147,8 +147,8 @@ function episode(cluster: LeaseCluster): void {
 }
 
 /**
- * Another token; a node that hears of it late, or not at all, is left out; the others may have begun a new life just
- * before.
+ * Another token; a node that hears of it late, or not at all, is left out; the others may have begun a new incarnation
+ * just before.
  */
 function changedToken(cluster: LeaseCluster, then: (delayMs: number, action: () => void) => void): void {
   const { random, machines, lagMs } = cluster;
@@ -254,8 +254,8 @@ function calm(cluster: LeaseCluster): void {
 
 function recover(cluster: LeaseCluster): void {
   const untilMs = cluster.scheduler.nowMs + RECOVERY_MS;
-  // The longest hold, by the slowest clock, and a round.
-  const settleMs = PARAMETERS.permitHoldMs / 0.9 + 300;
+  // The longest takeover wait, by the slowest clock, and a round.
+  const settleMs = PARAMETERS.permitWaitMs / 0.9 + 300;
   let wholeSinceMs: number | null = null;
   while (wholeSinceMs === null || cluster.scheduler.nowMs - wholeSinceMs < settleMs) {
     if (cluster.scheduler.nowMs > untilMs) throw new TwoServe(`not whole ${RECOVERY_MS} ms after the faults ended`);

@@ -1,7 +1,7 @@
 import type { LeaseMember } from "../../../src/lease/rules/steps.ts";
-import { longestHolds } from "../../../src/log/holds.ts";
+import { longestTakeoverWaits } from "../../../src/log/takeover-waits.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
-import type { Hold, Voter, Weights } from "../../../src/model/votes.ts";
+import type { TakeoverWait, Voter, Weights } from "../../../src/model/votes.ts";
 import { judgeClaim } from "../../../src/quorum/claims.ts";
 import type { ClaimRecord } from "../../../src/quorum/claims.ts";
 import { isQuorum, isQuorumWithWitness, isViewQuorum } from "../../../src/quorum/weights.ts";
@@ -20,7 +20,7 @@ export interface Disk {
   confirmed: number;
   /** In force in its log, the newest first. */
   weights: readonly Weights[];
-  /** Lives that an accepted INSTALL left out: they may not return. */
+  /** Incarnations that an accepted INSTALL left out: they may not return. */
   readonly leftOut: Map<NodeId, number>;
   /** Who is to run each role, as of `lastActive`. */
   roles: ReadonlyMap<string, Member | null>;
@@ -42,7 +42,7 @@ export interface Formation {
   readonly members: readonly Member[];
   readonly states: Map<NodeId, State>;
   install: Install | null;
-  readonly accepts: Map<NodeId, readonly Hold[]>;
+  readonly accepts: Map<NodeId, readonly TakeoverWait[]>;
   active: Active | null;
 }
 
@@ -59,7 +59,7 @@ export interface Active {
   readonly members: readonly LeaseMember[];
   readonly weights: Weights;
   readonly claim: readonly Voter[] | null;
-  readonly holds: readonly Hold[];
+  readonly holds: readonly TakeoverWait[];
   readonly roles: ReadonlyMap<string, Member | null>;
 }
 
@@ -97,7 +97,7 @@ export function decide(formation: Formation, nodes: readonly NodeId[], witness: 
   const returning = formation.members.filter((member) =>
     states.some((state) => (state.leftOut.get(member.node) ?? 0) >= member.incarnation),
   );
-  if (returning.length > 0 && bug !== "a left-out life returns") return { kind: "end", lives: returning };
+  if (returning.length > 0 && bug !== "a left-out incarnation returns") return { kind: "end", lives: returning };
   const best = states.reduce((a, b) =>
     b.accepted > a.accepted || (b.accepted === a.accepted && versionOf(b) > versionOf(a)) ? b : a,
   );
@@ -140,7 +140,7 @@ export function activate(
       install.members.some((member) => member.node === owner.node && member.incarnation === owner.incarnation);
     roles.set(role, stays ? owner : chooseOwner(install.members));
   }
-  const holds = bug === "no hold" ? [] : longestHolds([...formation.accepts.values()].flat());
+  const holds = bug === "no takeover wait" ? [] : longestTakeoverWaits([...formation.accepts.values()].flat());
   return {
     epoch: install.epoch,
     members: install.members,

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import type { GroupRecord, ResourceRecord } from "../../../src/model/objects.ts";
-import type { Hold } from "../../../src/model/votes.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Driver } from "./driver.ts";
 import { World } from "./world.ts";
 
@@ -93,7 +93,7 @@ describe("the primary", () => {
     const before = core.describeRole(driver.state, "farm").ownerNode!;
     const lost = core.describeNode(driver.state, before).id;
     const members = [1, 2, 3].filter((node) => node !== lost).map((node) => driver.member(node));
-    const hold: Hold = { node: lost, incarnation: 1, leaseMs: 1_000, permitMs: 6_000 };
+    const hold: TakeoverWait = { node: lost, incarnation: 1, leaseMs: 1_000, permitMs: 6_000 };
     driver.epoch += 1;
     driver.index = -1;
     const { effects } = driver.step({

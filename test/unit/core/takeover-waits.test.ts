@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { takeoverAtMs } from "../../../src/core/roles/protection.ts";
 import type { ProtectionClass } from "../../../src/model/states.ts";
-import type { Hold } from "../../../src/model/votes.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Driver } from "./driver.ts";
 
 /**
@@ -13,8 +13,8 @@ import { Driver } from "./driver.ts";
 
 const LEASE_MS = 1_000;
 const PERMIT_MS = 6_000;
-const LOST: Hold = { node: 3, incarnation: 1, leaseMs: LEASE_MS, permitMs: PERMIT_MS };
-const LONG_AGO: Hold = { ...LOST, leaseMs: 0, permitMs: 0 };
+const LOST: TakeoverWait = { node: 3, incarnation: 1, leaseMs: LEASE_MS, permitMs: PERMIT_MS };
+const LONG_AGO: TakeoverWait = { ...LOST, leaseMs: 0, permitMs: 0 };
 
 /** Three nodes; the third has the role, and nothing is answered any more but by the test. */
 class Bench {
@@ -31,7 +31,7 @@ class Bench {
   }
 
   /** All that are in it say that they run nothing. */
-  view(nodes: readonly number[], holds: readonly Hold[] = []): void {
+  view(nodes: readonly number[], holds: readonly TakeoverWait[] = []): void {
     const { driver } = this;
     driver.epoch++;
     driver.index = -1;

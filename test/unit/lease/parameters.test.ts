@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cutUnder, holdFor, leaseParameters } from "../../../src/lease/rules/parameters.ts";
+import { cutUnder, takeoverWaitFor, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseSettings } from "../../../src/lease/rules/parameters.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 
@@ -9,7 +9,7 @@ test("L = 1.5 x token, P = L/8, H = L(1+rho)/(1-rho) + g, silence after 2.2 x to
     LeaseSettings,
     leaseMs: number,
     tickMs: number,
-    holdMs: number,
+    takeoverWaitMs: number,
     detectionMs: number,
   ])[] = [
     // The examples of the protocol.
@@ -22,14 +22,14 @@ test("L = 1.5 x token, P = L/8, H = L(1+rho)/(1-rho) + g, silence after 2.2 x to
     [{ tokenMs: 1_000, permitMs: 1_500 }, 1_500, 187, 1_864, 2_200],
   ];
   for (const [settings, ...expected] of table) {
-    const { leaseMs, tickMs, holdMs, detectionMs } = leaseParameters(settings);
-    assert.deepEqual([leaseMs, tickMs, holdMs, detectionMs], expected, JSON.stringify(settings));
+    const { leaseMs, tickMs, takeoverWaitMs, detectionMs } = leaseParameters(settings);
+    assert.deepEqual([leaseMs, tickMs, takeoverWaitMs, detectionMs], expected, JSON.stringify(settings));
   }
 });
 
 test("the hold of a permit is counted the same way, with the time that killing takes", () => {
-  assert.equal(leaseParameters({ tokenMs: 200 }).permitHoldMs, 6_112 + 30 + 1_000);
-  assert.equal(leaseParameters({ tokenMs: 200, permitMs: 2_000, killBudgetMs: 0 }).permitHoldMs, 2_445 + 30);
+  assert.equal(leaseParameters({ tokenMs: 200 }).permitWaitMs, 6_112 + 30 + 1_000);
+  assert.equal(leaseParameters({ tokenMs: 200, permitMs: 2_000, killBudgetMs: 0 }).permitWaitMs, 2_445 + 30);
 });
 
 test("a cut that is shorter than the token changes nothing, and a longer one ends all when the permit is over", () => {
@@ -46,7 +46,7 @@ test("a hold outlasts a lease that began at the same moment, by the slowest cloc
     for (const drift of [0, 1, 50, 100, 333, 500]) {
       // In thousandths of real milliseconds, as fractions with one denominator.
       const leaseEnds = leaseMs * (1_000 + drift);
-      const holdEnds = holdFor(leaseMs, drift, 0) * (1_000 - drift);
+      const holdEnds = takeoverWaitFor(leaseMs, drift, 0) * (1_000 - drift);
       assert.ok(holdEnds >= leaseEnds, `${leaseMs} ${drift}`);
       assert.ok(holdEnds - leaseEnds < 1_000, `${leaseMs} ${drift}: no longer than needed`);
     }

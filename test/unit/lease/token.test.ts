@@ -68,14 +68,14 @@ test("the slots of the former length run out by themselves", () => {
 
 test("holds are by the longest token, whichever way it changes", () => {
   const table: readonly (readonly [string, readonly Weights[], readonly Weights[], number])[] = [
-    ["a longer one is appended", [changed(2, 2_000, 200), W], [], LONG.holdMs],
-    ["a longer one is cut again", [changed(2, 2_000, 200), W], [W], LONG.holdMs],
-    ["a shorter one is appended", [changed(2, 100, 200), W], [], PARAMETERS.holdMs],
-    ["a shorter one is committed", [changed(2, 100, 200)], [changed(2, 100, 200)], PARAMETERS.holdMs],
-    ["the former one is forgotten", [changed(3, 100)], [changed(3, 100)], SHORT.holdMs],
-    ["a longer one comes with the INSTALL", [W], [changed(2, 2_000, 200)], LONG.holdMs],
+    ["a longer one is appended", [changed(2, 2_000, 200), W], [], LONG.takeoverWaitMs],
+    ["a longer one is cut again", [changed(2, 2_000, 200), W], [W], LONG.takeoverWaitMs],
+    ["a shorter one is appended", [changed(2, 100, 200), W], [], PARAMETERS.takeoverWaitMs],
+    ["a shorter one is committed", [changed(2, 100, 200)], [changed(2, 100, 200)], PARAMETERS.takeoverWaitMs],
+    ["the former one is forgotten", [changed(3, 100)], [changed(3, 100)], SHORT.takeoverWaitMs],
+    ["a longer one comes with the INSTALL", [W], [changed(2, 2_000, 200)], LONG.takeoverWaitMs],
   ];
-  for (const [what, [newest, ...before], base, holdMs] of table) {
+  for (const [what, [newest, ...before], base, takeoverWaitMs] of table) {
     const bench = new Bench();
     bench.run(
       bench.ledger.activeDelivered({
@@ -88,14 +88,14 @@ test("holds are by the longest token, whichever way it changes", () => {
     );
     if (before.length > 0) bench.run(bench.ledger.weightsAppended(newest!));
     const [hold] = bench.run(bench.ledger.accept(install(6, [2], base)));
-    assert.equal(hold?.leaseMs, holdMs, what);
+    assert.equal(hold?.leaseMs, takeoverWaitMs, what);
   }
 });
 
 test("a new life goes by what its INSTALL brings, which tells the former token", () => {
   const bench = new Bench();
   const [hold] = bench.run(bench.ledger.accept(install(6, [2], [changed(2, 100, 2_000)])));
-  assert.deepEqual([hold?.leaseMs, hold?.incarnation], [LONG.holdMs, null]);
+  assert.deepEqual([hold?.leaseMs, hold?.incarnation], [LONG.takeoverWaitMs, null]);
 });
 
 test("an INSTALL that brings another record under the same number changes the terms", () => {

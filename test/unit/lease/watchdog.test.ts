@@ -36,7 +36,7 @@ test("a frozen machine is reset before others start its programs, whatever the t
     const seconds = watchdogSeconds(parameters);
     // Its clock is slow by a tenth, and that of the others fast by as much.
     const resetMs = (seconds * 1_000) / 0.9;
-    const startMs = parameters.permitHoldMs / 1.1 - 2 * parameters.tickMs;
+    const startMs = parameters.permitWaitMs / 1.1 - 2 * parameters.tickMs;
     assert.ok(resetMs < startMs, `token ${tokenMs}: reset after ${resetMs}, started after ${startMs}`);
     assert.ok(seconds >= 4, "a busy machine must not be reset");
   }

@@ -232,7 +232,7 @@ test("m echoes h only while it has accepted no INSTALL that excludes h", () => {
     const echoedAtMs = other.cells.get("lastEcho 2");
     if (echoed)
       assert.ok(
-        echoedAtMs !== undefined && echoedAtMs + PARAMETERS.holdMs > 10_000 && leaseMs > 0,
+        echoedAtMs !== undefined && echoedAtMs + PARAMETERS.takeoverWaitMs > 10_000 && leaseMs > 0,
         `step ${at}: the echo is known to the ACCEPT`,
       );
   }

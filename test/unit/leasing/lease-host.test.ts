@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import { LEASE_EXIT_CODE } from "../../../src/lease/thread/exit-code.ts";
 import type { LeaseStatus } from "../../../src/lease/thread/host.ts";
-import type { Hold } from "../../../src/model/votes.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { gateTable } from "../../../src/network/gate-rules.ts";
 import { checkSafety } from "../../support/safety.ts";
 import type { Remote } from "../network/lab.ts";
@@ -106,11 +106,11 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     const stoppedMs = now();
     const lastMs = await stream;
     context.diagnostic(
-      `L ${PARAMETERS.leaseMs} ms, H ${PARAMETERS.holdMs} ms; the client lost the address ` +
+      `L ${PARAMETERS.leaseMs} ms, H ${PARAMETERS.takeoverWaitMs} ms; the client lost the address ` +
         `${Math.round(lastMs - stoppedMs)} ms after the majority stood still; margins ` +
         `${JSON.stringify(figures.margin)}`,
     );
-    assert.ok(lastMs - stoppedMs < PARAMETERS.holdMs + SLACK_MS);
+    assert.ok(lastMs - stoppedMs < PARAMETERS.takeoverWaitMs + SLACK_MS);
     assert.equal(await isOpen(1), false, "it stays closed without a majority");
     assert.equal(await client.ask("exchange", "a", 300), false);
   });
@@ -208,17 +208,17 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await until("the gate to open", () => isOpen(1));
     await sleep(300);
     const excluded = { epoch: 6, excluded: [1], weights };
-    const accepted = await nodes[1]!.ask<{ holds: Hold[]; nowMs: number }>("accept", excluded);
+    const accepted = await nodes[1]!.ask<{ holds: TakeoverWait[]; nowMs: number }>("accept", excluded);
     const [hold] = accepted.holds;
     assert.equal(hold?.node, 1);
-    assert.ok(hold.leaseMs > 0 && hold.leaseMs <= PARAMETERS.holdMs, `${hold.leaseMs}`);
-    assert.ok(hold.permitMs > hold.leaseMs && hold.permitMs <= PARAMETERS.permitHoldMs);
+    assert.ok(hold.leaseMs > 0 && hold.leaseMs <= PARAMETERS.takeoverWaitMs, `${hold.leaseMs}`);
+    assert.ok(hold.permitMs > hold.leaseMs && hold.permitMs <= PARAMETERS.permitWaitMs);
     // Echoes go on every tick, so the last one was moments ago.
-    assert.ok(hold.leaseMs > PARAMETERS.holdMs - PARAMETERS.leaseMs);
+    assert.ok(hold.leaseMs > PARAMETERS.takeoverWaitMs - PARAMETERS.leaseMs);
     await nodes[2]!.ask("accept", excluded);
     await until("node 1 to lose its majority", async () => !(await isOpen(1)));
     // After the exclusion no echo is given: what is left only shrinks.
-    const again = await nodes[1]!.ask<{ holds: Hold[]; nowMs: number }>("accept", { ...excluded, epoch: 7 });
+    const again = await nodes[1]!.ask<{ holds: TakeoverWait[]; nowMs: number }>("accept", { ...excluded, epoch: 7 });
     const elapsedMs = again.nowMs - accepted.nowMs;
     assert.ok(
       Math.abs(again.holds[0]!.leaseMs - Math.max(0, hold.leaseMs - elapsedMs)) <= 2,
@@ -229,13 +229,13 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
   test("what was never echoed is held from the start of the process", async () => {
     const startedMs = now();
     await start([1]);
-    const { holds, nowMs } = await nodes[0]!.ask<{ holds: Hold[]; nowMs: number }>("accept", {
+    const { holds, nowMs } = await nodes[0]!.ask<{ holds: TakeoverWait[]; nowMs: number }>("accept", {
       epoch: 1,
       excluded: [2, 3],
       weights,
     });
     for (const { leaseMs } of holds)
-      assert.ok(leaseMs <= PARAMETERS.holdMs && leaseMs >= PARAMETERS.holdMs - (nowMs - startedMs));
+      assert.ok(leaseMs <= PARAMETERS.takeoverWaitMs && leaseMs >= PARAMETERS.takeoverWaitMs - (nowMs - startedMs));
   });
 
   test("messages of others and broken ones are counted and dropped", async () => {

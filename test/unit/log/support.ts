@@ -5,7 +5,7 @@ import { sendingTokenMs, waitingTokenMs } from "../../../src/model/heartbeat.ts"
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { Weights, WeightsInForce } from "../../../src/model/votes.ts";
 
-const TIMES = { tickMs: 100, detectionMs: 1_000, permitMs: 5_000, holdMs: 0 };
+const TIMES = { tickMs: 100, detectionMs: 1_000, permitMs: 5_000, takeoverWaitMs: 0 };
 
 /** Without a token as they always were; with one, silence counts twice the longest, and ticks come by the shortest. */
 function timesUnder(weights: WeightsInForce): TokenTimes {

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import type { Member } from "../../../src/model/identifiers.ts";
-import type { Hold } from "../../../src/model/votes.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { fenceStep } from "../../../src/node/fencing.ts";
 import type { FenceSight } from "../../../src/node/fencing.ts";
 import {
@@ -125,7 +125,7 @@ describe("a real agent", { skip: SKIP }, () => {
       await this.fencing.settled();
     }
 
-    view(nodes: readonly number[], holds: readonly Hold[] = []): void {
+    view(nodes: readonly number[], holds: readonly TakeoverWait[] = []): void {
       this.driver.epoch++;
       this.driver.index = -1;
       const members = nodes.map((node) => this.driver.member(node));

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HoldBook, holdSince } from "../../../src/lease/rules/holds.ts";
-import type { Hold } from "../../../src/model/votes.ts";
+import { TakeoverWaitBook, waitSince } from "../../../src/lease/rules/takeover-waits.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Bench, PARAMETERS, install, member, members, terms, tick, weights } from "./support.ts";
 
-const { holdMs, permitHoldMs } = PARAMETERS;
+const { takeoverWaitMs, permitWaitMs } = PARAMETERS;
 
-function hold(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): Hold {
+function wait(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): TakeoverWait {
   return { node, incarnation, leaseMs, permitMs };
 }
 
 test("hold_m[h] = max(0, lastEcho + H - now)", () => {
   assert.deepEqual(
     [
-      holdSince(1_000, 397, 1_000),
-      holdSince(1_000, 397, 1_300),
-      holdSince(1_000, 397, 1_397),
-      holdSince(1_000, 397, 9_000),
+      waitSince(1_000, 397, 1_000),
+      waitSince(1_000, 397, 1_300),
+      waitSince(1_000, 397, 1_397),
+      waitSince(1_000, 397, 9_000),
     ],
     [397, 97, 0, 0],
   );
@@ -26,12 +26,12 @@ test("never set = process start", () => {
   const bench = new Bench();
   bench.nowMs += 100;
   assert.deepEqual(bench.run(bench.ledger.accept(install(6, [3, 2]))), [
-    hold(2, holdMs - 100, permitHoldMs - 100, null),
-    hold(3, holdMs - 100, permitHoldMs - 100, null),
+    wait(2, takeoverWaitMs - 100, permitWaitMs - 100, null),
+    wait(3, takeoverWaitMs - 100, permitWaitMs - 100, null),
   ]);
 });
 
-test("an echo begins the hold again; ACCEPT sets excluded[h] first and reads lastEcho[h] after", () => {
+test("an echo begins the takeover wait again; ACCEPT sets excluded[h] first and reads lastEcho[h] after", () => {
   const bench = new Bench();
   bench.under(terms());
   bench.nowMs += 274;
@@ -39,7 +39,7 @@ test("an echo begins the hold again; ACCEPT sets excluded[h] first and reads las
   bench.nowMs += 50;
   bench.steps.length = 0;
   const [two, three] = bench.run(bench.ledger.accept(install(6, [2, 3])));
-  assert.deepEqual([two!.leaseMs, three!.leaseMs], [holdMs - 50, holdMs - 324]);
+  assert.deepEqual([two!.leaseMs, three!.leaseMs], [takeoverWaitMs - 50, takeoverWaitMs - 324]);
   assert.deepEqual(bench.steps, [
     "store excludedAt",
     "store excludedAt",
@@ -57,7 +57,7 @@ test("delivery of ACTIVE, and learning a WEIGHTS commit, set lastEcho = now for 
   bench.nowMs += 10;
   assert.deepEqual(
     bench.run(bench.ledger.accept(install(6, [2, 3]))).map((one) => one.leaseMs),
-    [holdMs - 10, 0],
+    [takeoverWaitMs - 10, 0],
     "3 was no member",
   );
   bench.nowMs += 1_000;
@@ -70,7 +70,7 @@ test("delivery of ACTIVE, and learning a WEIGHTS commit, set lastEcho = now for 
   bench.run(bench.ledger.weightsCommitted());
   assert.deepEqual(
     bench.run(bench.ledger.accept(install(8, [2]))).map((one) => one.leaseMs),
-    [holdMs],
+    [takeoverWaitMs],
   );
 });
 
@@ -102,15 +102,15 @@ test("new terms: the cell before the message, for ACTIVE and for WEIGHTS appende
 });
 
 test("takers count from the delivery of ACTIVE on their own clock, and a later view does not shorten it", () => {
-  const book = new HoldBook();
-  book.activeDelivered([hold(3, 300, 900)], 5_000);
-  assert.deepEqual(book.of(3, 5_200), hold(3, 100, 700));
-  book.activeDelivered([hold(3, 50, 0), hold(4, 10, 10)], 5_200);
-  assert.deepEqual(book.remaining(5_200), [hold(3, 100, 700), hold(4, 10, 10)]);
+  const book = new TakeoverWaitBook();
+  book.activeDelivered([wait(3, 300, 900)], 5_000);
+  assert.deepEqual(book.of(3, 5_200), wait(3, 100, 700));
+  book.activeDelivered([wait(3, 50, 0), wait(4, 10, 10)], 5_200);
+  assert.deepEqual(book.remaining(5_200), [wait(3, 100, 700), wait(4, 10, 10)]);
   assert.equal(book.of(3, 5_900), null);
 });
 
-test("a hold that runs is part of the next ACCEPT", () => {
+test("a takeover wait that runs is part of the next ACCEPT", () => {
   const bench = new Bench();
   bench.nowMs += 10_000;
   bench.run(
@@ -119,14 +119,14 @@ test("a hold that runs is part of the next ACCEPT", () => {
       members: members(1, 2),
       claim: null,
       weights: [weights(1, [1, 1, 1])],
-      holds: [hold(3, 300, 900)],
+      holds: [wait(3, 300, 900)],
     }),
   );
   bench.nowMs += 100;
-  assert.deepEqual(bench.run(bench.ledger.accept(install(6, [3]))), [hold(3, 200, 800, 1)]);
+  assert.deepEqual(bench.run(bench.ledger.accept(install(6, [3]))), [wait(3, 200, 800, 1)]);
 });
 
-test("RELEASED cancels the hold of that life and of those before it, and of no other", () => {
+test("RELEASED cancels the takeover wait of that incarnation and of those before it, and of no other", () => {
   const table: readonly (readonly [known: number | null, released: number, isLeft: boolean])[] = [
     [4, 4, false],
     [4, 5, false],
@@ -134,8 +134,8 @@ test("RELEASED cancels the hold of that life and of those before it, and of no o
     [null, 9, true],
   ];
   for (const [known, released, isLeft] of table) {
-    const book = new HoldBook();
-    book.activeDelivered([hold(3, 300, 900, known)], 0);
+    const book = new TakeoverWaitBook();
+    book.activeDelivered([wait(3, 300, 900, known)], 0);
     book.released(3, released);
     assert.equal(book.of(3, 1) !== null, isLeft, `${known} ${released}`);
   }
@@ -152,11 +152,11 @@ test("RELEASED cancels the hold of that life and of those before it, and of no o
   bench.ledger.released(3, member(3).incarnation);
   assert.deepEqual(
     bench.run(bench.ledger.accept(install(6, [2, 3]))).map((one) => one.leaseMs),
-    [holdMs, 0],
+    [takeoverWaitMs, 0],
   );
 });
 
-test("a life that serves is waited for, also when one with a higher number is known to have ended", () => {
+test("an incarnation that serves is waited for, also when one with a higher number is known to have ended", () => {
   const bench = new Bench();
   const deliver = (epoch: number, life: number): void =>
     void bench.run(
@@ -172,7 +172,7 @@ test("a life that serves is waited for, also when one with a higher number is kn
   bench.ledger.released(3, 900);
   deliver(6, 800);
   const [held] = bench.run(bench.ledger.accept(install(7, [3])));
-  assert.deepEqual([held!.incarnation, held!.leaseMs], [800, holdMs]);
+  assert.deepEqual([held!.incarnation, held!.leaseMs], [800, takeoverWaitMs]);
 });
 
 test("a commit that is learned from an INSTALL is learned: hold in full", () => {
@@ -200,7 +200,7 @@ test("a commit that is learned from an INSTALL is learned: hold in full", () => 
   );
   assert.deepEqual(
     bench.run(bench.ledger.accept(install(8, [2], [weights(2, [1, 0, 0])]))).map((one) => one.leaseMs),
-    [holdMs],
+    [takeoverWaitMs],
   );
   bench.nowMs += 1_000;
   assert.deepEqual(

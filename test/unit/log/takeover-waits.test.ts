@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { longestTakeoverWaits } from "../../../src/log/takeover-waits.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
+
+function wait(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): TakeoverWait {
+  return { node, incarnation, leaseMs, permitMs };
+}
+
+test("the takeover wait of each incarnation is the maximum over the ACCEPTs", () => {
+  assert.deepEqual(longestTakeoverWaits([wait(4, 0, 5), wait(3, 100, 900), wait(3, 250, 700)]), [
+    wait(3, 250, 900),
+    wait(4, 0, 5),
+  ]);
+  assert.deepEqual(
+    longestTakeoverWaits([wait(3, 10, 20, 4), wait(3, 250, 700, null), wait(3, 300, 300, 2)]),
+    [wait(3, 250, 700, null), wait(3, 300, 300, 2), wait(3, 10, 20, 4)],
+    "incarnations are held one by one: each can be released alone",
+  );
+  assert.deepEqual(longestTakeoverWaits([wait(3, 0, 0), wait(3, 0, 0, null)]), [], "nothing to wait for");
+});
