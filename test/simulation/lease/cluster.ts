@@ -84,6 +84,8 @@ export class LeaseCluster {
   diskMaxMs = 2;
   /** Planned moves make run-time states differ, and starts wait for inventories. */
   readonly hasMoves: boolean;
+  /** Each half of the nodes can continue with the witness. */
+  readonly hasHalves: boolean;
   faultsEndMs = 0;
   readonly #bug: Bug | null;
   readonly #disks: Disk[] = [];
@@ -105,6 +107,7 @@ export class LeaseCluster {
       votes: 1,
     }));
     const hasWitness = shape.hasWitness ?? this.random.chance(0.4);
+    this.hasHalves = hasWitness && nodes % 2 === 0;
     if (nodes === 2 && hasWitness) this.count("seeds with two nodes and a witness");
     const tokenMs = shape.tokenMs ?? this.random.pick([null, ...TOKENS_MS]);
     const weights: Weights = {

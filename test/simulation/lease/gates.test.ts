@@ -27,23 +27,37 @@ function twoNodes(seed: number): Script {
   return new Script(seed, { nodes: 2, hasWitness: false, tokenMs: TOKEN_MS });
 }
 
-test("no gate closes when any two of the eight ticks around a change of the terms are lost", () => {
-  const closed: string[] = [];
-  for (let seed = 1; seed <= 12; seed++) {
-    const script = twoNodes(seed);
-    for (let first = 0; first < 8; first++)
-      for (let second = first + 1; second < 8; second++)
-        for (const beforeMs of [0, 20, 40, 60]) {
-          let sent = 0;
-          script.drops = (what) => what === "TICK" && [first, second].includes(sent++);
-          const before = closings(script, beforeMs);
-          script.proposeTo(1, 2);
-          if (before + closings(script, script.random.integer(400, 440)) > 0)
-            closed.push(`seed ${seed}: ticks ${first} and ${second}, counted from ${beforeMs} ms before the change`);
-        }
-  }
-  assert.deepEqual(closed, []);
-});
+/** Every choice of so many of the first six ticks. */
+function choices(count: number, from = 0): number[][] {
+  if (count === 0) return [[]];
+  return Array.from({ length: 6 - from }, (_, at) => from + at).flatMap((first) =>
+    choices(count - 1, first + 1).map((rest) => [first, ...rest]),
+  );
+}
+
+// P is 18 ms. Node 2 gets the new terms that much later than node 1.
+for (const [lagMs, lost] of [
+  [15, 2],
+  [30, 1],
+  [45, 0],
+] as const)
+  test(`no gate closes when one node gets new terms ${lagMs} ms late and ${lost} ticks are lost`, () => {
+    const closed: string[] = [];
+    for (let seed = 1; seed <= 40; seed++) {
+      const script = twoNodes(seed);
+      script.lagMs.set(2, lagMs);
+      const all = choices(lost);
+      for (let time = 0; time < 30; time++) {
+        const dropped = all[time % all.length]!;
+        let sent = 0;
+        script.drops = (what) => what === "TICK" && dropped.includes(sent++);
+        const before = closings(script, time < 15 ? 0 : 30);
+        script.proposeTo(1, 2);
+        if (before + closings(script, script.random.integer(400, 440)) > 0) closed.push(`seed ${seed}, change ${time}`);
+      }
+    }
+    assert.deepEqual(closed, []);
+  });
 
 test("with 5 % of the ticks lost, a gate closes in fewer than 2 of 1,000 changes of the terms", (context) => {
   let changes = 0;

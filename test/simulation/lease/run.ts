@@ -138,7 +138,7 @@ function episode(cluster: LeaseCluster): void {
     for (const { node } of machines) if (random.chance(lagging)) lagMs.set(node, random.integer(50, 1_000));
     if (random.chance(0.3)) random.pick(machines).clock.rate = random.pick([0.9, 1.1]);
   });
-  if (random.chance(0.2)) return interruptedJoin(cluster, then);
+  if (random.chance(cluster.hasHalves ? 0.5 : 0.1)) return interruptedJoin(cluster, then);
   if (random.chance(0.25)) return changedToken(cluster, then);
   for (let time = random.integer(0, 1); time > 0; time--) then(random.integer(0, 100), () => cluster.changeWeights());
   for (let time = random.integer(1, 2); time > 0; time--)
@@ -153,12 +153,15 @@ function episode(cluster: LeaseCluster): void {
 function changedToken(cluster: LeaseCluster, then: (delayMs: number, action: () => void) => void): void {
   const { random, machines, lagMs } = cluster;
   const left = random.pick(machines);
-  const isLate = random.chance(0.5);
-  const haveRestarted = random.chance(0.5);
+  // The others echo under the new token and lose it with their services. That needs all of these together.
+  const isForgotten = random.chance(0.4);
+  const isLate = !isForgotten && random.chance(0.5);
+  const haveRestarted = isForgotten || random.chance(0.5);
   // Slots come round as long as it ticks: only who stands still, or is dead, leaves one open for its whole length.
-  const standsStill = random.chance(0.5);
-  const watchMs = random.integer(60, 900);
-  cluster.diskMaxMs = random.pick([2, 600]);
+  const standsStill = isForgotten || random.chance(0.5);
+  const watchMs = random.integer(isForgotten ? 600 : 60, 900);
+  cluster.diskMaxMs = isForgotten ? 2_000 : random.pick([2, 600]);
+  if (isForgotten) then(0, () => void (cluster.postLagChance = cluster.standsStillChance = 0));
   then(0, () => {
     lagMs.clear();
     if (isLate) lagMs.set(left.node, 2_000);
@@ -194,6 +197,18 @@ function interruptedJoin(cluster: LeaseCluster, then: (delayMs: number, action: 
     for (const node of returning) cluster.kill(machines[node - 1]!, true);
     cluster.proposeTo(...nodes);
   });
+  if (random.chance(0.35)) {
+    const lagMs = random.integer(200, 500);
+    then(random.integer(100, 600), () => {
+      for (const machine of machines) cluster.start(machine);
+      for (const node of nodes) cluster.lagMs.set(node, lagMs);
+      cluster.drops = (what, from, to) => what === "TICK" && returning.includes(from) !== returning.includes(to);
+      cluster.proposeTo(...returning, ...nodes);
+    });
+    // PROPOSE, INSTALL and ACTIVE are each late, so the view has only just been confirmed.
+    then(3 * lagMs + random.integer(20, 80), () => cluster.proposeTo(...returning));
+    return then(random.integer(500, 1_200), () => episode(cluster));
+  }
   then(random.integer(100, 600), () => {
     for (const machine of machines) cluster.start(machine);
     if (random.chance(0.7)) cluster.drops = (what, _from, to) => what === missed && missing.includes(to);
