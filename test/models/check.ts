@@ -11,7 +11,7 @@ import type { Run } from "./runs.ts";
  * bug that it is found. Fails on a violation, on a search that was cut short, on a bug that is
  * not found, and on steps of a model that no run ever takes.
  *
- * node test/models/check.ts [run…]    all runs but the long ones, or those whose names begin so
+ * node test/models/check.ts [run…]    all runs, or those whose names begin so, without the long ones
  * node test/models/check.ts --all     the long ones too
  */
 
@@ -40,10 +40,10 @@ interface Outcome {
 
 const words = process.argv.slice(2);
 const wanted = words.filter((word) => word !== "--all");
-const runs = RUNS.filter((run) =>
-  wanted.length === 0
-    ? words.includes("--all") || run.isLong !== true
-    : wanted.some((name) => run.name.startsWith(name)),
+const runs = RUNS.filter(
+  (run) =>
+    (words.includes("--all") || run.isLong !== true) &&
+    (wanted.length === 0 || wanted.some((name) => run.name.startsWith(name))),
 );
 const directory = mkdtempSync(join(tmpdir(), "muster-models-"));
 let failed = runs.length === 0 ? 1 : 0;
