@@ -151,7 +151,7 @@ export class FacadeOfCore implements ServiceFacade {
   /** All that commands change, also while the node is in no view; who has asked is remembered for refusals as well. */
   durable(): string {
     return JSON.stringify(
-      durableRows(this.#state).filter(({ table }) => table !== "requests" && table !== "auditCounted"),
+      durableRows(this.#state).filter(({ table }) => table !== "requests" && !table.startsWith("audit")),
     );
   }
 

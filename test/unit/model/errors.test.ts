@@ -43,7 +43,7 @@ test("every error says what to do, and is used somewhere", () => {
 });
 
 test("every event is raised somewhere", () => {
-  const raised = globSync("src/{core,nlb,service}/**/*.ts", { cwd: root })
+  const raised = globSync("src/{api,core,nlb,service}/**/*.ts", { cwd: root })
     .map((file) => readFileSync(join(root, file), "utf8"))
     .join("\n");
   for (const name of Object.keys(EventCatalogue))
