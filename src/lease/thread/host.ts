@@ -96,6 +96,7 @@ export class LeaseHost {
   #realTime: RealTimeOutcome | null = null;
   #hasStarted = false;
   #isOver = false;
+  #isClosing = false;
   #watchdogOrder: WatchdogOrder = { device: null, isNeeded: false };
   #watchdog: WatchdogView | null = null;
   #isHeld = false;
@@ -285,6 +286,8 @@ export class LeaseHost {
     if (worker === null) return;
     const { remove = false, isEmpty = true, keep = false } = options;
     let isClosed = false;
+    // The worker exits after its answer, and a busy main thread gets both in one turn.
+    this.#isClosing = true;
     try {
       // One that has failed has let go of its channel, and waits for nothing but its end.
       if (!this.#isOver) await this.#ask((order) => ({ type: "close", remove, isEmpty, keep, order }));
@@ -398,6 +401,6 @@ export class LeaseHost {
     if (this.#isOver) return;
     this.#isOver = true;
     // A start that fails is told by throwing.
-    if (this.#hasStarted) this.#options.onExit(reason);
+    if (this.#hasStarted && !this.#isClosing) this.#options.onExit(reason);
   }
 }
