@@ -145,7 +145,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "service/directory": {
-    uses: ["model", "platform", "core", "log", "database", "network", "resources", "node"],
+    uses: ["model", "platform", "core", "log", "database", "network", "resources", "security", "node"],
     about: "the node's state directory: configuration, keys, the database file",
   },
   "service/peers": {

@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { Server } from "node:http";
 import type { AddressInfo, ListenOptions } from "node:net";
@@ -16,6 +16,7 @@ import { preferThisProcess } from "../platform/priority.ts";
 import { indicationOf } from "../providers/indication.ts";
 import { keptCertificate } from "../service/admission/secret-values.ts";
 import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/directory/cluster-files.ts";
+import { readToken } from "../service/directory/key-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
 import { ClusterService } from "../service/service.ts";
@@ -96,7 +97,8 @@ class NodeProcess {
       onEvicted: () => void this.#goForGood(),
       ...(start === undefined ? {} : { start }),
     });
-    const token = readFileSync(clusterPaths.token(directory), "utf8").trim();
+    const { keys } = this.#service;
+    const token = keys === null ? readToken(directory) : () => keys.current.token;
     const socket = clusterPaths.socket(directory, node);
     // This holds the main loop: once the service is a member, the others could take it for silent.
     const api = await createApi(this.#service, { token });
@@ -160,6 +162,7 @@ class NodeProcess {
     };
     follow();
     service.onChange(follow);
+    service.keys?.onChange(() => secure.reload());
   }
 
   /** Users of this machine, root or not: what each may do, the cluster knows. */

@@ -10,6 +10,8 @@ export interface SecureServer {
   readonly server: Server;
   /** From now on others than nodes see this certificate; "" = the cluster's own. Connections that are open stay. */
   show(certificate: string): void;
+  /** Reads the certificate of the node again. */
+  reload(): void;
 }
 
 /**
@@ -18,11 +20,13 @@ export interface SecureServer {
  */
 export function createSecureServer(directory: string, handler: RequestListener): SecureServer {
   const text = (path: string): string => readFileSync(path, "utf8");
-  const own = {
+  const readOwn = (): { readonly key: string; readonly cert: string } => ({
     key: text(clusterPaths.certificateKey(directory)),
     cert: `${text(clusterPaths.certificate(directory)).trim()}\n${text(clusterPaths.authority(directory))}`,
-  };
-  const ownContext = createSecureContext(own);
+  });
+  let own = readOwn();
+  let shown = "";
+  let ownContext = createSecureContext(own);
   let context = ownContext;
   const server = createTlsServer(
     {
@@ -34,14 +38,18 @@ export function createSecureServer(directory: string, handler: RequestListener):
     },
     handler,
   );
-  return {
-    server,
-    show: (certificate) => {
-      const { chain: cert, key } =
-        certificate === "" ? { chain: own.cert, key: own.key } : readApiCertificate(certificate);
-      context = createSecureContext({ cert, key });
-      // For who names nobody, because he connects to an address.
-      server.setSecureContext({ cert, key });
-    },
+  const show = (certificate: string): void => {
+    const { chain: cert, key } =
+      certificate === "" ? { chain: own.cert, key: own.key } : readApiCertificate(certificate);
+    context = createSecureContext({ cert, key });
+    // For clients that connect to an address, and so send no name.
+    server.setSecureContext({ cert, key });
+    shown = certificate;
   };
+  const reload = (): void => {
+    own = readOwn();
+    ownContext = createSecureContext(own);
+    show(shown);
+  };
+  return { server, show, reload };
 }

@@ -45,7 +45,7 @@ const REVOKE_TIMEOUT_MS = 5_000;
 
 export interface ApiOptions {
   /** What a caller over TCP must show; a Unix socket is protected by its file's mode. */
-  readonly token: string;
+  readonly token: string | (() => string);
 }
 
 /** null while the service is between two incarnations. */
@@ -62,12 +62,14 @@ function stateOf(facade: ServiceFacade): ClusterState | null {
  * TCP. Every node answers for the whole cluster. The description is at /openapi.json.
  */
 export async function createApi(facade: ServiceFacade, options: ApiOptions): Promise<ApiServer> {
-  const sessions = new ConsoleSessions(options.token, {
+  const { token: given } = options;
+  const token = typeof given === "string" ? () => given : given;
+  const sessions = new ConsoleSessions(token, {
     has: (login) => isLoginRevoked(facade.state(), login),
     add: async (login) => void (await facade.command({ verb: "login.revoke", login }, REVOKE_TIMEOUT_MS)),
   });
   const server = createHttpServer({
-    token: options.token,
+    token,
     sessions,
     callerOf: (shown) => callerOf(facade, shown),
     onWrongTokens: (address) =>
@@ -108,7 +110,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       alertRoutes(routes as ApiServer, facade);
       documentRoutes(routes as ApiServer, facade);
       backupRoutes(routes as ApiServer, facade);
-      consoleRoutes(routes as ApiServer, facade, { sessions, token: options.token });
+      consoleRoutes(routes as ApiServer, facade, { sessions, token });
     },
     { prefix: "/v1" },
   );

@@ -30,7 +30,7 @@ export const SessionSchema = component(
 interface SessionOptions {
   readonly sessions: ConsoleSessions;
   /** The cluster's own. */
-  readonly token: string;
+  readonly token: () => string;
   sessionOf(request: FastifyRequest): SessionView;
   /** Where browsers open this server; null = nowhere. */
   url(): string | null;
@@ -39,10 +39,10 @@ interface SessionOptions {
 const about = (summary: string, operationId: string) => ({ operationId, tags: ["console"], summary });
 
 /** Who came through a listener that needs no token may do everything, as the cluster's own token does. */
-function shownBy({ caller, shown }: FastifyRequest, token: string): Shown {
+function shownBy({ caller, shown }: FastifyRequest, token: () => string): Shown {
   return shown !== null && (caller !== null || shown.browser !== undefined)
     ? shown
-    : { token, certificate: null, login: null };
+    : { token: token(), certificate: null, login: null };
 }
 
 /** How a browser logs in, and is known afterwards: the same on every server that has pages. */

@@ -34,8 +34,8 @@ const PASS = "muster-pass-";
  * is for a page whose node may die: it counts for a moment at every other one, once at each.
  */
 export class ConsoleSessions implements Sessions {
-  readonly cookieName: string;
-  readonly #secrets: Secrets;
+  readonly #token: () => string;
+  #derived: { readonly token: string; readonly secrets: Secrets; readonly cookieName: string } | null = null;
   readonly #codes = new Map<string, Kept>();
   /** Passes that were used here, by when they end. */
   readonly #used = new Map<string, number>();
@@ -45,14 +45,28 @@ export class ConsoleSessions implements Sessions {
   readonly #revokedHere = new Map<string, RevokedLogins>();
 
   /**
-   * @param token the cluster's own, which all nodes have
+   * @param token the cluster's own, which all nodes have. When it changes, all sessions and codes expire
    * @param revocations without them, sessions are valid only in this process, which alone would know of a logout
    */
-  constructor(token: string, revocations?: Revocations) {
+  constructor(token: () => string, revocations?: Revocations) {
     this.#revocations = revocations;
-    this.#secrets = new Secrets(revocations === undefined ? randomBytes(32) : Buffer.from(token), "console sessions");
+    this.#token = token;
+  }
+
+  get cookieName(): string {
+    return this.#keys().cookieName;
+  }
+
+  /** Follows a change of the token. */
+  #keys(): { readonly secrets: Secrets; readonly cookieName: string } {
+    const token = this.#token();
+    if (this.#derived?.token === token) return this.#derived;
+    this.#codes.clear();
+    const key = this.#revocations === undefined ? randomBytes(32) : Buffer.from(token);
     // Cookies know no ports: two clusters on one machine must not log each other out.
-    this.cookieName = `muster-${createHash("sha256").update(`name ${token}`).digest("hex").slice(0, 8)}`;
+    const cookieName = `muster-${createHash("sha256").update(`name ${token}`).digest("hex").slice(0, 8)}`;
+    this.#derived = { token, secrets: new Secrets(key, "console sessions"), cookieName };
+    return this.#derived;
   }
 
   /** @returns a cookie, without its attributes */
@@ -83,11 +97,11 @@ export class ConsoleSessions implements Sessions {
   }
 
   #seal(kept: Kept & { readonly use?: string }): string {
-    return this.#secrets.seal(JSON.stringify(kept)).slice(SEALED_PREFIX.length);
+    return this.#keys().secrets.seal(JSON.stringify(kept)).slice(SEALED_PREFIX.length);
   }
 
   #open(text: string): (Kept & { readonly use?: string }) | null {
-    const opened = this.#secrets.open(SEALED_PREFIX + text);
+    const opened = this.#keys().secrets.open(SEALED_PREFIX + text);
     return opened === null ? null : (JSON.parse(opened) as Kept);
   }
 
@@ -101,6 +115,7 @@ export class ConsoleSessions implements Sessions {
   lend(shown: Shown): { readonly code: string; readonly untilWallMs: number } {
     const code = `${ONCE}${randomBytes(CODE_BYTES).toString("base64url")}`;
     const untilWallMs = Date.now() + CODE_MS;
+    this.#keys();
     this.#codes.set(code, { ...shown, untilWallMs });
     if (this.#codes.size > CODES_MAX) this.#codes.delete(this.#codes.keys().next().value!);
     return { code, untilWallMs };
@@ -108,6 +123,7 @@ export class ConsoleSessions implements Sessions {
 
   redeem(code: string): Shown | null {
     if (code.startsWith(PASS)) return this.#redeemPass(code.slice(PASS.length));
+    this.#keys();
     const kept = this.#codes.get(code) ?? null;
     this.#codes.delete(code);
     return this.#valid(kept);

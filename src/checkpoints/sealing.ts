@@ -2,6 +2,8 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } f
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { CHECKPOINT_BYTES_MAX } from "../model/checkpoints.ts";
+import { derivedKeys } from "../platform/key-ring.ts";
+import type { KeySource } from "../platform/key-ring.ts";
 import type { FileSet, FollowedFile } from "./files.ts";
 import { contentOf } from "./files.ts";
 
@@ -17,49 +19,78 @@ const TEXT_BYTES_MAX = 4 * CHECKPOINT_BYTES_MAX;
  * nobody has to know which of them are secret. The key comes from the cluster's own, which only root of a node reads.
  */
 export class Sealing {
-  readonly #key: Buffer;
-  readonly #digestKey: Buffer;
+  readonly #keys: () => readonly { readonly contents: Buffer; readonly digests: Buffer }[];
 
-  constructor(clusterKey: Buffer, clusterId: string) {
-    const derive = (use: string): Buffer =>
-      Buffer.from(hkdfSync("sha256", clusterKey, clusterId, `muster checkpoint ${use}`, KEY_BYTES));
-    this.#key = derive("contents");
-    this.#digestKey = derive("digests");
+  constructor(clusterKeys: KeySource, clusterId: string) {
+    this.#keys = derivedKeys(clusterKeys, (key) => {
+      const derive = (use: string): Buffer =>
+        Buffer.from(hkdfSync("sha256", key, clusterId, `muster checkpoint ${use}`, KEY_BYTES));
+      return { contents: derive("contents"), digests: derive("digests") };
+    });
   }
 
   /** The same for the same files, and without the key it says nothing of them. */
   digest(files: FileSet): string {
-    return this.#hash(JSON.stringify(files));
+    return hash(this.#keys()[0]!.digests, JSON.stringify(files));
   }
 
   /** Of its content alone. */
   digestOfContent(file: FollowedFile): string {
-    return this.#hash(contentOf(file));
+    return hash(this.#keys()[0]!.digests, contentOf(file));
   }
 
-  #hash(text: string): string {
-    return createHmac("sha256", this.#digestKey).update(text).digest("hex");
+  /** Whether {@link digestOfContent} gave this digest for the file, with the present key or an earlier one. */
+  hasContent(file: FollowedFile, digest: string | undefined): boolean {
+    return digest !== undefined && this.#keys().some(({ digests }) => hash(digests, contentOf(file)) === digest);
   }
 
   /** @param digest whoever opens it must name it, so that no other files can take their place */
   async seal(files: FileSet, digest: string): Promise<Buffer> {
-    const nonce = randomBytes(NONCE_BYTES);
-    const cipher = createCipheriv(CIPHER, this.#key, nonce).setAAD(Buffer.from(digest));
-    const text = await promisify(gzip)(JSON.stringify(files));
-    return Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
+    return this.#encrypt(await promisify(gzip)(JSON.stringify(files)), digest);
   }
 
   /** @returns null for what this cluster did not encrypt under this digest */
   async open(sealed: Buffer, digest: string): Promise<FileSet | null> {
-    if (sealed.length < NONCE_BYTES + TAG_BYTES) return null;
-    const decipher = createDecipheriv(CIPHER, this.#key, sealed.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
+    const opened = this.#decrypt(sealed, digest);
+    if (opened === null) return null;
     try {
-      decipher.setAAD(Buffer.from(digest)).setAuthTag(sealed.subarray(-TAG_BYTES));
-      const text = Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
-      const files = await promisify(gunzip)(text, { maxOutputLength: TEXT_BYTES_MAX });
+      const files = await promisify(gunzip)(opened.text, { maxOutputLength: TEXT_BYTES_MAX });
       return JSON.parse(files.toString()) as FileSet;
     } catch {
       return null;
     }
   }
+
+  /** The same contents under the present key: `sealed` itself if it uses that key, null if no key opens it. */
+  reseal(sealed: Buffer, digest: string): Buffer | null {
+    const opened = this.#decrypt(sealed, digest);
+    return opened === null ? null : opened.isPresentKey ? sealed : this.#encrypt(opened.text, digest);
+  }
+
+  #encrypt(text: Buffer, digest: string): Buffer {
+    const nonce = randomBytes(NONCE_BYTES);
+    const cipher = createCipheriv(CIPHER, this.#keys()[0]!.contents, nonce).setAAD(Buffer.from(digest));
+    return Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
+  }
+
+  #decrypt(sealed: Buffer, digest: string): { readonly text: Buffer; readonly isPresentKey: boolean } | null {
+    if (sealed.length < NONCE_BYTES + TAG_BYTES) return null;
+    for (const [place, { contents }] of this.#keys().entries()) {
+      const decipher = createDecipheriv(CIPHER, contents, sealed.subarray(0, NONCE_BYTES), {
+        authTagLength: TAG_BYTES,
+      });
+      try {
+        decipher.setAAD(Buffer.from(digest)).setAuthTag(sealed.subarray(-TAG_BYTES));
+        const text = Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
+        return { text, isPresentKey: place === 0 };
+      } catch {
+        // An earlier key may open it.
+      }
+    }
+    return null;
+  }
+}
+
+function hash(key: Buffer, text: string): string {
+  return createHmac("sha256", key).update(text).digest("hex");
 }

@@ -45,6 +45,8 @@ export const WAITING_MAX = 20_000;
 
 export interface HistoryStore {
   open(): Promise<void>;
+  /** Paths of damaged files that were set aside, until an administrator deletes them. */
+  damaged(): readonly string[];
   /** Never waits and never throws: history must not hold up a cluster. */
   record(entry: HistoryEntry): void;
   /** The whole state after the entry that was recorded last. */

@@ -42,7 +42,12 @@ export class EventFile {
   constructor(path: string, limits: HistoryLimits) {
     this.#database = new DatabaseSync(path);
     this.#limits = limits;
-    this.#database.exec(SCHEMA);
+    try {
+      this.#database.exec(SCHEMA);
+    } catch (error) {
+      this.#database.close();
+      throw error;
+    }
   }
 
   /** Those that followed from an entry whose events are known already are left out. */

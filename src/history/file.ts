@@ -50,7 +50,12 @@ export class HistoryFile {
   constructor(path: string, limits: HistoryLimits) {
     this.#database = new DatabaseSync(path);
     this.#limits = limits;
-    this.#database.exec(SCHEMA);
+    try {
+      this.#database.exec(SCHEMA);
+    } catch (error) {
+      this.#database.close();
+      throw error;
+    }
   }
 
   record(entries: readonly HistoryEntry[], snapshot: string | null): void {

@@ -44,7 +44,14 @@ export type ToWorker =
 
 export type FromWorker =
   | { readonly type: "opened" }
+  /** Damaged files may have been set aside. */
+  | { readonly type: "checked" }
   | { readonly type: "recorded"; readonly count: number }
   | { readonly type: "answer"; readonly number: number; readonly answer: Answer }
   | { readonly type: "failed"; readonly number: number | null; readonly error: ErrorBody }
   | { readonly type: "closed" };
+
+/** Where a damaged file is kept. */
+export function asidePathOf(path: string): string {
+  return `${path}.damaged`;
+}

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
@@ -7,6 +8,7 @@ import { monotonicMs } from "../platform/clock.ts";
 import { EVENT_LIMITS, HISTORY_LIMITS, WAITING_MAX } from "./contract.ts";
 import type { HistoryLimits, HistoryQuery, HistoryStore, Replayable } from "./contract.ts";
 import type { EventQuery } from "./events.ts";
+import { asidePathOf } from "./messages.ts";
 import type { Answer, FromWorker, Question, ToWorker, WorkerOptions } from "./messages.ts";
 import { HistoryThread } from "./thread.ts";
 import type { FailoverQuery } from "./waterfall.ts";
@@ -56,6 +58,8 @@ class ThreadedHistory implements HistoryStore {
   #under = 0;
   #timer: NodeJS.Timeout | null = null;
   #lastNumber = 0;
+  /** Files that may have been set aside. */
+  #aside: readonly string[] = [];
 
   constructor(options: HistoryOptions) {
     this.#options = options;
@@ -63,7 +67,7 @@ class ThreadedHistory implements HistoryStore {
 
   open(): Promise<void> {
     const { path, limits = HISTORY_LIMITS, eventLimits = EVENT_LIMITS } = this.#options;
-    const data: WorkerOptions = { path, limits, eventPath: join(dirname(path), "events.sqlite"), eventLimits };
+    const data: WorkerOptions = { path, limits, eventPath: eventPathOf(path), eventLimits };
     const thread: HistoryThread = new HistoryThread({
       worker: data,
       restMs: this.#options.restMs ?? REST_MS,
@@ -74,8 +78,16 @@ class ThreadedHistory implements HistoryStore {
     return thread.open();
   }
 
+  damaged(): readonly string[] {
+    return (this.#aside = this.#aside.filter((path) => existsSync(path)));
+  }
+
   #onMessage(message: FromWorker): void {
     switch (message.type) {
+      case "opened":
+      case "checked":
+        this.#aside = [this.#options.path, eventPathOf(this.#options.path)].map(asidePathOf);
+        return;
       case "recorded":
         this.#under -= message.count;
         return;
@@ -211,6 +223,10 @@ class ThreadedHistory implements HistoryStore {
     this.#thread = null;
     await (this.#failure === null ? thread.close() : thread.terminate());
   }
+}
+
+function eventPathOf(path: string): string {
+  return join(dirname(path), "events.sqlite");
 }
 
 function unavailable(problem: string): MusterError {

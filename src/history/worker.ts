@@ -1,9 +1,11 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
+import { isDamage, setAsideIfDamaged } from "./damage.ts";
 import { EventFile } from "./event-file.ts";
 import { readFailovers } from "./failovers.ts";
 import { HistoryFile } from "./file.ts";
+import { asidePathOf } from "./messages.ts";
 import type { Answer, FromWorker, Question, ToWorker, WorkerOptions } from "./messages.ts";
 
 /** The history thread: the only one that touches the file, so that nothing of the cluster waits for it. */
@@ -21,11 +23,33 @@ interface Files {
 
 const send = (message: FromWorker): void => port.postMessage(message);
 
+const { path, limits, eventPath, eventLimits } = workerData as WorkerOptions;
+
+function open<File>(at: string, make: () => File): File {
+  try {
+    return make();
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    setAsideIfDamaged(at, asidePathOf(at));
+    return make();
+  }
+}
+
+/** Damage inside a file shows only when that page is used. The next thread begins new files. */
+function giveUp(files: Files, error: unknown): void {
+  if (settling !== null) clearTimeout(settling);
+  files.history.close();
+  files.events.close();
+  for (const at of [path, eventPath]) setAsideIfDamaged(at, asidePathOf(at));
+  send({ type: "checked" });
+  send({ type: "failed", number: null, error: MusterError.from(error).toBody() });
+  port.close();
+}
+
 try {
-  const { path, limits, eventPath, eventLimits } = workerData as WorkerOptions;
   const files: Files = {
-    history: new HistoryFile(path, limits),
-    events: new EventFile(eventPath, eventLimits),
+    history: open(path, () => new HistoryFile(path, limits)),
+    events: open(eventPath, () => new EventFile(eventPath, eventLimits)),
   };
   send({ type: "opened" });
   port.on("message", (message: ToWorker) => handle(files, message));
@@ -51,6 +75,7 @@ function handle(files: Files, message: ToWorker): void {
         port.close();
     }
   } catch (error) {
+    if (isDamage(error) && message.type !== "close") return giveUp(files, error);
     send({
       type: "failed",
       number: message.type === "ask" ? message.number : null,

@@ -1,9 +1,11 @@
-import { randomBytes, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 import type { Profile } from "../model/heartbeat.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { certify, createAuthority, createRequest } from "../security/certificates.ts";
+import { certify, createRequest, fingerprintOfKey } from "../security/certificates.ts";
+import { createKeySet } from "../security/key-set.ts";
+import type { KeySet } from "../security/key-set.ts";
 import {
   checkClusterName,
   clusterPaths,
@@ -12,6 +14,7 @@ import {
   writeMembers,
 } from "../service/directory/cluster-files.ts";
 import type { ClusterConfiguration, KnownMembers } from "../service/directory/cluster-files.ts";
+import { writeKeySet } from "../service/directory/key-files.ts";
 import { checkNodeName, defaultPorts, tokenOf } from "./settings.ts";
 
 export interface NewCluster {
@@ -22,9 +25,6 @@ export interface NewCluster {
   readonly addresses: readonly string[];
   readonly profile: Profile;
 }
-
-/** The engine's secret; corosync takes 128 to 4096 bytes. */
-const ENGINE_KEY_BYTES = 256;
 
 /** @throws MusterError naming what would be refused @returns corosync's token in milliseconds */
 export function checkNewCluster({ directory, clusterName, node, profile }: NewCluster): number {
@@ -43,24 +43,22 @@ export async function createHostCluster(options: NewCluster): Promise<ClusterCon
   const { directory, clusterName, node, addresses } = options;
   const tokenMs = checkNewCluster(options);
   const clusterId = randomUUID();
-  const authority = await createAuthority(clusterId);
+  const keys = await createKeySet(clusterId);
+  const authority = { certificate: keys.authority, key: keys.authorityKey };
   const { key, request } = await createRequest(node);
   const certificate = await certify(authority, clusterId, request, node, addresses);
+  const machine = fingerprintOfKey(certificate);
   const store = randomUUID();
   const configuration: ClusterConfiguration = {
     format: 1,
     clusterId,
     clusterName,
-    nodes: [{ id: 1, name: node, store, addresses }],
+    nodes: [{ id: 1, name: node, store, addresses, machine }],
     host: { node, id: 1, tokenMs, ...defaultPorts },
   };
   writeMembership(directory, configuration, {
-    members: { tokenMs, nodes: [{ id: 1, name: node, addresses }] },
-    key: randomBytes(32).toString("hex"),
-    token: randomBytes(24).toString("base64url"),
-    engineKey: randomBytes(ENGINE_KEY_BYTES),
-    authority: authority.certificate,
-    authorityKey: authority.key,
+    members: { tokenMs, nodes: [{ id: 1, name: node, addresses, machine }] },
+    keys,
     certificate,
     certificateKey: key,
     initialStore: store,
@@ -81,11 +79,7 @@ export function refuseMember(directory: string): void {
 
 export interface MembershipFiles {
   readonly members: KnownMembers;
-  readonly key: string;
-  readonly token: string;
-  readonly engineKey: Buffer;
-  readonly authority: string;
-  readonly authorityKey: string;
+  readonly keys: KeySet;
   readonly certificate: string;
   readonly certificateKey: string;
   /** Name of the first copy of the database; null = one that gets its vote later. */
@@ -100,17 +94,13 @@ export function writeMembership(directory: string, configuration: ClusterConfigu
     forgetMembership(directory, node);
     mkdirSync(clusterPaths.node(directory, node), { recursive: true, mode: 0o700 });
     mkdirSync(clusterPaths.resourceTypes(directory), { recursive: true, mode: 0o700 });
-    const contents: [string, string | Buffer][] = [
-      [clusterPaths.key(directory), files.key],
-      [clusterPaths.token(directory), files.token],
-      [clusterPaths.engineKey(directory), files.engineKey],
-      [clusterPaths.authority(directory), files.authority],
-      [clusterPaths.authorityKey(directory), files.authorityKey],
+    const contents: [string, string][] = [
       [clusterPaths.certificate(directory), files.certificate],
       [clusterPaths.certificateKey(directory), files.certificateKey],
     ];
     if (files.initialStore !== null) contents.push([clusterPaths.initialStore(directory, node), files.initialStore]);
     for (const [path, content] of contents) writeWhole(path, content);
+    writeKeySet(directory, files.keys);
     writeMembers(directory, files.members);
     // Last: a directory with this file is a whole membership.
     writeWhole(clusterPaths.configuration(directory), `${JSON.stringify(configuration, null, 2)}\n`);

@@ -65,17 +65,18 @@ export async function joinCluster(options: JoinOptions): Promise<ClusterConfigur
     nodes: answer.founders,
     host: answer.host,
   };
-  writeMembership(directory, configuration, {
-    members: answer.members,
+  const { members, certificate, generation, formerKeys, machines, engineKey, authority, authorityKey } = answer;
+  const keys = {
+    generation,
+    formerKeys,
+    machines,
+    engineKey,
+    authority,
+    authorityKey,
     key: answer.key,
     token: answer.token,
-    engineKey: Buffer.from(answer.engineKey, "base64"),
-    authority: answer.authority,
-    authorityKey: answer.authorityKey,
-    certificate: answer.certificate,
-    certificateKey: key,
-    initialStore: null,
-  });
+  };
+  writeMembership(directory, configuration, { members, keys, certificate, certificateKey: key, initialStore: null });
   forgetJoinRequest(directory);
   return configuration;
 }

@@ -4,6 +4,7 @@ import { becomeLean } from "../platform/lean-process.ts";
 import { programPath } from "../platform/programs.ts";
 import { clusterPaths, readCluster, readMembers } from "../service/directory/cluster-files.ts";
 import type { ClusterConfiguration, HostSettings } from "../service/directory/cluster-files.ts";
+import { NodeKeys } from "../service/directory/node-keys.ts";
 import { Daemon } from "./daemon.ts";
 import { addressesElsewhere } from "./known-addresses.ts";
 import { DIRECTORY_DEFAULT, checkOwnAddresses } from "./settings.ts";
@@ -45,13 +46,15 @@ export function claimService(directory: string): Promise<void> {
  * Whether it could be started. Nothing is changed.
  *
  * @returns what would start it: a unit of systemd; null = only this command
- * @throws MusterError MUSTER_NOT_MEMBER, MUSTER_NODE_ADDRESS_MISSING, MUSTER_SERVICE_RUNS
+ * @throws MusterError MUSTER_NOT_MEMBER, MUSTER_FILE_DAMAGED, MUSTER_NODE_ADDRESS_MISSING, MUSTER_SERVICE_RUNS
  */
 export async function checkStart(
   directory: string,
 ): Promise<{ readonly node: string; readonly cluster: string; readonly unit: string | null }> {
   const configuration = ownMembership(directory);
   const { host, clusterName } = configuration;
+  // Under systemd, the service could report a damaged file only in the journal.
+  void new NodeKeys(directory, configuration, host);
   const known = readMembers(directory, configuration).nodes.find(({ id }) => id === host.id)?.addresses ?? [];
   const missing = missingAddress(host, known);
   if (missing !== null) {

@@ -7,6 +7,7 @@ import { MusterError } from "../model/errors.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { createIdentity, fingerprint } from "../security/certificates.ts";
 import type { KeyPair } from "../security/certificates.ts";
+import { readKeyPair } from "../security/key-checks.ts";
 import { createWitnessDaemon } from "../witness/daemon-server.ts";
 
 export interface ServeWitnessOptions {
@@ -57,7 +58,12 @@ export async function serveWitness(
 async function identityIn(directory: string): Promise<KeyPair> {
   const paths = { certificate: join(directory, "certificate.pem"), key: join(directory, "certificate.key") };
   if (existsSync(paths.certificate))
-    return { certificate: readFileSync(paths.certificate, "utf8"), key: readFileSync(paths.key, "utf8") };
+    return readKeyPair(
+      paths.certificate,
+      paths.key,
+      `Restore it from a backup. Or delete ${paths.certificate}, start the daemon, ` +
+        "and give its new fingerprint to each cluster: muster witness set",
+    );
   const identity = await createIdentity(hostname());
   writeWhole(paths.key, identity.key);
   // Last: with it the identity is whole.

@@ -106,8 +106,8 @@ interface Behind {
 }
 
 export interface HttpServerOptions {
-  /** What a caller over TCP must show; a Unix socket is protected by its file's mode. */
-  readonly token: string;
+  /** What a caller over TCP must show, as it is now; a Unix socket is protected by its file's mode. */
+  readonly token: () => string;
   /** Others who may ask; null = these are nobody's. */
   readonly callerOf?: (shown: Shown) => Caller | null;
   readonly sessions?: Sessions;
@@ -143,9 +143,9 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
   // Hooks that every request passes take callbacks: a promise would cost more than they do.
   server.addHook("onRequest", (request, reply, done) => {
     if (needsNoProof(request)) return done();
+    const token = options.token();
     authorize(request, options, attempts).then(() => {
-      if (request.caller !== null || request.shown?.browser !== undefined)
-        allowWhile(reply.raw, () => isStillAllowed(request, options));
+      if (request.shown !== null) allowWhile(reply.raw, () => isStillAllowed(request, options, token));
       done();
     }, done);
   });
@@ -267,7 +267,7 @@ async function authorize(request: FastifyRequest, options: HttpServerOptions, at
   const session = sessionOf(from, options);
   const shown = session ?? { token: tokenOf(from), certificate: fingerprintOf(connection), login };
   request.shown = shown;
-  if (isSame(shown.token, token)) return markAuthenticated(from.socket);
+  if (shown.token !== "" && isSame(shown.token, token())) return markAuthenticated(from.socket);
   request.caller = callerOf?.(shown) ?? null;
   if (request.caller === null) {
     // A session that has ended was right once: nobody tries tokens with it.
@@ -284,8 +284,14 @@ function checkRights(request: FastifyRequest, caller: Caller): void {
   caller.check(needs, request.params as Readonly<Record<string, string>>);
 }
 
-/** A user may have been deleted since, or may do less; while the node knows no users, nothing changes. */
-function isStillAllowed(request: FastifyRequest, { callerOf, sessions }: HttpServerOptions): boolean {
+/**
+ * A user may have been deleted since, or may do less; while the node knows no users, nothing changes.
+ *
+ * @param tokenThen the root token when the request came: sessions of browsers depend on it as well
+ */
+function isStillAllowed(request: FastifyRequest, options: HttpServerOptions, tokenThen: string): boolean {
+  const { callerOf, sessions, token } = options;
+  if ((request.caller === null || request.shown?.browser !== undefined) && token() !== tokenThen) return false;
   try {
     if (sessions?.isRevoked(request.shown!) === true) return false;
     if (request.caller === null) return true;

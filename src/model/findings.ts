@@ -17,6 +17,8 @@ export const FINDING_CODES = [
   "alerts",
   "units",
   "certificate",
+  "history",
+  "keys",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

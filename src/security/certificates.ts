@@ -1,10 +1,11 @@
 import { execFile } from "node:child_process";
-import { createHash, randomBytes, X509Certificate } from "node:crypto";
+import { createHash, X509Certificate } from "node:crypto";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MusterError } from "../model/errors.ts";
+import { fingerprintOfPublicKey } from "../platform/key-ring.ts";
 
 /**
  * The cluster's own certificate authority, made when the cluster is created; nodes show each other certificates that it
@@ -20,10 +21,14 @@ export interface KeyPair {
 
 const PROGRAM = "openssl";
 const LIMIT_MS = 20_000;
-/** Longer than the machines live: a certificate must never wake an administrator. */
-const AUTHORITY_DAYS = 7_300;
-const NODE_DAYS = 7_300;
+/**
+ * Certificates are valid on every date, so that a wrong clock locks no client out (RFC 5280, 4.1.2.5). They are
+ * withdrawn by replacing the authority.
+ */
+const VALIDITY = ["-startdate", "19700101000000Z", "-enddate", "99991231235959Z"];
 const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
+/** A certificate with a limited validity, as earlier releases made them, is due so long before it expires. */
+const RENEW_BEFORE_MS = 90 * 86_400_000;
 
 /** A new authority for one cluster. @throws MusterError MUSTER_PROGRAM_MISSING, MUSTER_INTERNAL with openssl's words */
 export function createAuthority(clusterId: string): Promise<KeyPair> {
@@ -35,36 +40,26 @@ export function createIdentity(name: string): Promise<KeyPair> {
   return selfSigned(`/O=Muster/CN=${name}`, "extendedKeyUsage=serverAuth");
 }
 
-function selfSigned(subject: string, extension: string): Promise<KeyPair> {
-  return inDirectory(async (directory) => {
-    const key = join(directory, "key");
-    const certificate = join(directory, "certificate");
-    await openssl([
-      "req",
-      "-x509",
-      ...NEW_KEY,
-      "-days",
-      String(AUTHORITY_DAYS),
-      "-subj",
-      subject,
-      "-addext",
-      extension,
-      "-keyout",
-      key,
-      "-out",
-      certificate,
-    ]);
-    return { certificate: readFileSync(certificate, "utf8"), key: readFileSync(key, "utf8") };
-  });
+async function selfSigned(subject: string, extension: string): Promise<KeyPair> {
+  const { key, request } = await createRequest("self");
+  return { key, certificate: await sign({ key }, request, subject, ["basicConstraints=critical,CA:true", extension]) };
 }
 
-/** A key that never leaves its machine, and the request to certify it. */
-export function createRequest(node: string): Promise<{ readonly key: string; readonly request: string }> {
+/**
+ * A key that never leaves its machine, and the request to certify it.
+ *
+ * @param existingKey PEM; absent = a new key is made
+ */
+export function createRequest(
+  node: string,
+  existingKey?: string,
+): Promise<{ readonly key: string; readonly request: string }> {
   return inDirectory(async (directory) => {
     const key = join(directory, "key");
-    const request = join(directory, "request");
-    await openssl(["req", "-new", ...NEW_KEY, "-subj", `/CN=${node}`, "-keyout", key, "-out", request]);
-    return { key: readFileSync(key, "utf8"), request: readFileSync(request, "utf8") };
+    if (existingKey !== undefined) writeFileSync(key, existingKey, { mode: 0o600 });
+    const keyWords = existingKey === undefined ? [...NEW_KEY, "-keyout", key] : ["-key", key];
+    const request = await openssl(["req", "-new", ...keyWords, "-subj", `/CN=${node}`]);
+    return { key: readFileSync(key, "utf8"), request };
   });
 }
 
@@ -89,8 +84,7 @@ export function fingerprintOfRequest(request: string): Promise<string> {
 
 /** The same of a certificate that was made of the request. @throws Error when it is none */
 export function fingerprintOfKey(certificate: string): string {
-  const key = new X509Certificate(certificate).publicKey.export({ type: "spki", format: "pem" });
-  return createHash("sha256").update(key).digest("hex");
+  return fingerprintOfPublicKey(new X509Certificate(certificate).publicKey);
 }
 
 /**
@@ -104,53 +98,50 @@ export function certify(
   node: string,
   names: readonly string[],
 ): Promise<string> {
-  return inDirectory(async (directory) => {
-    const paths = {
-      request: join(directory, "request"),
-      authority: join(directory, "authority"),
-      key: join(directory, "key"),
-      extensions: join(directory, "extensions"),
-      certificate: join(directory, "certificate"),
-    };
-    writeFileSync(paths.request, request);
-    writeFileSync(paths.authority, authority.certificate);
-    writeFileSync(paths.key, authority.key, { mode: 0o600 });
-    const alternatives = [...new Set([node, ...names])].map((name) =>
-      isIP(name) === 0 ? `DNS:${name}` : `IP:${name}`,
-    );
-    writeFileSync(
-      paths.extensions,
-      [
-        "basicConstraints=critical,CA:false",
-        "keyUsage=critical,digitalSignature",
-        "extendedKeyUsage=serverAuth,clientAuth",
-        `subjectAltName=${alternatives.join(",")}`,
-      ].join("\n"),
-    );
-    // The first bit of a serial number is its sign.
-    const serial = `0x7f${randomBytes(15).toString("hex")}`;
-    await openssl([
-      "x509",
-      "-req",
-      "-in",
-      paths.request,
-      "-subj",
-      `/O=Muster/OU=${clusterId}/CN=${node}`,
-      "-CA",
-      paths.authority,
-      "-CAkey",
-      paths.key,
-      "-set_serial",
-      serial,
-      "-days",
-      String(NODE_DAYS),
-      "-extfile",
-      paths.extensions,
-      "-out",
-      paths.certificate,
-    ]);
-    return readFileSync(paths.certificate, "utf8");
+  const alternatives = [...new Set([node, ...names])].map((name) => (isIP(name) === 0 ? `DNS:${name}` : `IP:${name}`));
+  return sign(authority, request, `/O=Muster/OU=${clusterId}/CN=${node}`, [
+    "basicConstraints=critical,CA:false",
+    "keyUsage=critical,digitalSignature",
+    "extendedKeyUsage=serverAuth,clientAuth",
+    `subjectAltName=${alternatives.join(",")}`,
+  ]);
+}
+
+/** Before OpenSSL 3.4, only `openssl ca` can set the dates. A signer without a certificate signs its own request. */
+function sign(
+  signer: { readonly key: string; readonly certificate?: string },
+  request: string,
+  subject: string,
+  extensions: readonly string[],
+): Promise<string> {
+  const configuration = [
+    ["[ca]", "default_ca=own"],
+    ["[own]", "database=index", "new_certs_dir=.", "rand_serial=yes", "default_md=sha256", "policy=names"],
+    ["[names]", "organizationName=optional", "organizationalUnitName=optional", "commonName=supplied"],
+    ["[extensions]", "subjectKeyIdentifier=hash", "authorityKeyIdentifier=keyid", ...extensions],
+  ];
+  const files = { ...signer, request, index: "", configuration: `${configuration.flat().join("\n")}\n` };
+  const issuer = signer.certificate === undefined ? ["-selfsign"] : ["-cert", "certificate"];
+  const inputs = ["-config", "configuration", "-extensions", "extensions", "-keyfile", "key", "-in", "request"];
+  return inDirectory((directory) => {
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(directory, name), content, { mode: 0o600 });
+    return openssl(["ca", "-batch", "-notext", ...inputs, ...issuer, ...VALIDITY, "-subj", subject], directory);
   });
+}
+
+/** Whether a certificate is not valid yet, or expires within 90 days. @param nowMs wall time */
+export function isOutOfDate(certificate: string, nowMs: number): boolean {
+  const { validFromDate, validToDate } = new X509Certificate(certificate);
+  return nowMs < validFromDate.getTime() || nowMs > validToDate.getTime() - RENEW_BEFORE_MS;
+}
+
+/** Whether the authority has signed the certificate, and for all of these addresses. */
+export function isIssuedFor(certificate: string, authority: string, addresses: readonly string[]): boolean {
+  const parsed = new X509Certificate(certificate);
+  return (
+    parsed.verify(new X509Certificate(authority).publicKey) &&
+    addresses.every((address) => parsed.checkIP(address) !== undefined)
+  );
 }
 
 /**
@@ -172,9 +163,9 @@ async function inDirectory<Result>(action: (directory: string) => Promise<Result
   }
 }
 
-function openssl(words: readonly string[]): Promise<string> {
+function openssl(words: readonly string[], cwd?: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    execFile(PROGRAM, [...words], { timeout: LIMIT_MS, killSignal: "SIGKILL" }, (error, stdout, stderr) => {
+    execFile(PROGRAM, [...words], { cwd, timeout: LIMIT_MS, killSignal: "SIGKILL" }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
       else if (error.code === "ENOENT")
         reject(new MusterError("MUSTER_PROGRAM_MISSING", { program: PROGRAM, package: "openssl" }, { cause: error }));

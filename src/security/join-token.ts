@@ -19,8 +19,8 @@ export interface JoinToken {
 export interface StoredToken {
   readonly hash: string;
   readonly expiresAtWallMs: number;
-  /** Fingerprint of the key that joined with it, and the node's name; absent = it has not been used. */
-  readonly usedBy?: { readonly key: string; readonly node: string };
+  /** The key that joined with it, the node's name, and when a node was last removed before; absent = unused. */
+  readonly usedBy?: { readonly key: string; readonly node: string; readonly lastRemovalMs?: number };
 }
 
 const PREFIX = "muster-join-1.";

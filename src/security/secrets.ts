@@ -1,5 +1,7 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync } from "node:crypto";
 import { isSealed, SEALED_PREFIX } from "../model/secrets.ts";
+import { derivedKeys } from "../platform/key-ring.ts";
+import type { KeySource } from "../platform/key-ring.ts";
 
 const CIPHER = "aes-256-gcm";
 const KEY_BYTES = 32;
@@ -11,20 +13,21 @@ const TAG_BYTES = 16;
  * node reads.
  */
 export class Secrets {
-  readonly #key: Buffer;
-  readonly #nonceKey: Buffer;
+  readonly #keys: () => readonly { readonly contents: Buffer; readonly nonces: Buffer }[];
 
-  constructor(clusterKey: Buffer, clusterId: string) {
-    const derive = (use: string): Buffer =>
-      Buffer.from(hkdfSync("sha256", clusterKey, clusterId, `muster secret ${use}`, KEY_BYTES));
-    this.#key = derive("contents");
-    this.#nonceKey = derive("nonces");
+  constructor(clusterKeys: KeySource, clusterId: string) {
+    this.#keys = derivedKeys(clusterKeys, (key) => {
+      const derive = (use: string): Buffer =>
+        Buffer.from(hkdfSync("sha256", key, clusterId, `muster secret ${use}`, KEY_BYTES));
+      return { contents: derive("contents"), nonces: derive("nonces") };
+    });
   }
 
   /** The same secret looks the same each time: to set it again changes nothing. */
   seal(secret: string): string {
-    const nonce = createHmac("sha256", this.#nonceKey).update(secret).digest().subarray(0, NONCE_BYTES);
-    const cipher = createCipheriv(CIPHER, this.#key, nonce);
+    const { contents, nonces } = this.#keys()[0]!;
+    const nonce = createHmac("sha256", nonces).update(secret).digest().subarray(0, NONCE_BYTES);
+    const cipher = createCipheriv(CIPHER, contents, nonce);
     const sealed = Buffer.concat([nonce, cipher.update(secret, "utf8"), cipher.final(), cipher.getAuthTag()]);
     return SEALED_PREFIX + sealed.toString("base64url");
   }
@@ -34,13 +37,18 @@ export class Secrets {
     if (!isSealed(text)) return null;
     const sealed = Buffer.from(text.slice(SEALED_PREFIX.length), "base64url");
     if (sealed.length < NONCE_BYTES + TAG_BYTES) return null;
-    const decipher = createDecipheriv(CIPHER, this.#key, sealed.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-    try {
-      decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
-      return decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES), undefined, "utf8") + decipher.final("utf8");
-    } catch {
-      return null;
+    for (const { contents } of this.#keys()) {
+      const decipher = createDecipheriv(CIPHER, contents, sealed.subarray(0, NONCE_BYTES), {
+        authTagLength: TAG_BYTES,
+      });
+      try {
+        decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
+        return decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES), undefined, "utf8") + decipher.final("utf8");
+      } catch {
+        // An earlier key may open it.
+      }
     }
+    return null;
   }
 
   /** What former releases kept as it was stays usable. */

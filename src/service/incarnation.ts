@@ -17,6 +17,7 @@ import type { Handled } from "../node/core-machine.ts";
 import type { NodeEnvironment } from "../node/environment.ts";
 import { ClusterNode } from "../node/node.ts";
 import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
+import type { KeySource } from "../platform/key-ring.ts";
 import { openOrder } from "./admission/secret-values.ts";
 import { MonitorWithFiles } from "./checkpoints/monitor-with-files.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
@@ -54,6 +55,8 @@ export interface Incarnation {
 export interface IncarnationOptions extends SubsystemOptions {
   readonly configuration: ClusterConfiguration;
   readonly workingDirectory: string;
+  /** For what is encrypted on the disk. */
+  readonly storedKeys: KeySource;
   /**
    * A number above that of all incarnations before, even when the clock was set back; `known` is the highest in the
    * database.
@@ -122,7 +125,13 @@ async function runIncarnation(
   }
   const heard: readonly Member[] = [member];
   const incarnation = { member, database, heard, over: false, typesRegistered: false } as Beginning;
-  incarnation.files = createResourceFiles(options.directory, options.configuration, self, incarnation);
+  incarnation.files = createResourceFiles(
+    options.directory,
+    options.storedKeys,
+    options.configuration,
+    self,
+    incarnation,
+  );
   incarnation.monitor = createMonitor(options, incarnation);
   incarnation.engine = engines.create(member);
   incarnation.lease = createLease(options, listener, incarnation);

@@ -24,8 +24,10 @@ import { openCommand, openTarget, sealCommand } from "./admission/secret-values.
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
 import type { AlertSenderOptions } from "./alerts/sender.ts";
-import { clusterPaths, nameOfNode, readKey, selfIn } from "./directory/cluster-files.ts";
+import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
+import { readKey } from "./directory/key-files.ts";
+import { NodeKeys } from "./directory/node-keys.ts";
 import { embeddedEngines } from "./engines/engines.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { HostEngines } from "./engines/host-engines.ts";
@@ -77,6 +79,8 @@ export class ClusterService implements ServiceFacade {
   readonly #engines: EngineSource;
   readonly #incarnations: Incarnations;
   readonly secrets: Secrets;
+  /** null = all nodes are on this machine. */
+  readonly keys: NodeKeys | null;
   readonly #types: UserTypes;
   readonly #rpc: RpcHandlers;
   readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#incarnations.current));
@@ -87,11 +91,14 @@ export class ClusterService implements ServiceFacade {
   constructor(options: ServiceOptions) {
     this.#options = options;
     const { directory, configuration, workingDirectory, start, log } = options;
-    this.secrets = new Secrets(readKey(directory), configuration.clusterId);
+    const { host } = configuration;
+    this.keys = host === undefined ? null : new NodeKeys(directory, configuration, host);
+    const storedKeys = this.keys?.stored ?? readKey(directory);
+    this.secrets = new Secrets(storedKeys, configuration.clusterId);
     this.#engines =
-      configuration.host === undefined
+      this.keys === null
         ? embeddedEngines(directory, configuration, log)
-        : new HostEngines(directory, configuration, configuration.host, log);
+        : new HostEngines(directory, configuration, host!, this.keys, log);
     this.joining = new Joining({
       directory,
       configuration,
@@ -134,6 +141,8 @@ export class ClusterService implements ServiceFacade {
         workingDirectory,
         engines: this.#engines,
         secrets: this.secrets,
+        storedKeys,
+        lasting: [this.history],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,
@@ -168,6 +177,8 @@ export class ClusterService implements ServiceFacade {
 
   /** Starts the first incarnation. @throws MusterError when this node cannot run as it is set up */
   async start(): Promise<void> {
+    this.keys?.finishInstall();
+    await this.keys?.renewCertificate(Date.now());
     await this.history.open();
     await this.history.own.started();
     try {

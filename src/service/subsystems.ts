@@ -48,6 +48,8 @@ export interface SubsystemOptions {
   readonly alerts: Pick<AlertSender, "problem" | "next">;
   readonly log: (line: string) => void;
   readonly report: ReportOwnEvent;
+  /** Parts that outlast incarnations, and are ticked and asked for findings by each. */
+  readonly lasting: readonly (Pick<Subsystem, "tick" | "findings"> | null)[];
 }
 
 /** What subsystems need of their incarnation. */
@@ -92,6 +94,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { findings: () => typeFindings(self, node.machine.state, options.types()) },
     peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
     separate,
+    ...options.lasting,
     new Housekeeping(options.directory, self.name, () => (isActive() ? node.machine.state : null)),
     { tick: () => losses.tick(monotonicMs) },
     { tick: (nowMs) => isActive() && incarnation.files.tick(nowMs) },

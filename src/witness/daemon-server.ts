@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { limitConnections, markAuthenticated } from "../platform/connection-limits.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import type { KeyPair } from "../security/certificates.ts";
+import { FORMER_TOKENS_HEADER } from "./daemon.ts";
 import { ADMISSION_HEADER } from "./daemon.ts";
 import { fileShareStore } from "./file-share.ts";
 import { positionOf } from "./record-store.ts";
@@ -113,24 +114,30 @@ function authorize(options: WitnessDaemonOptions, cluster: string, request: Inco
   if (token === "") throw new Refusal(401, "a token is required");
   const hash = createHash("sha256").update(token).digest();
   const path = join(options.directory, cluster, "token");
-  // One that a power cut tore was never the cluster's: no token can match what it holds.
   const known = existsSync(path) ? Buffer.from(readFileSync(path, "utf8"), "hex") : null;
-  if (known === null || known.length !== hash.length) {
+  if (known === null) {
     const digest = (text: unknown): Buffer => createHash("sha256").update(String(text)).digest();
     if (!timingSafeEqual(digest(request.headers[ADMISSION_HEADER]), digest(options.admissionCode)))
       throw new Refusal(
         403,
         "this cluster is not admitted. Set AdmissionCode to what the daemon prints when it starts",
       );
-    if (known === null && readdirSync(options.directory).length >= CLUSTERS_MAX)
+    if (readdirSync(options.directory).length >= CLUSTERS_MAX)
       throw new Refusal(507, `this witness already serves ${CLUSTERS_MAX} clusters, the maximum`);
     mkdirSync(join(options.directory, cluster), { recursive: true, mode: 0o700 });
     writeWhole(path, hash.toString("hex"));
     options.log(`new cluster: ${cluster}`);
     return;
   }
-  if (!timingSafeEqual(known, hash))
+  if (known.length !== hash.length)
+    throw new Refusal(503, `its file ${path} is damaged. Delete the file, so that the cluster can register again`);
+  if (timingSafeEqual(known, hash)) return;
+  // The cluster has rotated its keys.
+  const former = String(request.headers[FORMER_TOKENS_HEADER] ?? "").match(/\S+/g) ?? [];
+  if (!former.some((one) => timingSafeEqual(known, createHash("sha256").update(one).digest())))
     throw new Refusal(403, "another cluster has this name here, or the token has changed");
+  writeWhole(path, hash.toString("hex"));
+  options.log(`${cluster} has a new token`);
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

@@ -7,8 +7,11 @@ export interface DaemonAddress {
   readonly address: string;
   /** Of the daemon's certificate: SHA-256 in hexadecimal. Who shows another one is not asked. */
   readonly fingerprint: string;
-  /** What the daemon knows this cluster by. */
-  readonly token: string;
+  /**
+   * What the daemon knows this cluster by, then the tokens of the cluster's other keys. If it still knows one of those,
+   * it replaces that by the first.
+   */
+  readonly tokens: () => readonly string[];
   /** Needed until the daemon knows the cluster. */
   readonly admissionCode: string;
   readonly cluster: string;
@@ -16,6 +19,7 @@ export interface DaemonAddress {
 }
 
 export const ADMISSION_HEADER = "muster-admission-code";
+export const FORMER_TOKENS_HEADER = "muster-former-tokens";
 const ASK_LIMIT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
@@ -58,8 +62,10 @@ async function ask(
   path: string,
   content?: string,
 ): Promise<{ readonly status: number; readonly body: string }> {
+  const [token = "", ...others] = daemon.tokens();
   const headers = {
-    authorization: `Bearer ${daemon.token}`,
+    authorization: `Bearer ${token}`,
+    ...(others.length === 0 ? {} : { [FORMER_TOKENS_HEADER]: others.join(" ") }),
     [ADMISSION_HEADER]: encodeURIComponent(daemon.admissionCode),
     ...(content === undefined ? {} : { "if-none-match": "*", "content-length": String(Buffer.byteLength(content)) }),
   };

@@ -19,7 +19,7 @@ import { PLACE } from "./changes.ts";
 interface Around {
   readonly sessions: ConsoleSessions;
   /** The cluster's own. */
-  readonly token: string;
+  readonly token: () => string;
 }
 
 const about = (summary: string, operationId: string) => ({ operationId, tags: ["console"], summary });

@@ -33,6 +33,16 @@ export const JoinRequestSchema = Type.Object(
   closed,
 );
 const MemberSchema = Type.Object({ id: Type.Number(), name: Type.String(), addresses: Type.Array(Type.String()) });
+export const KeySetSchema = Type.Object({
+  generation: Type.Number(),
+  key: Type.String(),
+  formerKeys: Type.Array(Type.String()),
+  token: Type.String(),
+  engineKey: Type.String({ description: "Base64." }),
+  authority: Type.String(),
+  authorityKey: Type.String(),
+  machines: Type.Array(Type.String()),
+});
 export const JoinAnswerSchema = Type.Object({
   clusterId: Type.String(),
   clusterName: Type.String(),
@@ -52,10 +62,6 @@ export const JoinAnswerSchema = Type.Object({
     apiPort: Type.Number(),
     transferPort: Type.Number(),
   }),
-  key: Type.String(),
-  token: Type.String(),
-  engineKey: Type.String({ description: "Base64." }),
-  authority: Type.String(),
-  authorityKey: Type.String(),
+  ...KeySetSchema.properties,
   certificate: Type.String(),
 });

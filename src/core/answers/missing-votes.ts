@@ -10,8 +10,13 @@ import { knownOf, notKnownSince } from "./sight.ts";
 /** @param view as it was when the node was in a view last */
 export function quorumAsSeen(state: ClusterState, sight: Sight, view: QuorumView): QuorumView {
   const isHeard = new Set(sight.heard.map((id) => state.tables.nodes.get(String(id))?.name));
-  const nodes = view.nodes.map((one) => voterAsSeen(one, isHeard.has(one.node)));
-  const held = nodes.reduce((sum, one) => sum + (one.present ? one.vote : 0), 0);
+  const { empty } = waitedFor(state, sight);
+  const nodes = view.nodes.map((one) =>
+    empty.includes(one.node)
+      ? { ...one, present: true, reason: "It came back with an empty database, so its vote does not count." }
+      : voterAsSeen(one, isHeard.has(one.node)),
+  );
+  const held = nodes.reduce((sum, one) => sum + (one.present && !empty.includes(one.node) ? one.vote : 0), 0);
   const seen: QuorumView = {
     ...view,
     nodes,
@@ -26,9 +31,19 @@ export function quorumAsSeen(state: ClusterState, sight: Sight, view: QuorumView
   return { ...seen, sentences: [situation(seen, waited), ...whatToDo(state, seen, waited)] };
 }
 
-/** By name. */
-function waitedFor(state: ClusterState, { waitsFor }: Sight): string[] {
-  return waitsFor.map((id) => state.tables.nodes.get(String(id))?.name ?? `node ${id}`);
+/** The nodes without which no view forms, by name. */
+interface Waited {
+  readonly absent: readonly string[];
+  /** They are here, but a vote belongs to the copy of the database that they lost. */
+  readonly empty: readonly string[];
+}
+
+function waitedFor(state: ClusterState, { waitsFor, heard }: Sight): Waited {
+  const names = (areHeard: boolean): string[] =>
+    waitsFor
+      .filter((id) => heard.includes(id) === areHeard)
+      .map((id) => state.tables.nodes.get(String(id))?.name ?? `node ${id}`);
+  return { absent: names(false), empty: names(true) };
 }
 
 function voterAsSeen(one: QuorumNodeView, present: boolean): QuorumNodeView {
@@ -41,7 +56,12 @@ function witnessAsSeen(state: ClusterState, sight: Sight, witness: QuorumWitness
   return { ...witness, state: "Unknown", reason: `${notKnownSince(state, sight)}${last}` };
 }
 
-function situation({ held, votes, needed, ...view }: QuorumView, waited: readonly string[]): string {
+function situation({ held, votes, needed, ...view }: QuorumView, { absent: waited, empty }: Waited): string {
+  if (empty.length > 0)
+    return (
+      `No majority: ${empty.join(", ")} came back with an empty database, and an empty node cannot vote.` +
+      (waited.length === 0 ? "" : ` Missing: ${waited.join(", ")}.`)
+    );
   if (held >= needed && waited.length > 0)
     return `No majority: the votes have changed since this node was in a view. Missing: ${waited.join(", ")}.`;
   const counts = `${held} of ${votes} ${votes === 1 ? "vote" : "votes"} ${held === 1 ? "is" : "are"} here`;
@@ -55,8 +75,21 @@ function missingOf({ nodes, witness }: Pick<QuorumView, "nodes" | "witness">): s
   return witness !== null && witness.vote > 0 ? [...missing, "the witness"] : missing;
 }
 
+const FORCED_START = [
+  "  muster node stop",
+  "  muster node start --force-quorum --dry-run",
+  "  muster node start --force-quorum",
+];
+
 /** In the order of the user guide: what loses nothing comes first. */
-function whatToDo(state: ClusterState, view: QuorumView, waited: readonly string[]): string[] {
+function whatToDo(state: ClusterState, view: QuorumView, { absent: waited, empty }: Waited): string[] {
+  if (empty.length > 0)
+    return [
+      ...(waited.length === 0 ? [] : [`Start ${waited.join(", ")}. Only if that gives no majority:`]),
+      "Force a node that still has its database to continue. The empty nodes then copy it. " +
+        "Changes that only they had are lost.",
+      ...FORCED_START,
+    ];
   if (view.held >= view.needed && waited.length === 0) return [];
   const start = startOf(state, view);
   const sentences =
@@ -70,9 +103,7 @@ function whatToDo(state: ClusterState, view: QuorumView, waited: readonly string
   if (start !== null)
     sentences.push(
       "Only if they will not come back: switch them off, choose the node that was up last, and let it continue alone:",
-      "  muster node stop",
-      "  muster node start --force-quorum --dry-run",
-      "  muster node start --force-quorum",
+      ...FORCED_START,
     );
   return sentences;
 }
@@ -88,7 +119,7 @@ export function explainMissing(state: ClusterState, sight: Sight, view: QuorumVi
   return {
     known: view.known,
     summary: situation(view, waited),
-    rule: view.held >= view.needed && waited.length === 0 ? "forming" : "noMajority",
+    rule: view.held >= view.needed && sight.waitsFor.length === 0 ? "forming" : "noMajority",
     sinceMs: view.sinceMs,
     forMs: sight.lostForMs ?? 0,
     nodes: view.nodes,

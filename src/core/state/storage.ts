@@ -11,7 +11,12 @@ import type { TableName } from "./state.ts";
 export interface Genesis {
   readonly clusterId: string;
   readonly clusterName: string;
-  readonly nodes: readonly { readonly id: NodeId; readonly name: string; readonly addresses?: readonly string[] }[];
+  readonly nodes: readonly {
+    readonly id: NodeId;
+    readonly name: string;
+    readonly addresses?: readonly string[];
+    readonly machine?: string;
+  }[];
 }
 
 /** One durable record as the database keeps it. */
@@ -30,9 +35,16 @@ export function createState(genesis: Genesis): ClusterState {
   const state = ClusterState.empty();
   state.tables.cluster.load([[ONLY, { id: genesis.clusterId, name: genesis.clusterName, properties: {} }]]);
   state.tables.nodes.load(
-    genesis.nodes.map(({ id, name, addresses }) => [
+    genesis.nodes.map(({ id, name, addresses, machine }) => [
       String(id),
-      { id, name, paused: false, properties: {}, ...(addresses === undefined ? {} : { addresses }) },
+      {
+        id,
+        name,
+        paused: false,
+        properties: {},
+        ...(addresses === undefined ? {} : { addresses }),
+        ...(machine === undefined ? {} : { machine }),
+      },
     ]),
   );
   return state;

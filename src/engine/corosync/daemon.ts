@@ -73,6 +73,9 @@ export class CorosyncDaemon {
   readonly #options: CorosyncDaemonOptions;
   #configuration: ReadConfiguration;
   #text: string;
+  #key: Uint8Array;
+  /** corosync may still run with an earlier key than the one in its key file. */
+  #isKeyPending = false;
   #log: LogFile;
   #state: CorosyncState = { state: "stopped", reason: "It has not been started." };
   #child: ChildProcess | null = null;
@@ -88,6 +91,7 @@ export class CorosyncDaemon {
   constructor(options: CorosyncDaemonOptions) {
     this.#options = options;
     this.#text = options.configuration;
+    this.#key = options.key;
     this.#configuration = this.#read(options.configuration);
     this.#log = new LogFile(this.#configuration.logFile!);
     this.#silentLoss = new SilentLoss((text) => options.onNotice?.(text));
@@ -123,9 +127,40 @@ export class CorosyncDaemon {
    * @throws MusterError when corosync does not accept it or does not answer; then the file has its former content
    */
   apply(configuration: string): Promise<void> {
-    const applied = this.#applying.then(() => this.#apply(configuration));
-    this.#applying = applied.catch(() => {});
-    return applied;
+    return this.#inTurn(() => this.#apply(configuration));
+  }
+
+  /**
+   * Writes a new key. corosync takes it when any node has it reload, so all members must have it before
+   * {@link activateKey}.
+   *
+   * @throws the error of the system
+   */
+  stageKey(key: Uint8Array): void {
+    if (Buffer.compare(key, this.#key) === 0) return;
+    if (this.#running !== null) {
+      writeWhole(this.#configuration.keyFile!, key, 0o400);
+      this.#isKeyPending = true;
+    }
+    this.#key = key;
+  }
+
+  /** Makes corosync use the staged key, and drop the old one, without a new membership. @throws as {@link apply} */
+  activateKey(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!this.#isKeyPending || this.#isStopping) return;
+      await this.#until(() => this.#state.state !== "starting", STARTING_MS);
+      if (this.#state.state === "starting") throw new MusterError("MUSTER_TIMEOUT", { timeoutMs: STARTING_MS });
+      this.#log.mark();
+      if (this.#state.state === "running") await reloadCorosync(() => this.#log.lastProblem);
+      this.#isKeyPending = false;
+    });
+  }
+
+  #inTurn(action: () => Promise<void>): Promise<void> {
+    const done = this.#applying.then(action);
+    this.#applying = done.catch(() => {});
+    return done;
   }
 
   /** Ends corosync, unless another program runs it. */
@@ -156,13 +191,13 @@ export class CorosyncDaemon {
   }
 
   #writeFiles(): void {
-    const { configurationFile, key } = this.#options;
+    const { configurationFile } = this.#options;
     const { keyFile, logFile, stateDirectory } = this.#configuration;
     this.#tellOfEdits();
     try {
       for (const directory of [dirname(configurationFile), dirname(keyFile!), dirname(logFile!), stateDirectory!])
         mkdirSync(directory, { recursive: true });
-      writeWhole(keyFile!, key, 0o400);
+      writeWhole(keyFile!, this.#key, 0o400);
       writeWhole(configurationFile, this.#text, 0o644);
     } catch (error) {
       throw new MusterError(

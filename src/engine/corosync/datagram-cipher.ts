@@ -1,6 +1,8 @@
 import { createCipheriv, createDecipheriv, createSecretKey, hkdfSync, randomBytes } from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import { derivedKeys } from "../../platform/key-ring.ts";
+import type { KeySource } from "../../platform/key-ring.ts";
 import { hasAt, readNumber, writeNumber } from "../../platform/wire.ts";
 
 /** How datagrams are encrypted and made authentic, and how a recorded one that is sent again is detected. */
@@ -8,7 +10,7 @@ import { hasAt, readNumber, writeNumber } from "../../platform/wire.ts";
 interface Sender {
   readonly incarnation: number;
   readonly salt: Buffer;
-  readonly key: KeyObject;
+  readonly keys: () => readonly KeyObject[];
   /**
    * The newest number read of each remainder by {@link WINDOW}: an equal or a lower one was read before, or is very
    * late.
@@ -34,7 +36,7 @@ export const SEAL_BYTES = HEADER_BYTES + TAG_BYTES;
 
 export class DatagramCipher {
   readonly #clusterId: string;
-  readonly #clusterKey: Buffer;
+  readonly #clusterKey: KeySource;
   readonly #own: Sender;
   readonly #senders = new Map<NodeId, Sender>();
   /** Only the number differs from one message to the next. */
@@ -42,7 +44,7 @@ export class DatagramCipher {
   #number = 0;
 
   /** @param clusterKey from which each incarnation of a node makes the key it encrypts with */
-  constructor(clusterId: string, self: Member, clusterKey: Buffer) {
+  constructor(clusterId: string, self: Member, clusterKey: KeySource) {
     this.#clusterId = clusterId;
     this.#clusterKey = clusterKey;
     // The salt keeps two incarnations apart should they have one incarnation: no key is used for the same number twice.
@@ -56,7 +58,7 @@ export class DatagramCipher {
   seal(payload: Uint8Array): Buffer {
     const header = this.#header;
     writeNumber(header, NUMBER_AT, ++this.#number);
-    const cipher = createCipheriv(CIPHER, this.#own.key, nonceOf(header)).setAAD(header);
+    const cipher = createCipheriv(CIPHER, this.#own.keys()[0]!, nonceOf(header)).setAAD(header);
     return Buffer.concat([header, cipher.update(payload), cipher.final(), cipher.getAuthTag()]);
   }
 
@@ -76,7 +78,9 @@ export class DatagramCipher {
     const sender = isKnown ? known : this.#sender(from, Buffer.from(message.subarray(SALT_AT, NUMBER_AT)));
     const number = readNumber(message, NUMBER_AT);
     const place = number % WINDOW;
-    const payload = number > sender.read[place]! ? decrypt(sender.key, message) : null;
+    if (number <= sender.read[place]!) return null;
+    let payload: Buffer | null = null;
+    for (const key of sender.keys()) payload ??= decrypt(key, message);
     if (payload === null) return null;
     // Not before it has proved to be the sender's.
     this.#senders.set(from.node, sender);
@@ -86,8 +90,10 @@ export class DatagramCipher {
 
   #sender({ node, incarnation }: Member, salt: Buffer): Sender {
     const purpose = `muster datagram ${this.#clusterId} ${node} ${incarnation}`;
-    const key = createSecretKey(Buffer.from(hkdfSync("sha256", this.#clusterKey, salt, purpose, KEY_BYTES)));
-    return { incarnation, salt, key, read: new Float64Array(WINDOW) };
+    const keys = derivedKeys(this.#clusterKey, (key) =>
+      createSecretKey(Buffer.from(hkdfSync("sha256", key, salt, purpose, KEY_BYTES))),
+    );
+    return { incarnation, salt, keys, read: new Float64Array(WINDOW) };
   }
 }
 

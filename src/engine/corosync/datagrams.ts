@@ -1,4 +1,5 @@
 import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
+import type { KeySource } from "../../platform/key-ring.ts";
 import { FAMILIES, familyOf, UdpPort } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { DATAGRAM_BYTES_MAX } from "../contract.ts";
@@ -7,7 +8,7 @@ import { Paced } from "./paced.ts";
 
 export interface DatagramOptions {
   /** Of the cluster. */
-  readonly key: Buffer;
+  readonly key: KeySource;
   /** The same on all nodes. */
   readonly port: number;
   /** Where a node is reached, the best way first; none = not known. */

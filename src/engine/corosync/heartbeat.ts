@@ -3,6 +3,8 @@ import { createHash, createHmac, createSecretKey, randomBytes, timingSafeEqual }
 import type { NodeId } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { Chore } from "../../platform/chores.ts";
+import { derivedKeys } from "../../platform/key-ring.ts";
+import type { KeySource } from "../../platform/key-ring.ts";
 import { FAMILIES, familyOf, UdpPort } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
 import { StandingAside, whoStandsAside } from "./connectivity.ts";
@@ -14,7 +16,7 @@ export interface HeartbeatOptions {
   /** Fingerprint of this machine's key: a number is given to another one when its machine was evicted. */
   readonly machine: string;
   /** Of the cluster; what is not signed with it is not listened to. */
-  readonly key: Buffer;
+  readonly key: KeySource;
   readonly port: number;
   /** All nodes and where they are reached; asked each time, because nodes come and go. */
   readonly nodes: () => readonly {
@@ -109,7 +111,7 @@ const MESSAGE_BYTES_MAX = 16 * 1024;
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
   /** Made once: to make it is most of what a signature costs. */
-  readonly #key: KeyObject;
+  readonly #keys: () => readonly KeyObject[];
   readonly #incarnation: number;
   readonly #standing: StandingAside;
   /** Newest row of each node, told by itself or passed on. */
@@ -133,7 +135,7 @@ export class Heartbeat {
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
-    this.#key = createSecretKey(options.key);
+    this.#keys = derivedKeys(options.key, (key) => createSecretKey(key));
     this.#incarnation = Date.now();
     this.#standing = new StandingAside(options.nowMs(), GRACE_MS);
   }
@@ -281,8 +283,8 @@ export class Heartbeat {
     return Buffer.concat([this.#sign(body), body]);
   }
 
-  #sign(body: Buffer): Buffer {
-    return createHmac("sha256", this.#key).update("heartbeat").update(body).digest().subarray(0, SIGNATURE_BYTES);
+  #sign(body: Buffer, key = this.#keys()[0]!): Buffer {
+    return createHmac("sha256", key).update("heartbeat").update(body).digest().subarray(0, SIGNATURE_BYTES);
   }
 
   /**
@@ -322,7 +324,8 @@ export class Heartbeat {
   #receive(message: Buffer, address: string): void {
     if (message.length <= SIGNATURE_BYTES || message.length > MESSAGE_BYTES_MAX) return;
     const body = message.subarray(SIGNATURE_BYTES);
-    if (!timingSafeEqual(message.subarray(0, SIGNATURE_BYTES), this.#sign(body))) return;
+    const signature = message.subarray(0, SIGNATURE_BYTES);
+    if (!this.#keys().some((key) => timingSafeEqual(signature, this.#sign(body, key)))) return;
     const said = JSON.parse(body.toString()) as Beat | News | Stranger | Challenge;
     if (!Array.isArray(said)) return this.#onAnswer(said, address);
     const [from, version, votes, rows, , , machine, isCalm = false] = said;

@@ -18,6 +18,7 @@ export interface CorosyncLeaseChannel {
   send(bytes: Uint8Array, care?: TickCare): void;
   follow(members: readonly Member[]): void;
   reach(addresses: NodeAddresses): void;
+  useKeys(keys: readonly Uint8Array[]): void;
   close(): void;
 }
 
@@ -68,6 +69,10 @@ class Channel implements CorosyncLeaseChannel {
 
   reach(addresses: NodeAddresses): void {
     this.#datagrams?.reach(addresses);
+  }
+
+  useKeys(keys: readonly Uint8Array[]): void {
+    this.#datagrams?.useKeys(keys);
   }
 
   /** A tick that corosync does not take now is worth nothing a moment later: the next one follows. */

@@ -7,8 +7,8 @@ import { Datagrams } from "./datagrams.ts";
 export interface LeaseDatagramOptions {
   readonly clusterId: string;
   readonly self: Member;
-  /** Of the cluster. */
-  readonly key: Uint8Array;
+  /** Of the cluster: the first one encrypts, and all are accepted. */
+  readonly keys: readonly Uint8Array[];
   /** The same on all nodes, and not that of the engine's own datagrams. */
   readonly port: number;
   readonly addresses: NodeAddresses;
@@ -38,16 +38,18 @@ export class LeaseDatagrams {
   #others: readonly Member[] = [];
   readonly #heardAtMs = new Map<NodeId, number>();
   #turn = 0;
+  #keys: readonly Buffer[] = [];
 
   constructor(options: LeaseDatagramOptions, onMessage: (bytes: Uint8Array) => void) {
-    const { clusterId, self, key, port, addresses } = options;
+    const { clusterId, self, keys, port, addresses } = options;
     this.#self = self;
     this.reach(addresses);
+    this.useKeys(keys);
     this.#datagrams = new Datagrams({
       // Another name makes other keys: what was sent here opens nothing there.
       clusterId: `lease ${clusterId}`,
       self,
-      key: Buffer.from(key),
+      key: () => this.#keys,
       port,
       addressesOf: (node) => this.#inTurn(node),
       onDatagram: (from, payload) => {
@@ -68,6 +70,10 @@ export class LeaseDatagrams {
 
   reach(addresses: NodeAddresses): void {
     this.#turns = new Map(addresses.map(([node, all]) => [node, turnsOf(all)]));
+  }
+
+  useKeys(keys: readonly Uint8Array[]): void {
+    this.#keys = keys.map((key) => Buffer.from(key));
   }
 
   /** @returns false when it may not arrive everywhere, and the group is to carry it as well */

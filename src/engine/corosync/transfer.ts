@@ -9,10 +9,12 @@ import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../contract.ts";
 import { Channel } from "../local/channel.ts";
 import { frame, Frame, frameHeader } from "../local/frames.ts";
 import { decodeGreeting, encodeGreeting, GREETING_BYTES_MAX } from "./greeting.ts";
+import { peerProblem } from "./peer-certificate.ts";
+import type { KnownPeer } from "./peer-certificate.ts";
 
 /**
- * Bulk transfer past corosync: one mutual TLS connection, one request, one reply. Both sides hold a certificate of the
- * cluster's authority whose subject is their node's name.
+ * Bulk transfer past corosync: one mutual TLS connection, one request, one reply. Both sides prove which node they are
+ * (peer-certificate.ts).
  */
 
 export interface TransferOptions {
@@ -27,8 +29,7 @@ export interface TransferOptions {
   readonly peerOf: (node: NodeId) => TransferPeer | null;
 }
 
-export interface TransferPeer {
-  readonly name: string;
+export interface TransferPeer extends KnownPeer {
   readonly addresses: readonly string[];
 }
 
@@ -54,9 +55,6 @@ const GRACE_MS = 100;
 /** Before a source that serves as many as it can is asked again. */
 const BUSY_MS = 150;
 const FAILURE_CHARACTERS_MAX = 1_000;
-
-/** How OpenSSL and Node say that a certificate is not of this authority. */
-const FOREIGN = /SELF_SIGNED|UNABLE_TO_|CERT_SIGNATURE|CERT_UNTRUSTED/;
 
 export class Transfer {
   readonly #options: TransferOptions & Identity;
@@ -142,7 +140,7 @@ export class Transfer {
           problem: "this node is stopping",
         });
       if (leftMs <= 0) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
-      const attempt = await this.#connect(address, peer.name, leftMs);
+      const attempt = await this.#connect(address, peer, leftMs);
       if (typeof attempt !== "string") {
         this.#answering.set(from.node, address);
         return this.#ask(attempt, from, request, until - performance.now(), timeoutMs);
@@ -171,12 +169,11 @@ export class Transfer {
   }
 
   #listenOn(address: string): Promise<{ address: string; code: string; message: string } | null> {
-    const { certificate, key, authority, port } = this.#options;
+    const { certificate, key, port } = this.#options;
     this.#listening.add(address);
     const server = createServer({
       cert: certificate,
       key,
-      ca: authority,
       requestCert: true,
       rejectUnauthorized: false,
       minVersion: "TLSv1.3",
@@ -188,7 +185,7 @@ export class Transfer {
     });
     server.on("tlsClientError", (error, socket) => {
       // Without an address, the client has closed the connection itself, as port scanners do.
-      if (socket.remoteAddress !== undefined) this.#logRefusal(socket, certificateProblem(error));
+      if (socket.remoteAddress !== undefined) this.#logRefusal(socket, error.message);
       socket.destroy();
     });
     server.on("secureConnection", (socket) => this.#receive(socket));
@@ -224,14 +221,6 @@ export class Transfer {
 
   #receive(socket: TLSSocket): void {
     const channel = new Channel(socket, GREETING_BYTES_MAX);
-    // Looked at here, because Node would only close, and the caller would not know why.
-    if (!socket.authorized) {
-      const problem = certificateProblem(
-        Object.assign(new Error(String(socket.authorizationError)), { code: String(socket.authorizationError) }),
-      );
-      this.#logRefusal(socket, problem);
-      return refuse(channel, problem);
-    }
     const timer = setTimeout(() => channel.close("the greeting took too long"), HANDSHAKE_MS);
     channel.onClose = () => clearTimeout(timer);
     let from: Member | null = null;
@@ -258,11 +247,15 @@ export class Transfer {
       channel.close("not a greeting of ours");
       return null;
     }
-    const name = subjectOf(socket);
-    const known = this.#options.peerOf(greeting.from.node)?.name;
-    if (known === undefined || known !== name)
-      refuse(channel, `its certificate is of '${name}', which is not node ${greeting.from.node} here`);
-    else if (greeting.protocolVersion !== protocolVersion) refuse(channel, `${REFUSED_VERSION}${protocolVersion}`);
+    const peer = this.#options.peerOf(greeting.from.node);
+    const problem =
+      peer === null
+        ? `node ${greeting.from.node} is not known here`
+        : peerProblem(socket, peer, this.#options.authority);
+    if (problem !== null) {
+      this.#logRefusal(socket, problem);
+      refuse(channel, problem);
+    } else if (greeting.protocolVersion !== protocolVersion) refuse(channel, `${REFUSED_VERSION}${protocolVersion}`);
     else if (greeting.clusterId !== clusterId) refuse(channel, `this is the cluster ${clusterId}`);
     else if (!sameMember(greeting.to, self)) refuse(channel, "another member answers");
     else return greeting.from;
@@ -290,7 +283,7 @@ export class Transfer {
   }
 
   /** @returns the connection, or why there is none */
-  #connect(address: string, name: string, timeoutMs: number): Promise<TLSSocket | string> {
+  #connect(address: string, peer: TransferPeer, timeoutMs: number): Promise<TLSSocket | string> {
     const { certificate, key, authority, port } = this.#options;
     return new Promise((resolve) => {
       const socket = connect({
@@ -298,12 +291,8 @@ export class Transfer {
         port,
         cert: certificate,
         key,
-        ca: authority,
         minVersion: "TLSv1.3",
-        checkServerIdentity: (_host, found) =>
-          found.subject.CN === name
-            ? undefined
-            : new Error(`its certificate is of '${String(found.subject.CN)}', not of '${name}'`),
+        rejectUnauthorized: false,
       });
       const finish = (result: TLSSocket | string): void => {
         clearTimeout(timer);
@@ -314,8 +303,8 @@ export class Transfer {
       const cancel = (problem: string): void => finish(problem);
       const timer = setTimeout(() => finish("no answer"), Math.min(CONNECT_MS, timeoutMs));
       this.#fetches.add(cancel);
-      socket.once("error", (error) => finish(certificateProblem(error)));
-      socket.once("secureConnect", () => finish(socket));
+      socket.once("error", (error) => finish(error.message));
+      socket.once("secureConnect", () => finish(peerProblem(socket, peer, authority) ?? socket));
     });
   }
 
@@ -372,15 +361,4 @@ const REFUSED_VERSION = "protocol version ";
 function refuse(channel: Channel, problem: string): void {
   channel.send(frame(Frame.Failure, Buffer.from(problem.slice(0, FAILURE_CHARACTERS_MAX))));
   void channel.finish(GRACE_MS);
-}
-
-function subjectOf(socket: TLSSocket): string {
-  const { subject } = socket.getPeerCertificate() as { subject?: { CN?: string } };
-  return subject?.CN ?? "";
-}
-
-function certificateProblem(error: Error & { code?: string }): string {
-  if (FOREIGN.test(`${error.code ?? ""} ${error.message}`))
-    return `the certificate is not of this cluster's authority (${error.message})`;
-  return error.message;
 }

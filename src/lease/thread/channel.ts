@@ -17,6 +17,8 @@ export interface LeaseChannel {
   follow?(members: readonly Member[]): void;
   /** Where the nodes are reached has changed. */
   reach?(addresses: NodeAddresses): void;
+  /** The keys of the cluster have changed. */
+  useKeys?(keys: readonly Uint8Array[]): void;
   close(): void;
 }
 
@@ -31,7 +33,7 @@ export interface ModuleDescription {
   readonly datagrams?: {
     readonly clusterId: string;
     readonly self: Member;
-    readonly key: Uint8Array;
+    readonly keys: readonly Uint8Array[];
     readonly port: number;
     readonly addresses: NodeAddresses;
   };

@@ -211,6 +211,11 @@ export class LeaseHost {
     this.#post({ type: "reach", addresses });
   }
 
+  /** The keys of the cluster have changed: the first one encrypts, and all are accepted. */
+  useKeys(keys: readonly Uint8Array[]): void {
+    this.#post({ type: "keys", keys });
+  }
+
   /** While the cluster is on hold, the gate stays open until then without evidence; null = as usual. */
   hold(untilMs: number | null): void {
     this.#post({ type: "hold", untilMs });

@@ -43,6 +43,7 @@ export type ToWorker =
   | { readonly type: "clustered"; readonly addresses: readonly string[]; readonly order: number }
   | { readonly type: "status"; readonly order: number }
   | { readonly type: "reach"; readonly addresses: NodeAddresses }
+  | { readonly type: "keys"; readonly keys: readonly Uint8Array[] }
   /** The gate stays open until then without evidence; null = as usual. */
   | { readonly type: "hold"; readonly untilMs: number | null }
   | ({ readonly type: "watchdog" } & WatchdogOrder)

@@ -133,6 +133,8 @@ class LeaseThread {
       case "status":
         this.#answering(message.order, () => this.#answerStatus(message.order));
         return;
+      case "keys":
+        return this.#channel?.useKeys?.(message.keys);
       case "reach":
         return this.#channel?.reach?.(message.addresses);
       case "hold":

@@ -32,6 +32,12 @@ export const machineErrors = {
     message: "The database {path} was written by a newer release (format {found}, this release reads up to {known}).",
     next: "Install the release that wrote it, or choose another directory with --directory.",
   },
+  MUSTER_FILE_DAMAGED: {
+    httpStatus: 500,
+    exitCode: 78,
+    message: "The file {path} cannot be used: {problem}.",
+    next: "Restore it from a backup, or copy it from another node.",
+  },
   MUSTER_DISK_FULL: {
     httpStatus: 507,
     exitCode: 74,

@@ -19,7 +19,7 @@ export async function consoleRoutes(
     sessions,
     token,
     directory,
-  }: { readonly sessions: ConsoleSessions; readonly token: string; readonly directory: string },
+  }: { readonly sessions: ConsoleSessions; readonly token: () => string; readonly directory: string },
 ): Promise<void> {
   const url = (): string => urlOf(facade.configuration);
   await server.register(

@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, rmSync } from "node:fs";
 import type { Server } from "node:http";
 import { createLocalServer } from "../../http/http-server.ts";
 import { createTlsServer, listen } from "../../http/listeners.ts";
@@ -7,7 +7,7 @@ import { LineWriter } from "../../platform/line-writer.ts";
 import { ROTATE_EVERY_MS, rotateLog } from "../../platform/log-rotation.ts";
 import { preferThisProcess } from "../../platform/priority.ts";
 import { NlbAgent } from "../host/agent.ts";
-import { balancedHost, hostPaths, peerToken, readSecrets } from "../host/files.ts";
+import { balancedHost, hostPaths, peerToken, readIdentity, readSecrets } from "../host/files.ts";
 import { createNlbApi } from "./server.ts";
 
 /** Who wants to know how it goes: what supervises the process. */
@@ -38,6 +38,7 @@ export async function runBalancedHost(directory: string, observer: NlbObserver |
 async function run(directory: string, observer: NlbObserver | null, log: (line: string) => void): Promise<void> {
   const file = balancedHost(directory);
   const secrets = readSecrets(directory);
+  const identity = readIdentity(directory);
   const listeners: Server[] = [];
   const socket = hostPaths.socket(directory);
   let isStopping = false;
@@ -70,11 +71,10 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
   rmSync(socket, { force: true });
   listeners.push(await listen(createLocalServer(api), { path: socket }, "--directory"));
   chmodSync(socket, 0o600);
-  const text = (path: string): string => readFileSync(path, "utf8");
   const secure = createTlsServer(
     {
-      key: text(hostPaths.certificateKey(directory)),
-      cert: `${text(hostPaths.certificate(directory)).trim()}\n${secrets.authority}`,
+      key: identity.key,
+      cert: `${identity.certificate.trim()}\n${secrets.authority}`,
     },
     api.routing,
   );

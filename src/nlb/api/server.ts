@@ -32,9 +32,10 @@ const STATUS_EVERY_MS = 1_000;
  * answers for itself and reports what it hears of the others. It passes on what is for another host.
  */
 export async function createNlbApi(facade: NlbFacade, options: NlbApiOptions): Promise<ApiServer> {
-  const sessions = new ConsoleSessions(options.token);
+  const token = (): string => options.token;
+  const sessions = new ConsoleSessions(token);
   const server = createHttpServer({
-    token: options.token,
+    token,
     sessions,
     isOpen: (url) => url === `${PREFIX}${JOIN_PATH}`,
     components: [...requestComponents, ...answerComponents, SessionSchema],
@@ -50,7 +51,7 @@ export async function createNlbApi(facade: NlbFacade, options: NlbApiOptions): P
     },
     { prefix: PREFIX },
   );
-  const { token, directory } = options;
+  const { directory } = options;
   if (directory !== undefined) await consoleRoutes(server, facade, { sessions, token, directory });
   await toolRoutes(server, { namespaces: async () => [loadBalancing], prefix: PREFIX });
   server.get(

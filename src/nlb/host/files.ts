@@ -3,7 +3,10 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { MusterError } from "../../model/errors.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
+import type { KeyPair } from "../../security/certificates.ts";
 import { certify, createAuthority, createRequest } from "../../security/certificates.ts";
+import { readChecked } from "../../security/checked-file.ts";
+import { CLUSTER_KEY, readKeyPair } from "../../security/key-checks.ts";
 import type { Mode } from "../core/inputs.ts";
 import type { ClusterParameters, HostParameters } from "../core/parameters.ts";
 import { validateCluster, validateHost } from "../core/validation.ts";
@@ -123,13 +126,21 @@ export function newClusterId(): string {
   return randomUUID();
 }
 
+/** @throws MusterError MUSTER_FILE_DAMAGED */
 export function readSecrets(directory: string): ClusterSecrets {
-  const text = (path: string): string => readFileSync(path, "utf8");
+  const remedy = "Copy it from another host of this cluster, or restore it from a backup.";
+  const authority = readKeyPair(hostPaths.authority(directory), hostPaths.authorityKey(directory), remedy);
   return {
-    key: text(hostPaths.key(directory)).trim(),
-    authority: text(hostPaths.authority(directory)),
-    authorityKey: text(hostPaths.authorityKey(directory)),
+    key: readChecked(hostPaths.key(directory), CLUSTER_KEY, remedy),
+    authority: authority.certificate,
+    authorityKey: authority.key,
   };
+}
+
+/** The host's own certificate and key. @throws MusterError MUSTER_FILE_DAMAGED */
+export function readIdentity(directory: string): KeyPair {
+  const remedy = "Restore it from a backup. Or remove this host from its cluster, and let it join again.";
+  return readKeyPair(hostPaths.certificate(directory), hostPaths.certificateKey(directory), remedy);
 }
 
 /** Makes the directory of a host; the file that says it is one comes last. @throws MusterError; nothing is left then */

@@ -49,6 +49,7 @@ export class ResourceFiles {
   readonly #options: ResourceFilesOptions;
   #lookedAtMs = 0;
   #isLooking = false;
+  #isVerified = false;
 
   constructor(options: ResourceFilesOptions) {
     this.#options = options;
@@ -81,10 +82,9 @@ export class ResourceFiles {
           `here, run: muster resource set ${quoteWord(name)} --checkpoints none`,
       );
     }
-    const isKnown = (path: string, digest: string): boolean => known?.[path] === digest;
     const kept = await writeFiles(files, {
       paths: checkpoints,
-      isKnown: (file) => isKnown(file.path, sealing.digestOfContent(file)),
+      isKnown: (file) => sealing.hasContent(file, known?.[file.path]),
       now: () => new Date(),
     });
     await store.remember(id, this.#digests(files));
@@ -167,12 +167,38 @@ export class ResourceFiles {
 
   /** Fetches contents from another node, and keeps them. @returns whether this node has them */
   async keep(contents: Contents, from: NodeId): Promise<boolean> {
-    const { store, askFor } = this.#options;
-    if ((await store.read(contents.resource, contents.digest)) !== null) return true;
-    const text = await askFor(from, contents);
-    if (text === null) return false;
-    await store.write(contents.resource, contents.digest, Buffer.from(text, "base64"));
-    return true;
+    return (await this.#options.store.read(contents.resource, contents.digest)) !== null || this.#fetch(contents, from);
+  }
+
+  async #fetch({ resource, digest }: Contents, from: NodeId): Promise<boolean> {
+    const { store, sealing, askFor } = this.#options;
+    const text = await askFor(from, { resource, digest });
+    const sealed = text === null ? null : sealing.reseal(Buffer.from(text, "base64"), digest);
+    if (sealed !== null) await store.write(resource, digest, sealed);
+    return sealed !== null;
+  }
+
+  async #fetchFromAny(contents: Contents): Promise<boolean> {
+    for (const node of this.#options.others()) if (await this.#fetch(contents, node)) return true;
+    return false;
+  }
+
+  /**
+   * Encrypts this node's copies with the present key, and fetches damaged ones again.
+   *
+   * @throws the error of the disk
+   */
+  async verify(): Promise<void> {
+    const { store, sealing } = this.#options;
+    let isWhole = true;
+    for (const [resource, digest] of this.#needed()) {
+      const own = await store.read(resource, digest);
+      if (own === null) continue;
+      const sealed = sealing.reseal(own, digest);
+      if (sealed === null) isWhole = (await this.#fetchFromAny({ resource, digest })) && isWhole;
+      else if (sealed !== own) await store.write(resource, digest, sealed);
+    }
+    this.#isVerified = isWhole;
   }
 
   /** To be called now and then while there is a view: fetches what this node lacks, and forgets what nobody needs. */
@@ -186,16 +212,21 @@ export class ResourceFiles {
   }
 
   async #look(): Promise<void> {
-    const { store, state, others } = this.#options;
-    const { checkpoints } = state().tables;
-    const needed = new Map(
+    const needed = this.#needed();
+    for (const resource of await this.#options.store.tidy(needed))
+      await this.#fetchFromAny({ resource, digest: needed.get(resource)! });
+    if (!this.#isVerified) await this.verify();
+  }
+
+  /** The digest of the newest contents, by resource. */
+  #needed(): ReadonlyMap<ResourceId, string> {
+    const { checkpoints } = this.#options.state().tables;
+    return new Map(
       checkpoints.keys().flatMap((id) => {
         const { saved = null } = checkpoints.get(id) ?? {};
         return saved === null ? [] : [[id, saved.digest] as const];
       }),
     );
-    for (const resource of await store.tidy(needed))
-      for (const node of others()) if (await this.keep({ resource, digest: needed.get(resource)! }, node)) break;
   }
 }
 

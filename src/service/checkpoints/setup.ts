@@ -7,7 +7,8 @@ import type { Command } from "../../model/inputs.ts";
 import type { CommandOutcome } from "../../node/environment.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
-import { clusterPaths, readKey } from "../directory/cluster-files.ts";
+import type { KeySource } from "../../platform/key-ring.ts";
+import { clusterPaths } from "../directory/cluster-files.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { askNode } from "../peers/rpc.ts";
 import type { IncarnationFiles } from "./monitor-with-files.ts";
@@ -27,6 +28,7 @@ const BUSY_PAUSE_MS = 250;
 /** The files that follow resources, for one incarnation of the service. */
 export function createResourceFiles(
   directory: string,
+  keys: KeySource,
   { clusterId, host }: Pick<ClusterConfiguration, "clusterId" | "host">,
   self: { readonly id: NodeId; readonly name: string },
   incarnation: FilesHost,
@@ -42,7 +44,7 @@ export function createResourceFiles(
   return new ResourceFiles({
     self,
     store: new CheckpointStore(clusterPaths.checkpoints(directory, self.name)),
-    sealing: new Sealing(readKey(directory), clusterId),
+    sealing: new Sealing(keys, clusterId),
     directory,
     isShared: host === undefined,
     state: () => incarnation.node.machine.state,

@@ -1,10 +1,11 @@
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { Weights } from "../../model/votes.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
+import { jsonCheck, readChecked } from "../../security/checked-file.ts";
 
 /**
  * The directory of a cluster: who belongs to it, the keys, and where everything lies. With the embedded engine one
@@ -30,6 +31,8 @@ export interface FoundingNode {
   readonly name: string;
   readonly store: string;
   readonly addresses?: readonly string[];
+  /** Fingerprint of its key; earlier releases did not write it. */
+  readonly machine?: string;
 }
 
 export interface HostSettings {
@@ -79,6 +82,12 @@ export const clusterPaths = {
   configuration: (directory: string) => join(directory, "cluster.json"),
   key: (directory: string) => join(directory, "key"),
   token: (directory: string) => join(directory, "token"),
+  /** The generation of the keys, their checksums, and earlier cluster keys. */
+  keyRecord: (directory: string) => join(directory, "keys.json"),
+  /** Keys of a rotation that are not in use yet. */
+  nextKeys: (directory: string) => join(directory, "keys-next.json"),
+  /** Keys that are in use, while their files are being replaced. */
+  keyJournal: (directory: string) => join(directory, "keys-journal.json"),
   members: (directory: string) => join(directory, "members.json"),
   /** How the next start of the service shall be, once. */
   startOnce: (directory: string) => join(directory, "start-once.json"),
@@ -163,20 +172,41 @@ function secret(bytes: number): Buffer {
   return Buffer.from(crypto.getRandomValues(new Uint8Array(bytes)));
 }
 
+const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
+const isNode = ({ id, name }: { readonly id: number; readonly name: string }): boolean =>
+  Number.isInteger(id) && isText(name);
+
+const CONFIGURATION = jsonCheck<ClusterConfiguration>(
+  "the configuration of a cluster",
+  ({ format, clusterId, clusterName, nodes, host }) =>
+    // A later release may have other fields.
+    (format as number) > 1 ||
+    (format === 1 &&
+      [clusterId, clusterName].every(isText) &&
+      nodes.length > 0 &&
+      nodes.every((node) => isNode(node) && isText(node.store)) &&
+      (host === undefined ||
+        (isText(host.node) && [host.id, host.tokenMs, host.apiPort, host.transferPort].every(Number.isInteger)))),
+);
+
+const MEMBERS = jsonCheck<KnownMembers>(
+  "a list of nodes",
+  ({ tokenMs, nodes }) =>
+    Number.isInteger(tokenMs) &&
+    nodes.length > 0 &&
+    nodes.every((node) => isNode(node) && node.addresses.every(isText)),
+);
+
 /** The cluster in a directory, or null when there is none. @throws MusterError when the file cannot be understood */
 export function readCluster(directory: string): ClusterConfiguration | null {
   const path = clusterPaths.configuration(directory);
   if (!existsSync(path)) return null;
-  let configuration: ClusterConfiguration;
-  try {
-    configuration = JSON.parse(readFileSync(path, "utf8")) as ClusterConfiguration;
-  } catch (error) {
-    throw new MusterError(
-      "MUSTER_INVALID_ARGUMENT",
-      { field: "directory", problem: `${path} cannot be read: ${(error as Error).message}` },
-      { cause: error },
-    );
-  }
+  const configuration = readChecked(
+    path,
+    CONFIGURATION,
+    "Restore it from a backup. Or delete it, remove this node on another one (muster node remove NAME --force), " +
+      "and let it join again: muster node join TOKEN",
+  );
   if (configuration.format !== 1)
     throw new MusterError("MUSTER_VERSION_MISMATCH", { node: path, theirs: String(configuration.format), ours: 1 });
   return configuration;
@@ -197,16 +227,17 @@ export function selfIn(
   return { id, name };
 }
 
-/** The nodes this machine knows; a cluster that was just created has its founders. */
+/**
+ * The nodes this machine knows; a cluster that was just created has its founders.
+ *
+ * @throws MusterError MUSTER_FILE_DAMAGED
+ */
 export function readMembers(directory: string, configuration: ClusterConfiguration): KnownMembers {
   const path = clusterPaths.members(directory);
-  if (existsSync(path)) {
-    try {
-      return JSON.parse(readFileSync(path, "utf8")) as KnownMembers;
-    } catch {
-      // It can be had from the others again; the founders may be among them.
-    }
-  }
+  const { host, nodes } = configuration;
+  const isFounder = host === undefined || nodes.some(({ name }) => name === host.node);
+  if (existsSync(path) || !isFounder)
+    return readChecked(path, MEMBERS, "Copy it from another node, or restore it from a backup.");
   return {
     tokenMs: configuration.host?.tokenMs ?? 0,
     nodes: configuration.nodes.map(({ id, name, addresses }) => ({ id, name, addresses: addresses ?? [] })),
@@ -218,14 +249,10 @@ export function writeMembers(directory: string, members: KnownMembers): void {
   writeWhole(clusterPaths.members(directory), `${JSON.stringify(members, null, 2)}\n`);
 }
 
-export function readKey(directory: string): Buffer {
-  return Buffer.from(readFileSync(clusterPaths.key(directory), "utf8"), "hex");
-}
-
-/** The name of the node's first copy, while it has not been made; null afterwards. */
+/** The name of the node's first copy, while it has not been made; null afterwards. Only the file's presence counts. */
 export function readInitialStore(directory: string, node: string): string | null {
-  const path = clusterPaths.initialStore(directory, node);
-  return existsSync(path) ? readFileSync(path, "utf8") : null;
+  if (!existsSync(clusterPaths.initialStore(directory, node))) return null;
+  return readCluster(directory)?.nodes.find(({ name }) => name === node)?.store ?? null;
 }
 
 export function forgetInitialStore(directory: string, node: string): void {
@@ -249,6 +276,9 @@ export function forgetMembership(directory: string, node: string): void {
     clusterPaths.members,
     clusterPaths.key,
     clusterPaths.token,
+    clusterPaths.keyRecord,
+    clusterPaths.nextKeys,
+    clusterPaths.keyJournal,
     clusterPaths.engineKey,
     clusterPaths.authority,
     clusterPaths.authorityKey,

@@ -5,7 +5,7 @@ import { createSqliteDatabase } from "../../database/sqlite.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Member } from "../../model/identifiers.ts";
 import { ACCEPTED_MEMBERS_KEY } from "../../node/recovery.ts";
-import { clusterPaths, forgetInitialStore, readInitialStore } from "./cluster-files.ts";
+import { clusterPaths, forgetInitialStore, readInitialStore, readMembers } from "./cluster-files.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";
 
 const STORE_KEY = "node.store";
@@ -53,7 +53,7 @@ async function useStore(
 ): Promise<OpenedStore> {
   const path = clusterPaths.database(directory, node);
   const found = await database.open();
-  if (found.damage !== null && configuration.nodes.length === 1) {
+  if (found.damage !== null && readMembers(directory, configuration).nodes.length === 1) {
     await database.close();
     putBack(path, found.damage.aside);
     throw new MusterError("MUSTER_DATABASE_CORRUPT_ALONE", { path, problem: found.damage.problem });

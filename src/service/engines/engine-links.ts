@@ -124,7 +124,7 @@ export function withSameLinks(nodes: readonly KnownMember[], like: KnownMember |
     const own = linksOf(node);
     const addresses = linksOf(like).flatMap((link) => node.addresses[own.indexOf(link)] ?? []);
     if (addresses.length < like.addresses.length) return [];
-    const { id, name } = node;
-    return [{ id, name, addresses, ...(like.links === undefined ? {} : { links: like.links }) }];
+    const { links: _, ...rest } = node;
+    return [{ ...rest, addresses, ...(like.links === undefined ? {} : { links: like.links }) }];
   });
 }

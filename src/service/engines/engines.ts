@@ -9,8 +9,8 @@ import type { WitnessRecord } from "../../model/objects.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import type { Witness } from "../../quorum/witness.ts";
-import { readKey } from "../directory/cluster-files.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
+import { readKey } from "../directory/key-files.ts";
 
 /** What the log's clocks are set to, which depends on how soon the engine notices what. */
 export type LogTimes = Omit<LogOptions, "self" | "store" | "start" | "diskLimitMs">;

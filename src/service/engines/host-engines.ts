@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -29,9 +28,9 @@ import { gateTable } from "../../network/gate-rules.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { isRealTime } from "../../platform/real-time.ts";
 import type { Witness } from "../../quorum/witness.ts";
-import { fingerprintOfKey } from "../../security/certificates.ts";
-import { clusterPaths, readKey, readMembers, writeMembers } from "../directory/cluster-files.ts";
+import { clusterPaths, readMembers, writeMembers } from "../directory/cluster-files.ts";
 import type { ClusterConfiguration, HostSettings, KnownMembers } from "../directory/cluster-files.ts";
+import type { NodeKeys } from "../directory/node-keys.ts";
 import { membersOf } from "../peers/members.ts";
 import { EngineLinks, withSameLinks } from "./engine-links.ts";
 import { COMMON_TIMES } from "./engines.ts";
@@ -74,6 +73,7 @@ export class HostEngines implements EngineSource {
   readonly #directory: string;
   readonly #configuration: ClusterConfiguration;
   readonly #host: HostSettings;
+  readonly #keys: NodeKeys;
   readonly #log: (line: string) => void;
   readonly #heartbeat: Heartbeat;
   readonly #follower: ConfigurationFollower;
@@ -96,10 +96,17 @@ export class HostEngines implements EngineSource {
   #engine: CorosyncEngine | null = null;
   readonly #memberSince = new Map<NodeId, { readonly incarnation: number; readonly sinceMs: number }>();
 
-  constructor(directory: string, configuration: ClusterConfiguration, host: HostSettings, log: (line: string) => void) {
+  constructor(
+    directory: string,
+    configuration: ClusterConfiguration,
+    host: HostSettings,
+    keys: NodeKeys,
+    log: (line: string) => void,
+  ) {
     this.#directory = directory;
     this.#configuration = configuration;
     this.#host = host;
+    this.#keys = keys;
     this.#log = log;
     this.ports = { heartbeats: host.apiPort, datagrams: host.transferPort };
     this.#members = readMembers(directory, configuration);
@@ -108,7 +115,8 @@ export class HostEngines implements EngineSource {
       () => this.#members.nodes,
       () => this.links(),
     );
-    this.#leaseWays = new LeaseWays(configuration.clusterId, readKey(directory), leasePortOf(host), this.#links);
+    this.#leaseWays = new LeaseWays(configuration.clusterId, keys.wire, leasePortOf(host), this.#links);
+    keys.onChange(() => this.#leaseWays.followKeys());
     this.#addresses = new GatedAddresses(() => this.#links.own(), log);
     this.#lease = leaseParameters({ tokenMs: host.tokenMs });
     const lengths = new LeaseLengths(this.#lease);
@@ -119,13 +127,13 @@ export class HostEngines implements EngineSource {
       ...tokenTimes(lengths, []),
       timesUnder: (weights) => tokenTimes(lengths, weights),
     };
-    this.connectWitness = witnessConnections(configuration.clusterId, readKey(directory));
+    this.connectWitness = witnessConnections(configuration.clusterId, keys.stored);
     this.#daemon = this.#makeDaemon();
     this.#follower = new ConfigurationFollower({ apply: (text) => this.#daemon.apply(text), onNotice: log });
     this.#heartbeat = new Heartbeat({
       self: host.id,
-      machine: fingerprintOfKey(readFileSync(clusterPaths.certificate(directory), "utf8")),
-      key: readKey(directory),
+      machine: keys.machine,
+      key: keys.wire,
       port: host.apiPort,
       nodes: () => this.#members.nodes,
       nodeList: () => JSON.stringify(this.#members),
@@ -175,13 +183,29 @@ export class HostEngines implements EngineSource {
     if (!wasKnown) this.#log(this.problem!);
   }
 
+  /** The nodes that this machine knows, also without a view. */
+  get members(): KnownMembers["nodes"] {
+    return this.#members.nodes;
+  }
+
+  /** Writes the present key for corosync, which does not use it yet. @throws the error of the system */
+  stageKey(): void {
+    this.#daemon.stageKey(Buffer.from(this.#keys.current.engineKey, "base64"));
+  }
+
+  /** Makes corosync use the present key, if it does not yet. @throws MusterError if corosync refuses or hangs */
+  async activateKey(): Promise<void> {
+    this.stageKey();
+    await this.#daemon.activateKey();
+  }
+
   #makeDaemon(): CorosyncDaemon {
     const place = clusterPaths.corosync(this.#directory);
     return new CorosyncDaemon({
       node: this.#host.id,
       configurationFile: join(place, "corosync.conf"),
       configuration: this.#text(),
-      key: readFileSync(clusterPaths.engineKey(this.#directory)),
+      key: Buffer.from(this.#keys.current.engineKey, "base64"),
       mode: "supervise",
       onState: ({ state, reason }) => this.#log(`corosync is ${state}: ${reason}`),
       onNotice: this.#log,
@@ -214,21 +238,19 @@ export class HostEngines implements EngineSource {
   create(self: Member): Engine {
     this.#hasView = false;
     this.#memberSince.clear();
-    const text = (path: string): string => readFileSync(path, "utf8");
     this.#engine = createCorosyncEngine({
       clusterId: this.#configuration.clusterId,
       self,
       protocolVersion: PROTOCOL_VERSION,
       transfer: {
-        certificate: text(clusterPaths.certificate(this.#directory)),
-        key: text(clusterPaths.certificateKey(this.#directory)),
-        authority: text(clusterPaths.authority(this.#directory)),
+        ...this.#keys.identity,
+        authority: this.#keys.current.authority,
         port: this.#host.transferPort,
         listenAddresses: this.#links.own(),
         peerOf: (id) => this.#members.nodes.find((node) => node.id === id) ?? null,
       },
       datagrams: {
-        key: readKey(this.#directory),
+        key: this.#keys.wire,
         port: this.#host.transferPort,
         addressesOf: (id) => this.#links.addressesOf(id),
         onHeard: (id) => this.#heartbeat.onDatagram(id),

@@ -13,16 +13,16 @@ export function leasePortOf({ apiPort, transferPort }: Pick<HostSettings, "apiPo
 /** How the lease of each incarnation reaches the other nodes, followed while links come and go. */
 export class LeaseWays {
   readonly #clusterId: string;
-  readonly #key: Uint8Array;
+  readonly #keys: () => readonly Uint8Array[];
   readonly #port: number;
   readonly #links: EngineLinks;
-  #lease: Pick<LeaseHost, "reach"> | null = null;
+  #lease: Pick<LeaseHost, "reach" | "useKeys"> | null = null;
   #told = "";
 
-  /** @param key of the cluster */
-  constructor(clusterId: string, key: Uint8Array, port: number, links: EngineLinks) {
+  /** @param keys of the cluster */
+  constructor(clusterId: string, keys: () => readonly Uint8Array[], port: number, links: EngineLinks) {
     this.#clusterId = clusterId;
-    this.#key = key;
+    this.#keys = keys;
     this.#port = port;
     this.#links = links;
   }
@@ -40,13 +40,17 @@ export class LeaseWays {
     const addresses = this.#links.working();
     return {
       ...this.group,
-      datagrams: { clusterId: this.#clusterId, self, key: this.#key, port: this.#port, addresses },
+      datagrams: { clusterId: this.#clusterId, self, keys: this.#keys(), port: this.#port, addresses },
     };
   }
 
-  attach(lease: Pick<LeaseHost, "reach">): void {
+  attach(lease: Pick<LeaseHost, "reach" | "useKeys">): void {
     this.#lease = lease;
     this.#told = "";
+  }
+
+  followKeys(): void {
+    this.#lease?.useKeys(this.#keys());
   }
 
   /** To be called when nodes or links may have changed. */

@@ -7,6 +7,8 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { mapSecrets } from "../../model/secrets.ts";
 import type { WitnessKind } from "../../model/states.ts";
 import { withinMs } from "../../platform/clock.ts";
+import { derivedKeys } from "../../platform/key-ring.ts";
+import type { KeySource } from "../../platform/key-ring.ts";
 import type { Witness } from "../../quorum/witness.ts";
 import { Secrets } from "../../security/secrets.ts";
 import { cloudStore, proveCloud } from "../../witness/cloud.ts";
@@ -24,7 +26,7 @@ export const CONNECTABLE: readonly WitnessKind[] = ["fileShare", "cloud", "daemo
  *
  * @param key the cluster's secret, from which it derives what the witness daemon knows it by
  */
-export function witnessConnections(clusterId: string, key: Buffer): (record: WitnessRecord) => Witness | null {
+export function witnessConnections(clusterId: string, key: KeySource): (record: WitnessRecord) => Witness | null {
   let known: { readonly id: string; readonly witness: Witness | null } | null = null;
   return (record) => {
     if (known?.id !== record.id) known = { id: record.id, witness: connect(record, clusterId, key) };
@@ -32,7 +34,7 @@ export function witnessConnections(clusterId: string, key: Buffer): (record: Wit
   };
 }
 
-function connect({ id, kind, properties }: WitnessRecord, clusterId: string, key: Buffer): Witness | null {
+function connect({ id, kind, properties }: WitnessRecord, clusterId: string, key: KeySource): Witness | null {
   const text = (name: string): string => String(properties[name] ?? "");
   // The id of a configuration is a place in the log, "8.68": a new one begins with new records.
   const place = `witness-${id}`;
@@ -48,7 +50,7 @@ function connect({ id, kind, properties }: WitnessRecord, clusterId: string, key
         daemonStore({
           address: text("Address"),
           fingerprint: text("Fingerprint"),
-          token: createHmac("sha256", key).update("witness").digest("base64url"),
+          tokens: derivedKeys(key, (one) => createHmac("sha256", one).update("witness").digest("base64url")),
           admissionCode: new Secrets(key, clusterId).read(text("AdmissionCode")),
           cluster: clusterId,
           witness: place,

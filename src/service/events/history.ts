@@ -21,6 +21,8 @@ import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { Failover } from "../../model/failovers.ts";
+import { finding } from "../../model/findings.ts";
+import type { NodeFinding } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, PastExplanation, PastView } from "../../model/history.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { CoreInput } from "../../model/inputs.ts";
@@ -81,6 +83,17 @@ export class ServiceHistory {
 
   open(): Promise<void> {
     return this.#store.open();
+  }
+
+  findings(): NodeFinding[] {
+    const paths = this.#store.damaged();
+    if (paths.length === 0) return [];
+    const { name } = this.#options.self();
+    return finding(
+      "history",
+      `The history of ${name} was damaged and begins anew. Check its disk, then delete the damaged files on ${name}: ` +
+        `rm ${paths.join(" ")}`,
+    );
   }
 
   /** @param replayed it was handled before, by this node or by others */

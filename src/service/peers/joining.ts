@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { knownWeights } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
@@ -8,8 +7,9 @@ import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { certify, fingerprint, fingerprintOfRequest } from "../../security/certificates.ts";
 import { formatJoinToken, hashSecret, isSecretOf, newSecret } from "../../security/join-token.ts";
 import type { StoredToken } from "../../security/join-token.ts";
-import { clusterPaths } from "../directory/cluster-files.ts";
+import type { KeySet } from "../../security/key-set.ts";
 import type { ClusterConfiguration, FoundingNode, HostSettings, KnownMembers } from "../directory/cluster-files.ts";
+import { readKeySet } from "../directory/key-files.ts";
 import { membersOf } from "./members.ts";
 
 /** What a machine that wants to join says of itself. */
@@ -26,18 +26,12 @@ export interface JoinRequest {
 }
 
 /** Everything a machine needs to be a node. */
-export interface JoinAnswer {
+export interface JoinAnswer extends KeySet {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly founders: readonly FoundingNode[];
   readonly members: KnownMembers;
   readonly host: HostSettings;
-  readonly key: string;
-  readonly token: string;
-  /** Base64. */
-  readonly engineKey: string;
-  readonly authority: string;
-  readonly authorityKey: string;
   readonly certificate: string;
 }
 
@@ -94,7 +88,7 @@ export class Joining {
       token: formatJoinToken({
         clusterName,
         addresses,
-        authority: fingerprint(readFileSync(clusterPaths.authority(directory))),
+        authority: fingerprint(readKeySet(directory).authority),
         id,
         secret,
       }),
@@ -135,8 +129,13 @@ export class Joining {
     const stored = this.#tokens().find(([name]) => name === key)?.[1];
     if (stored === undefined || !isSecretOf(stored, request.secret) || stored.expiresAtWallMs < Date.now())
       throw new MusterError("MUSTER_JOIN_TOKEN_UNKNOWN", {});
-    const usedBy = { key: await fingerprintOfRequest(request.request), node: request.node };
-    if (stored.usedBy !== undefined && (stored.usedBy.key !== usedBy.key || stored.usedBy.node !== usedBy.node))
+    const usedBy = {
+      key: await fingerprintOfRequest(request.request),
+      node: request.node,
+      // The token must not bring its node back after that was removed.
+      lastRemovalMs: state().tables.cluster.get("-")?.evictedAtWallMs ?? 0,
+    };
+    if (stored.usedBy !== undefined && JSON.stringify(stored.usedBy) !== JSON.stringify(usedBy))
       throw new MusterError("MUSTER_JOIN_TOKEN_USED", { node: stored.usedBy.node });
     const used: StoredToken = { ...stored, usedBy };
     if (stored.usedBy === undefined) {
@@ -168,7 +167,7 @@ export class Joining {
               { operation: "set", key, value: valueOf(stored) },
             ],
           }).catch(() => undefined);
-        throw error;
+        throw withReplacementHint(MusterError.from(error), request.node);
       }
     }
     return this.#answer(request, configuration);
@@ -179,22 +178,15 @@ export class Joining {
     const nodes = membersOf(state());
     const self = nodes.find((member) => member.name === request.node);
     if (self === undefined) throw new MusterError("MUSTER_NODE_NOT_FOUND", { name: request.node });
-    const text = (path: string): string => readFileSync(path, "utf8");
-    const authority = {
-      certificate: text(clusterPaths.authority(directory)),
-      key: text(clusterPaths.authorityKey(directory)),
-    };
+    const keys = readKeySet(directory);
+    const authority = { certificate: keys.authority, key: keys.authorityKey };
     return {
       clusterId: configuration.clusterId,
       clusterName: configuration.clusterName,
       founders: configuration.nodes,
       members: { tokenMs: knownWeights(state()).tokenMs ?? tokenMs(), nodes },
       host: { ...this.#host(), node: self.name, id: self.id, tokenMs: tokenMs() },
-      key: text(clusterPaths.key(directory)).trim(),
-      token: text(clusterPaths.token(directory)).trim(),
-      engineKey: readFileSync(clusterPaths.engineKey(directory)).toString("base64"),
-      authority: authority.certificate,
-      authorityKey: authority.key,
+      ...keys,
       certificate: await certify(authority, configuration.clusterId, request.request, self.name, self.addresses),
     };
   }
@@ -215,6 +207,15 @@ export class Joining {
         return stored === null ? [] : [[key, stored] as [string, StoredToken]];
       });
   }
+}
+
+/** A machine with a new disk has the name of the node that it was. */
+function withReplacementHint(error: MusterError, node: string): MusterError {
+  if (error.code !== "MUSTER_NAME_IN_USE") return error;
+  const next =
+    `If this machine replaces that node or its disk, first run this on another node: muster node remove ${node} ` +
+    "--force. Otherwise choose another name with --node.";
+  return new MusterError(error.code, { ...error.details, next });
 }
 
 function valueOf(stored: StoredToken): DatabaseValue {

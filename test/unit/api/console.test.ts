@@ -117,16 +117,16 @@ describe("a session of a browser", () => {
 
   test("a code logs in once; a pass at every node, and is no cookie", async () => {
     const revocations = { has: () => false, add: async () => undefined };
-    const sessions = new ConsoleSessions(OWN, revocations);
+    const sessions = new ConsoleSessions(() => OWN, revocations);
     const shown = { token: OWN, certificate: null, login: null };
     const { code } = sessions.lend(shown);
     assert.deepEqual([sessions.redeem(code), sessions.redeem(code)], [shown, null]);
     const pass = sessions.pass(shown);
-    const other = new ConsoleSessions(OWN, revocations);
+    const other = new ConsoleSessions(() => OWN, revocations);
     assert.deepEqual([other.redeem(pass), other.redeem(pass)], [shown, null]);
     assert.equal(other.read(`${other.cookieName}=${pass.replace("muster-pass-", "")}`), null);
     assert.deepEqual(other.read(sessions.begin(shown, "root"))?.token, OWN, "it goes on at another node");
-    assert.equal(new ConsoleSessions("another cluster", revocations).read(sessions.begin(shown, "root")), null);
+    assert.equal(new ConsoleSessions(() => "another cluster", revocations).read(sessions.begin(shown, "root")), null);
     await cookieOf(other.pass(shown));
   });
 

@@ -114,6 +114,16 @@ describe("a node without a majority", () => {
     assert.equal(core.explainQuorum(driver.state).rule, "forming");
   });
 
+  test("nodes that came back empty are named as such, and are not to be started", () => {
+    lose({ heard: [1, 2, 3], waitsFor: [2, 3] });
+    const why = core.explainQuorum(driver.state);
+    assert.equal(why.rule, "noMajority");
+    assert.match(why.summary, /node2, node3 came back with an empty database/);
+    assert.match(why.whatWouldChangeIt.join(" "), /--force-quorum/);
+    assert.doesNotMatch(why.whatWouldChangeIt.join(" "), /Nothing is lost|Start /);
+    assert.equal(core.describeQuorum(driver.state).held, 1);
+  });
+
   test("the votes: who is missing, and what to do", () => {
     lose();
     const quorum = core.describeQuorum(driver.state);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
@@ -258,7 +258,7 @@ describe("history", () => {
     "a file that cannot be used costs the history and nothing else",
     inDirectory(async (directory) => {
       const path = join(directory, "history.sqlite");
-      writeFileSync(path, "this is no database, and long enough to be taken for one ".repeat(40));
+      mkdirSync(path);
       const problems: string[] = [];
       const retryMs = 1_000;
       const store: HistoryStore = createHistory({ path, retryMs, onFailure: (problem) => problems.push(problem) });
@@ -272,7 +272,7 @@ describe("history", () => {
         (error: unknown) => error instanceof MusterError && error.code === "MUSTER_HISTORY_UNAVAILABLE",
       );
       // What was in the way is gone: it goes on with the next state that is kept.
-      rmSync(path);
+      rmSync(path, { recursive: true });
       await sleepMs(retryMs);
       driver.do({ verb: "group.create", name: "lost" });
       driver.state = core.restore(core.snapshot(driver.state));

@@ -114,7 +114,7 @@ describe("a machine joins", () => {
     const request = await requestFor(token, "n2", "10.0.0.2");
     const answer = await founder.joining.admit(request);
     assert.deepEqual(answer.members.nodes, [
-      { id: 1, name: "n1", addresses: ["10.0.0.1"] },
+      { id: 1, name: "n1", addresses: ["10.0.0.1"], machine: founder.configuration.nodes[0]!.machine },
       { id: 2, name: "n2", addresses: ["10.0.0.2"], machine: fingerprintOfKey(answer.certificate) },
     ]);
     assert.deepEqual(answer.founders, founder.configuration.nodes, "the log begins with the founders");
@@ -173,6 +173,18 @@ describe("a machine joins", () => {
     assert.equal(founder.state.nodeIds().length, 1);
     await attempt({});
     assert.equal(founder.state.nodeIds().length, 2);
+  });
+
+  test("a node with a new disk is pointed to node remove, and a removed node's token does not bring it back", async () => {
+    const founder = await Founder.create();
+    const first = await requestFor(await founder.token(), "n2", "10.0.0.2");
+    await founder.joining.admit(first);
+    const second = await requestFor(await founder.token(), "n2", "10.0.0.2");
+    await assert.rejects(founder.joining.admit(second), { next: /muster node remove n2 --force/ });
+    founder.command({ verb: "cluster.set", properties: { AddEvictDelay: 0 } });
+    founder.command({ verb: "node.evict", node: "n2", force: true });
+    await assert.rejects(founder.joining.admit(first), failsWith("MUSTER_JOIN_TOKEN_USED"));
+    await founder.joining.admit(second);
   });
 
   test("two machines with one token at the same moment: one joins", async () => {
@@ -244,7 +256,7 @@ describe("the files of a membership", () => {
     assert.equal(existsSync(clusterPaths.authorityKey(founder.directory)), false);
   });
 
-  test("the list of members is replaced whole; one that cannot be read is that of the founders", async () => {
+  test("the list of members is replaced whole; one that cannot be read is named", async () => {
     const { directory, configuration } = await Founder.create();
     writeMembers(directory, { tokenMs: 200, nodes: [{ id: 7, name: "n7", addresses: ["10.0.0.7"] }] });
     assert.deepEqual(
@@ -252,9 +264,6 @@ describe("the files of a membership", () => {
       [7],
     );
     writeFileSync(clusterPaths.members(directory), readFileSync(clusterPaths.members(directory), "utf8").slice(0, 10));
-    assert.deepEqual(
-      readMembers(directory, configuration).nodes.map((node) => node.name),
-      ["n1"],
-    );
+    assert.throws(() => readMembers(directory, configuration), /members\.json/);
   });
 });

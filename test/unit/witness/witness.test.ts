@@ -45,7 +45,7 @@ function daemonOf(witness: string, changed: Partial<Parameters<typeof daemonStor
   return daemonStore({
     address: `127.0.0.1:${(daemon.address() as AddressInfo).port}`,
     fingerprint: pin,
-    token: "secret",
+    tokens: () => ["secret"],
     admissionCode: "welcome",
     cluster: "cluster",
     witness,
@@ -224,13 +224,21 @@ test("one question at a time, and one that waits for its answer: a place that ha
   assert.equal(asked, 3);
 });
 
-test("daemon: a token that a power cut tore keeps nobody out", async () => {
+test("daemon: a damaged token file lets no cluster in, and is named", async () => {
   const directory = join(base, "daemon", "torn");
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "token"), "");
-  await initialise(createRecordWitness(daemonOf("guarded", { cluster: "torn" })));
-  const answer = await read(createRecordWitness(daemonOf("guarded", { cluster: "torn", token: "other" })));
-  assert.match((answer as { readonly reason: string }).reason, /cluster/);
+  await assert.rejects(daemonOf("guarded", { cluster: "torn" }).list(), /torn\/token is damaged/);
+});
+
+test("daemon: a cluster that has rotated its keys replaces its token, and the old one is refused", async () => {
+  const withTokens = (...tokens: string[]): RecordStore => daemonOf("w", { cluster: "rotated", tokens: () => tokens });
+  await withTokens("old").list();
+  await assert.rejects(withTokens("new", "guessed").list(), /token/);
+  await withTokens("new", "between", "old").list();
+  await withTokens("new").list();
+  await assert.rejects(withTokens("old").list(), /token/);
+  await assert.rejects(withTokens("another", "old").list(), /token/);
 });
 
 test("daemon: another certificate, another token, names and methods that are none", async () => {
@@ -240,7 +248,7 @@ test("daemon: another certificate, another token, names and methods that are non
     return answer.kind === "unreachable" ? answer.reason : answer.kind;
   };
   assert.match(await reasonOf(daemonOf("guarded", { fingerprint: "00".repeat(32) })), /certificate/);
-  assert.match(await reasonOf(daemonOf("guarded", { token: "other" })), /cluster/);
+  assert.match(await reasonOf(daemonOf("guarded", { tokens: () => ["other"] })), /cluster/);
   assert.match(await reasonOf(daemonOf("../etc", {})), /./);
   assert.match(await reasonOf(daemonOf("guarded", { address: "127.0.0.1:1" })), /ECONNREFUSED/);
   await assert.rejects(daemonOf("guarded").create("claim-1", "{}"));

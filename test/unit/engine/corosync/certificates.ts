@@ -31,7 +31,8 @@ export class TestAuthority {
     );
   }
 
-  issue(name: string): Credentials {
+  /** @param days negative = it has expired */
+  issue(name: string, days = 1): Credentials {
     this.#openssl(
       "req",
       ...NEW_KEY,
@@ -55,7 +56,7 @@ export class TestAuthority {
       "-out",
       this.#file("node.pem"),
       "-days",
-      "1",
+      String(days),
     );
     return {
       certificate: readFileSync(this.#file("node.pem"), "utf8"),

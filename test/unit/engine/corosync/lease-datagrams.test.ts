@@ -31,7 +31,7 @@ beforeEach(async () => {
   peer = createSocket("udp4");
   heard = [];
   datagrams = new LeaseDatagrams(
-    { clusterId: "c", self: ONE, key: KEY, port, addresses: [[2, ["127.0.0.1"]]] },
+    { clusterId: "c", self: ONE, keys: [KEY], port, addresses: [[2, ["127.0.0.1"]]] },
     (bytes) => heard.push(Buffer.from(bytes).toString()),
   );
   datagrams.follow([ONE, TWO]);

@@ -5,6 +5,7 @@ import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../../../../src/engine/contr
 import { Transfer } from "../../../../src/engine/corosync/transfer.ts";
 import type { TransferPeer } from "../../../../src/engine/corosync/transfer.ts";
 import type { Member, NodeId } from "../../../../src/model/identifiers.ts";
+import { fingerprintOfKey } from "../../../../src/security/certificates.ts";
 import { TestAuthority } from "./certificates.ts";
 import type { Credentials } from "./certificates.ts";
 import { whyNot } from "./network.ts";
@@ -169,7 +170,7 @@ test("the certificate of another cluster is refused by both sides, in clear word
     });
     // One that trusts us and is not trusted is told by the other side.
     const both = { ...stranger!.issue("two"), authority: authority!.issue("x").authority };
-    const three = transfer({ node: 3, incarnation: 1 }, both, { addresses: ["127.8.0.3"] });
+    const three = transfer(TWO, both, { addresses: ["127.8.0.3"] });
     await three.listen(answer);
     await assert.rejects(three.fetch(ONE, Buffer.from("x"), 3_000), {
       code: "MUSTER_NOT_REACHABLE",
@@ -190,8 +191,9 @@ test("a node cannot speak for another one, nor with another version, nor for ano
       [
         transfer({ node: 3, incarnation: 1 }, credentials, { addresses: ["127.8.0.3"] }),
         "MUSTER_NOT_REACHABLE",
-        /'two'.*\b3\b/,
+        /node 3 is not known/,
       ],
+      [transfer(ONE, credentials, { addresses: ["127.8.0.6"] }), "MUSTER_NOT_REACHABLE", /'two', not of 'one'/],
       [
         transfer(TWO, credentials, { addresses: ["127.8.0.4"], protocolVersion: 2 }),
         "MUSTER_VERSION_MISMATCH",
@@ -201,6 +203,27 @@ test("a node cannot speak for another one, nor with another version, nor for ano
     ] as const;
     for (const [caller, code, message] of cases)
       await assert.rejects(caller.fetch(ONE, Buffer.from("x"), 3_000), { code, message });
+  } finally {
+    await endAll();
+  }
+});
+
+test("a node is known by its key, whoever signed its certificate and whatever its dates are", { skip }, async () => {
+  const [first, second] = [authority!.issue("one", -1), stranger!.issue("two", -1)];
+  const book = {
+    1: { ...BOOK[1]!, machine: fingerprintOfKey(first.certificate) },
+    2: { ...BOOK[2]!, machine: fingerprintOfKey(second.certificate) },
+  };
+  const ask = (from: Transfer, to: Member): Promise<Uint8Array> => from.fetch(to, Buffer.from("x"), 3_000);
+  try {
+    const one = transfer(ONE, first, { book });
+    await one.listen(answer);
+    assert.equal(Buffer.from(await ask(transfer(TWO, second, { book }), ONE)).toString(), "2.7 asked: 1");
+    // A removed node has the key of the authority, and can make this.
+    const forger = transfer(TWO, authority!.issue("two"), { book });
+    await forger.listen(answer);
+    await assert.rejects(ask(forger, ONE), /does not have the key of 'two'/);
+    await assert.rejects(ask(one, TWO), /does not have the key of 'two'/);
   } finally {
     await endAll();
   }
