@@ -150,7 +150,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "service/peers": {
     uses: ["model", "platform", "core", "engine", "security", "service/directory"],
-    about: "calls between nodes, and joining a cluster",
+    about: "calls between nodes, joining a cluster, and the rotation of keys",
   },
   "service/engines": {
     uses: [

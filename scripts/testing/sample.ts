@@ -47,7 +47,10 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "secrets"],
     needs: [],
   },
-  lab: { files: ["bad-moments", "checkers", "interrupted-join", "network-faults", "node-faults"], needs: MACHINES },
+  lab: {
+    files: ["bad-moments", "checkers", "interrupted-join", "keys", "network-faults", "node-faults"],
+    needs: MACHINES,
+  },
 };
 
 /** `npm run test:ci`. */

@@ -11,6 +11,7 @@ import { toolRoutes } from "../providers/routes.ts";
 import type { Namespace } from "../providers/schema/definition.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import { SHARED_KEYS_PATH } from "../service/peers/key-exchange.ts";
 import { auditRequests } from "./audit.ts";
 import { callerOf, limitCallers } from "./callers.ts";
 import { consoleAddresses } from "./console-addresses.ts";
@@ -29,6 +30,7 @@ import { eventRoutes } from "./routes/events.ts";
 import { failoverRoutes } from "./routes/failovers.ts";
 import { historyRoutes } from "./routes/history.ts";
 import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
+import { keyRoutes } from "./routes/keys.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
@@ -74,7 +76,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     callerOf: (shown) => callerOf(facade, shown),
     onWrongTokens: (address) =>
       facade.history.events.own("WrongTokens", `${address} keeps sending wrong tokens to ${facade.nodeName}.`),
-    isOpen: (url) => url === JOIN_PATH || url === READY_PATH,
+    isOpen: (url) => [JOIN_PATH, READY_PATH, SHARED_KEYS_PATH].includes(url),
     explain: (error) => withNearest(error, stateOf(facade)),
     components: [...components, ...bodySchemas],
     title: "Muster Failover Cluster API",
@@ -106,6 +108,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       eventRoutes(routes as ApiServer, facade);
       changeRoutes(routes as ApiServer, facade);
       joiningRoutes(routes as ApiServer, facade);
+      keyRoutes(routes as ApiServer, facade);
       userRoutes(routes as ApiServer, facade);
       alertRoutes(routes as ApiServer, facade);
       documentRoutes(routes as ApiServer, facade);

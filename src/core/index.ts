@@ -53,6 +53,9 @@ export { alertingNode, alertsNow, findAlert, isAwaited } from "./state/alerts.ts
 export { checkAccess, describeUser, describeUsers, userWith } from "./answers/access.ts";
 export type { Credentials, Wish } from "./answers/access.ts";
 export { auditedAs, describeAudit, isLoginRevoked } from "./answers/audit.ts";
+export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.ts";
+export type { KeyDuty } from "./answers/keys.ts";
+export { sealedValues } from "./state/sealed-values.ts";
 export { keptProperties, withoutSecrets } from "./answers/kept-properties.ts";
 export { describeDocument } from "./answers/document.ts";
 export { changesBackTo, describeBackup } from "./answers/backup.ts";

@@ -36,6 +36,7 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
     case "command":
       if (input.command.verb === "checkpoint.record")
         return `${nameOf(input.command.node)} told what became of files that follow a resource.`;
+      if (input.command.verb === "keys.record") return "A node recorded a step of the rotation of keys.";
       return `${typed(input.command)} was carried out.`;
     case "report":
       return `${nameOf(input.from.node)} reports that '${nameOf(input.resource)}' is ${stateWords[input.state]}.`;

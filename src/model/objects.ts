@@ -1,4 +1,5 @@
 import type { Generation, EffectId, GroupId, NodeId, ResourceId } from "./identifiers.ts";
+import type { KeyRotation } from "./keys.ts";
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
 import type { ReasonRule } from "./reasons.ts";
 import type {
@@ -29,6 +30,8 @@ export interface ClusterRecord {
   readonly evictedAtWallMs?: number;
   /** Absent = it never was on hold. */
   readonly hold?: ClusterHold;
+  /** Absent = its keys were never rotated. */
+  readonly keys?: KeyRotation;
 }
 
 /** The cluster changes nothing by itself, or did (docs/safety.md, "On hold"). */
@@ -66,7 +69,7 @@ export interface NodeRecord {
   readonly addresses?: readonly string[];
   /** The engine's number of each link, the same on all nodes; absent = from 0 on. */
   readonly links?: readonly number[];
-  /** Fingerprint of the machine's key, because numbers are used again; absent = it founded the cluster. */
+  /** Fingerprint of the machine's key, because numbers are used again; absent = not recorded yet. */
   readonly machine?: string;
   /**
    * It hosts nothing until then (Windows: quarantine); null = until an administrator clears it; absent = it was never

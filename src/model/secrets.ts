@@ -22,6 +22,11 @@ export function isSealed(text: string): boolean {
   return SEALED.test(text);
 }
 
+/** Replaces every encrypted value in a text. */
+export function mapSealed(text: string, change: (sealed: string) => string): string {
+  return text.replaceAll(ALL_SEALED, change);
+}
+
 export function hideSealed(text: string): string {
   return text.replaceAll(ALL_SEALED, HIDDEN);
 }

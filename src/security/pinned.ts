@@ -1,9 +1,11 @@
 import type { X509Certificate } from "node:crypto";
 import { connect } from "node:tls";
 import type { TLSSocket } from "node:tls";
+import { fingerprintOfPublicKey } from "../platform/key-ring.ts";
+import type { KeyPair } from "./certificates.ts";
 
-/** Whom to believe: who shows this certificate, or one that the authority with this fingerprint has signed. */
-export type Pin = { readonly certificate: string } | { readonly authority: string };
+/** The server to trust, by a fingerprint: of its certificate, of the authority that signed it, or of its key. */
+export type Pin = { readonly certificate: string } | { readonly authority: string } | { readonly key: string };
 
 /** Asked for by a name that no public certificate has, a node shows the one that the cluster signed. */
 export const CLUSTER_SERVER_NAME = "cluster.muster.internal";
@@ -20,13 +22,15 @@ export class NotPinnedError extends Error {
  * A TLS connection to who is known by a fingerprint (SHA-256, hexadecimal) alone. Nothing is written to it before the
  * certificate was compared: what goes through it are secrets.
  *
+ * @param identity the client certificate; absent = none
  * @throws NotPinnedError, or the error of the connection
  */
-export function connectPinned(url: URL, pin: Pin, limitMs: number): Promise<TLSSocket> {
+export function connectPinned(url: URL, pin: Pin, limitMs: number, identity?: KeyPair): Promise<TLSSocket> {
   const host = url.hostname.replace(/^\[|\]$/g, "");
   return new Promise((resolve, reject) => {
     const port = Number(url.port === "" ? 443 : url.port);
-    const socket = connect({ host, port, servername: CLUSTER_SERVER_NAME, rejectUnauthorized: false });
+    const own = identity && { cert: identity.certificate, key: identity.key };
+    const socket = connect({ ...own, host, port, servername: CLUSTER_SERVER_NAME, rejectUnauthorized: false });
     const limit = setTimeout(
       () => socket.destroy(new Error(`${url.host} did not answer within ${limitMs} ms`)),
       limitMs,
@@ -45,6 +49,7 @@ export function connectPinned(url: URL, pin: Pin, limitMs: number): Promise<TLSS
 
 function isPinned(peer: X509Certificate, pin: Pin): boolean {
   if ("certificate" in pin) return plain(peer.fingerprint256) === plain(pin.certificate);
+  if ("key" in pin) return fingerprintOfPublicKey(peer.publicKey) === pin.key;
   const authority = peer.issuerCertificate;
   return (
     authority !== undefined &&

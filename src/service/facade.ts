@@ -19,6 +19,7 @@ import type { EventLog } from "./events/event-log.ts";
 import type { ServiceHistory } from "./events/history.ts";
 import type { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { Joining } from "./peers/joining.ts";
+import type { KeyKeeper } from "./peers/key-keeper.ts";
 
 export type ServiceStatus =
   | { readonly phase: "active"; readonly epoch: number; readonly members: readonly string[]; readonly orderer: string }
@@ -47,6 +48,8 @@ export interface ServiceFacade {
   readonly output: Pick<OutputOfNodes, "list" | "follow">;
   readonly alerts: Pick<AlertSender, "test">;
   readonly secrets: Secrets;
+  /** Hands the keys of a rotation to other nodes; null = all nodes are on this machine. */
+  readonly keyKeeper: Pick<KeyKeeper, "offerTo"> | null;
   /** OCF agents that can become resource types. */
   readonly agents: Pick<AgentTypes, "installed" | "isUnregistered" | "show" | "callsHere">;
   /** What this node finds wrong with itself at this moment; the others hear of it when it lasts. */

@@ -15,6 +15,7 @@ import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
+import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
@@ -40,7 +41,9 @@ import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
 import { linksOf, rolesEnding, whyWaiting } from "./information.ts";
+import { createKeyKeeper } from "./key-setup.ts";
 import { Joining } from "./peers/joining.ts";
+import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UserTypes } from "./user-types.ts";
@@ -81,6 +84,7 @@ export class ClusterService implements ServiceFacade {
   readonly secrets: Secrets;
   /** null = all nodes are on this machine. */
   readonly keys: NodeKeys | null;
+  readonly keyKeeper: KeyKeeper | null;
   readonly #types: UserTypes;
   readonly #rpc: RpcHandlers;
   readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#incarnations.current));
@@ -90,15 +94,16 @@ export class ClusterService implements ServiceFacade {
 
   constructor(options: ServiceOptions) {
     this.#options = options;
-    const { directory, configuration, workingDirectory, start, log } = options;
+    const { directory, configuration, log } = options;
     const { host } = configuration;
-    this.keys = host === undefined ? null : new NodeKeys(directory, configuration, host);
-    const storedKeys = this.keys?.stored ?? readKey(directory);
-    this.secrets = new Secrets(storedKeys, configuration.clusterId);
-    this.#engines =
-      this.keys === null
-        ? embeddedEngines(directory, configuration, log)
-        : new HostEngines(directory, configuration, host!, this.keys, log);
+    const keys = (this.keys = host === undefined ? null : new NodeKeys(directory, configuration, host));
+    const storedKeys = keys?.stored ?? readKey(directory);
+    const secrets = (this.secrets = new Secrets(storedKeys, configuration.clusterId));
+    const engine = keys && new HostEngines(directory, configuration, host!, keys, log);
+    this.#engines = engine ?? embeddedEngines(directory, configuration, log);
+    const incarnation = (): Incarnation | null => this.#incarnations.current;
+    this.keyKeeper =
+      keys && engine && createKeyKeeper(this, { configuration, keys, secrets, engine, incarnation, log });
     this.joining = new Joining({
       directory,
       configuration,
@@ -112,7 +117,7 @@ export class ClusterService implements ServiceFacade {
       directory,
       configuration,
       secrets: this.secrets,
-      incarnation: () => this.#incarnations.current,
+      incarnation,
       types: () => this.#types,
       history: () => this.history,
       alerts: () => this.alerts,
@@ -133,7 +138,12 @@ export class ClusterService implements ServiceFacade {
     const isShared = configuration.host === undefined;
     this.output = new OutputOfNodes({ rpc, directory, node: options.node, isShared });
     this.#types = new UserTypes(this, log);
-    this.#incarnations = new Incarnations(
+    this.#incarnations = this.#createIncarnations(self, storedKeys);
+  }
+
+  #createIncarnations(self: () => ReturnType<typeof selfIn>, storedKeys: KeySource): Incarnations {
+    const { directory, configuration, workingDirectory, start, log } = this.#options;
+    return new Incarnations(
       {
         directory,
         configuration,
@@ -142,7 +152,7 @@ export class ClusterService implements ServiceFacade {
         engines: this.#engines,
         secrets: this.secrets,
         storedKeys,
-        lasting: [this.history],
+        lasting: [this.history, this.keyKeeper],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,
@@ -150,10 +160,10 @@ export class ClusterService implements ServiceFacade {
         ...(start === undefined ? {} : { start }),
       },
       {
-        onFetch: (incarnation, request) => this.#rpc.answer(incarnation, request),
+        onFetch: (one, request) => this.#rpc.answer(one, request),
         onEvents: (happened) => this.#onEvents(happened),
-        onStatus: (incarnation, status) => this.#onStatus(incarnation, status),
-        onEntry: (incarnation, entry, handled, replayed) => this.#onEntry(incarnation, entry, handled, replayed),
+        onStatus: (one, status) => this.#onStatus(one, status),
+        onEntry: (one, entry, handled, replayed) => this.#onEntry(one, entry, handled, replayed),
         onLeft: (reason) => this.#setStatus({ phase: "left", reason }),
       },
     );
@@ -177,8 +187,7 @@ export class ClusterService implements ServiceFacade {
 
   /** Starts the first incarnation. @throws MusterError when this node cannot run as it is set up */
   async start(): Promise<void> {
-    this.keys?.finishInstall();
-    await this.keys?.renewCertificate(Date.now());
+    await this.keyKeeper?.start();
     await this.history.open();
     await this.history.own.started();
     try {
@@ -296,7 +305,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   get status(): ServiceStatus {
-    const { problem = null } = this.#engines;
+    const problem = this.#engines.problem ?? this.keyKeeper?.problem ?? null;
     return this.#status.phase !== "waiting" || problem === null ? this.#status : { ...this.#status, reason: problem };
   }
 

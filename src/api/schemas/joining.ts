@@ -33,7 +33,7 @@ export const JoinRequestSchema = Type.Object(
   closed,
 );
 const MemberSchema = Type.Object({ id: Type.Number(), name: Type.String(), addresses: Type.Array(Type.String()) });
-export const KeySetSchema = Type.Object({
+const KeySetSchema = Type.Object({
   generation: Type.Number(),
   key: Type.String(),
   formerKeys: Type.Array(Type.String()),

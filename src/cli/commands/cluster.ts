@@ -11,6 +11,7 @@ import { table } from "../output.ts";
 import { backupCommands } from "./cluster-backup.ts";
 import { certificateCommand } from "./cluster-certificate.ts";
 import { documentCommands } from "./cluster-document.ts";
+import { rotateKeysCommand } from "./cluster-keys.ts";
 
 /** Properties of the cluster as a whole; `muster status` says how it is. */
 export function clusterCommands(program: Program): Program {
@@ -30,6 +31,7 @@ export function clusterCommands(program: Program): Program {
   documentCommands(cluster);
   backupCommands(cluster);
   certificateCommand(cluster);
+  rotateKeysCommand(cluster);
   return cluster;
 }
 

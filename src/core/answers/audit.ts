@@ -36,7 +36,9 @@ export function auditedAs(state: ClusterState, command: Command, isRefused = fal
   const what =
     command.verb === "user.token"
       ? `muster user token ${quoteWord(command.user)}`
-      : typedLine(withoutSecrets(state, command, isRefused));
+      : command.verb === "cluster.rotateKeys"
+        ? "muster cluster rotate-keys"
+        : typedLine(withoutSecrets(state, command, isRefused));
   return { what: auditText(what ?? command.verb), role: roleNameOf(state, command) };
 }
 

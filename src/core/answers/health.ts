@@ -11,6 +11,7 @@ import type { ClusterState } from "../state/state.ts";
 import { witnessState } from "../votes/votes.ts";
 import { unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
+import { unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
 
 /**
@@ -59,6 +60,7 @@ export function brokenThings(
     ...rolesOnHold(state, groups),
     ...brokenNetworks(state),
     ...brokenWitness(state),
+    ...unfinishedRotation(state),
     ...foundByNodes(state, nodes),
   ];
 }

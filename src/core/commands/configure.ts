@@ -11,6 +11,7 @@ import { groupSetsHandlers } from "./group-sets.ts";
 import { groupsHandlers } from "./groups.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { commandsFor, followRoles } from "./instances.ts";
+import { keysHandlers } from "./keys.ts";
 import { movesHandlers } from "./moves.ts";
 import { networkDiscoveryHandlers } from "./network-discovery.ts";
 import { networksHandlers } from "./networks.ts";
@@ -46,6 +47,7 @@ const handlers: Handlers = {
   ...usersHandlers,
   ...auditHandlers,
   ...alertsHandlers,
+  ...keysHandlers,
 };
 
 /**
@@ -64,6 +66,8 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const handler: Handlers[Verb] = handlers[verb];
   // Keys and the audit log have nothing to do with roles, and there may be thousands of batches a second.
   if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
+  // It changes the secrets of instances together with those of their roles, and neither has to follow the other.
+  if (verb === "keys.record") return handler(configuring, command);
   refuseOnHold(configuring.state, command as Command);
   const reactions = commandsFor(configuring.state, command as Command).map((one) =>
     handler(configuring, one as CommandOf<Verb>),

@@ -218,8 +218,17 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
         reason: context.reason("evicted", "It was evicted and is about to leave."),
       });
     if (row.state === "Up") drain(context, node.id, { target: null, force: true, retry: false }, cause);
-    return null;
+    return node.addresses === undefined ? null : keysLeftOn(node.name, row.state === "Down");
   };
+}
+
+function keysLeftOn(name: string, isDown: boolean): string {
+  const keys = "the root token, the cluster key, corosync's key and the key of the certificate authority";
+  return isDown
+    ? `Removed node ${name} from the cluster. Its disk still holds ${keys}, which give full access. ` +
+        "Replace them: muster cluster rotate-keys"
+    : `Removed node ${name} from the cluster. When it has left, it deletes ${keys}. ` +
+        "If a copy of them may remain, replace them: muster cluster rotate-keys";
 }
 
 function setCluster({ state }: Configuring, command: CommandOf<"cluster.set">): Reaction {

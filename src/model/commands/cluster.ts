@@ -1,4 +1,5 @@
 import type { GroupId, NodeId } from "../identifiers.ts";
+import type { KeyStep } from "../keys.ts";
 import type { DatabaseValue } from "../objects.ts";
 import type { PropertyBag } from "../property-definition.ts";
 import { WitnessKinds } from "../states.ts";
@@ -73,6 +74,19 @@ export const clusterCommands = {
     api: "POST /cluster/balance",
     words: "Move roles from nodes with much to nodes with little load",
     fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=1", 1_000))) },
+  }),
+  "cluster.rotateKeys": command({
+    names: [],
+    api: "POST /cluster/rotate-keys",
+    words:
+      "Begin to replace the cluster key, corosync's key, the root token, the authority and the nodes' certificates",
+    fields: {},
+  }),
+  "keys.record": command({
+    names: [],
+    api: null,
+    words: "Record a step of the rotation of keys",
+    fields: { step: data<KeyStep>("the step", { type: "object" }) },
   }),
   /** null = no witness (Windows: quorum modes). */
   "quorum.set": command({

@@ -108,6 +108,12 @@ export const machineErrors = {
       "The server at {address} is not part of cluster '{cluster}': its certificate is signed by another authority.",
     next: "Check the address, or make a new token on a node of the cluster: muster node token",
   },
+  MUSTER_KEYS_UNAVAILABLE: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "The keys cannot be replaced: {problem}.",
+    next: "See: muster status",
+  },
   MUSTER_CLOCKS_APART: {
     httpStatus: 409,
     exitCode: 113,

@@ -165,7 +165,10 @@ export class NodeKeys {
     const { node } = this.#host;
     const { request } = await createRequest(node, this.#ownKey);
     const signer = { certificate: authority, key: authorityKey };
-    return certify(signer, this.#configuration.clusterId, request, node, this.#addresses());
+    const certificate = await certify(signer, this.#configuration.clusterId, request, node, this.#addresses());
+    // A removed node has deleted its keys meanwhile, and must not write them again.
+    if (!existsSync(clusterPaths.configuration(this.#directory))) throw new Error("this machine is no longer a node");
+    return certificate;
   }
 
   #addresses(): readonly string[] {

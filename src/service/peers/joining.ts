@@ -2,6 +2,7 @@ import { knownWeights } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command, DatabaseOperation } from "../../model/inputs.ts";
+import { JOIN_TOKENS_PREFIX } from "../../model/keys.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { certify, fingerprint, fingerprintOfRequest } from "../../security/certificates.ts";
@@ -45,7 +46,6 @@ export interface JoiningOptions {
   readonly tokenMs: () => number;
 }
 
-const PREFIX = "muster/join-tokens/";
 /** Certificates, time windows and logs of two machines shall mean the same moment. */
 /** After these a command may have been carried out, or may be later. */
 const MAY_BE_DONE: readonly string[] = ["MUSTER_TIMEOUT", "MUSTER_NO_QUORUM"];
@@ -77,7 +77,11 @@ export class Joining {
       throw new MusterError("MUSTER_LIMIT", { what: "The number of join tokens", limit: TOKENS_MAX });
     const operations: DatabaseOperation[] = [
       ...expired.map(([key]) => ({ operation: "delete", key }) as const),
-      { operation: "set", key: `${PREFIX}${id}`, value: valueOf({ hash: hashSecret(secret), expiresAtWallMs }) },
+      {
+        operation: "set",
+        key: `${JOIN_TOKENS_PREFIX}${id}`,
+        value: valueOf({ hash: hashSecret(secret), expiresAtWallMs }),
+      },
     ];
     await command({ verb: "database.batch", operations });
     const addresses = membersOf(state()).flatMap((member) =>
@@ -125,7 +129,7 @@ export class Joining {
         limit: CLOCKS_APART_MAX_MS / 1_000,
       });
     await read();
-    const key = `${PREFIX}${request.id}`;
+    const key = `${JOIN_TOKENS_PREFIX}${request.id}`;
     const stored = this.#tokens().find(([name]) => name === key)?.[1];
     if (stored === undefined || !isSecretOf(stored, request.secret) || stored.expiresAtWallMs < Date.now())
       throw new MusterError("MUSTER_JOIN_TOKEN_UNKNOWN", {});
@@ -201,7 +205,7 @@ export class Joining {
     const { keys } = this.#options.state().tables;
     return keys
       .keys()
-      .filter((key) => key.startsWith(PREFIX))
+      .filter((key) => key.startsWith(JOIN_TOKENS_PREFIX))
       .flatMap((key) => {
         const stored = storedFrom(keys.get(key)!);
         return stored === null ? [] : [[key, stored] as [string, StoredToken]];

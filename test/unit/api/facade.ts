@@ -79,6 +79,7 @@ export class FacadeOfCore implements ServiceFacade {
       this.configuration.nodes.map(({ name: node }) => ({ node, problem: findAlert(this.#state, name) && null })),
   };
   readonly secrets = new Secrets(Buffer.alloc(32), "c");
+  readonly keyKeeper = null;
   readonly joining: Joining;
   status: ServiceStatus = { phase: "active", epoch: 1, members: ["n1", "n2", "n3"], orderer: "n1" };
   /** Questions for a consistent state. */

@@ -175,7 +175,7 @@ describe("a machine joins", () => {
     assert.equal(founder.state.nodeIds().length, 2);
   });
 
-  test("a node with a new disk is pointed to node remove, and a removed node's token does not bring it back", async () => {
+  test("a node with a new disk must be removed first, and its used token does not bring it back", async () => {
     const founder = await Founder.create();
     const first = await requestFor(await founder.token(), "n2", "10.0.0.2");
     await founder.joining.admit(first);
