@@ -38,7 +38,9 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     needs: [...WIRE, "tc"],
   },
   "load balancing on a wire": { files: ["changes", "planned"] },
-  monitor: { files: ["chaos", "command-line", "fencing", "ip-address", "life", "role-lock", "runner"] },
+  monitor: {
+    files: ["application-copy", "chaos", "command-line", "fencing", "ip-address", "life", "role-lock", "runner"],
+  },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
   metrics: null,
   console: { files: ["pages"], needs: ["chromium"] },
@@ -48,8 +50,8 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     needs: [],
   },
   lab: {
-    files: ["bad-moments", "checkers", "interrupted-join", "keys", "network-faults", "node-faults"],
-    needs: MACHINES,
+    files: ["bad-moments", "checkers", "interrupted-join", "keys", "known-copies", "network-faults", "node-faults"],
+    needs: [...MACHINES, "systemctl", "dbus-daemon", "pg_createcluster"],
   },
 };
 

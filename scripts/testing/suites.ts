@@ -44,6 +44,7 @@ const LAB_PROGRAMS = [
   "radosgw",
   "systemctl",
   "dbus-daemon",
+  "pg_createcluster",
   "nginx",
   "redis-server",
   "cupsd",

@@ -82,8 +82,16 @@ export { describeQuorum, explainQuorum } from "./answers/quorum.ts";
 export { describeHeartbeat, wantedRecord } from "./votes/heartbeat.ts";
 export { configuredWitness, knownWeights, wantedWeights, witnessState } from "./votes/votes.ts";
 export { ADDRESSES_PER_INTERFACE_MAX, INTERFACES_PER_NODE_MAX } from "./state/limits.ts";
-export { clusterNumber, nodeList, nodeNumber, nodeText, steppedMembers } from "./state/cluster-properties.ts";
-export { clusterHold, holdInForceUntilMs, holdThatIsOver } from "./state/on-hold.ts";
+export {
+  clusterNumber,
+  nodeList,
+  nodeNumber,
+  nodeText,
+  steppedEpoch,
+  steppedMembers,
+} from "./state/cluster-properties.ts";
+export { clusterHold, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
+export { copiesOnNode, isExclusiveService, newestCopyCheck } from "./state/unmanaged-copies.ts";
 export { recordedFailure } from "./state/recorded.ts";
 export { providersOf } from "./state/providers.ts";
 export { parseDependency } from "./state/dependency.ts";

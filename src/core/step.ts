@@ -16,6 +16,7 @@ import { reactToInventory } from "./inputs/inventory.ts";
 import { configureWeights, reactToWeights, reactToWitness } from "./inputs/quorum.ts";
 import { reactToReleased } from "./inputs/released.ts";
 import { reactToReport } from "./inputs/report.ts";
+import { reactToCopies } from "./inputs/unmanaged-copies.ts";
 import { reactToView } from "./inputs/view.ts";
 import { settleDrain, settleFailback } from "./nodes/drain.ts";
 import { touchFreed } from "./roles/placing.ts";
@@ -91,6 +92,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "findings":
           reactToFindings(context, input);
+          return null;
+        case "copies":
+          reactToCopies(context, input);
           return null;
         case "witness":
           reactToWitness(context, input);

@@ -55,6 +55,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
         : `${nameOf(input.from.node)} reports that the witness does not work: ${input.reason}.`;
     case "connectivity":
       return `${nameOf(input.from.node)} reports its adapters, and which nodes it reaches through them.`;
+    case "copies":
+      return `${nameOf(input.from.node)} reports which services run there without the cluster: ${input.units.length}.`;
     case "released":
       return `${nameOf(input.released.node)} has stopped what it ran before its restart.`;
     default:

@@ -3,6 +3,7 @@ import type { Command, CommandOf } from "./commands/index.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
+import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
 import type { Divergence } from "./version.ts";
 import type { TakeoverWait, Weights } from "./votes.ts";
 
@@ -30,7 +31,8 @@ export type CoreInput =
   | WitnessInput
   | ReleasedInput
   | ConnectivityInput
-  | FindingsInput;
+  | FindingsInput
+  | CopiesInput;
 
 /** Entry 0 of an epoch: who is in the view. */
 export interface ViewInput {
@@ -111,6 +113,18 @@ export interface FindingsInput {
   readonly findings: readonly NodeFinding[];
 }
 
+/** A level: which services of roles run on a node without the cluster. */
+export interface CopiesInput {
+  readonly kind: "copies";
+  readonly from: Member;
+  /** The newest check that had been requested when the node began to look. */
+  readonly checked: Generation;
+  /** All such units of systemd. */
+  readonly units: readonly Omit<UnmanagedCopy, "process">[];
+  /** IDs of processes that were reported as copies with a failure, and have exited. */
+  readonly exited: readonly number[];
+}
+
 export interface CommandInput {
   readonly kind: "command";
   /** `node.incarnation.number` of the asking service: a request sent twice is applied once. */
@@ -152,6 +166,8 @@ export interface ReportInput {
   readonly waits?: string;
   /** It was ended because it took longer than this property of it allows; the reason says what did. */
   readonly exceeded?: ExceededLimit;
+  /** It failed because this copy of its program runs on the node. */
+  readonly copy?: ProcessCopy;
 }
 
 /** Properties of a resource that end what takes too long or too much, and that an administrator can raise. */

@@ -29,6 +29,7 @@ export const reasonRules = {
     "start delay",
     "start order",
     "stranded",
+    "unmanaged copy",
     "waiting",
   ],
   resource: [

@@ -2,6 +2,7 @@ import type { CallFigures } from "../model/calls.ts";
 import type { EffectId, Generation, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
+import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Call } from "./call-journal.ts";
 import type { Proposal } from "./examine.ts";
 
@@ -34,7 +35,7 @@ export type MonitorOrder =
       /** It was online a moment ago, here or elsewhere: its type may take shortcuts. */
       readonly handover?: true;
       readonly reason: string;
-      /** Start nothing after this moment: the order is too old to be trusted (docs/safety.md, rule 14). */
+      /** Do not begin after this moment: the order is too old to be trusted (docs/safety.md, rule 14). */
       readonly startBeforeMs: number;
     }
   | {
@@ -88,6 +89,8 @@ export type MonitorReport =
       readonly waits?: string;
       /** The limit that ended it. */
       readonly exceeded?: ExceededLimit;
+      /** It failed because this copy of its program runs on the node. */
+      readonly copy?: ProcessCopy;
     }
   /** All addresses that resources of this monitor own now; answered with `addressesOwned`. */
   | { readonly kind: "addresses"; readonly number: number; readonly owned: readonly string[] }

@@ -4,6 +4,7 @@ import { requireProperties, validateProperties } from "../model/properties.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "../model/property-definition.ts";
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
+import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { SystemUser } from "../platform/users.ts";
 import type { ProgramLimits } from "./processes/program-limits.ts";
 import type { Remedy } from "./processes/remainders.ts";
@@ -83,6 +84,8 @@ export interface ResourceContext {
   readonly generation: number;
   /** It was online a moment ago, here or elsewhere: what it uses was the cluster's then. */
   readonly isHandover: boolean;
+  /** It was started on this node before, and its role has not moved since. */
+  readonly isRestart: boolean;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
   /** Aborted when the resource is to end at once: give up whatever is under way. */
@@ -103,8 +106,8 @@ export interface ResourceContext {
    * @throws Error when the resource may no longer start anything
    */
   mayStart(): void;
-  /** The last line the role's processes wrote that begins so, or null. For reasons. */
-  lastOutputLine(prefix?: string): string | null;
+  /** The last line the role's processes wrote that begins so, or matches the pattern; or null. For reasons. */
+  lastOutputLine(prefix?: string | RegExp): string | null;
   /**
    * "I am getting on": PendingTimeout and DeadlockTimeout count from now again (the check point of Windows: resource
    * API).
@@ -124,6 +127,11 @@ export interface ResourceContext {
    * @param exceeded the property of the resource that ended it: people are told how to raise it
    */
   signalFailure(reason: string, exceeded?: ExceededLimit): void;
+  /**
+   * Call it before a failure that is caused by a copy of the program that the cluster did not start. The failure is
+   * then not counted, and the role starts on no node until that process has exited.
+   */
+  reportCopy(copy: ProcessCopy): void;
   /**
    * What is so beside the state (Windows: resource states and flags); what is not named stays as it was, and all of it
    * ends with this start. `locked: true` asks administrators not to stop or move it now.

@@ -53,6 +53,7 @@ export class Levels {
       ...(permitEnded === undefined ? {} : { permitEnded }),
       ...(waits === undefined ? {} : { waits }),
       ...(exceeded === undefined ? {} : { exceeded }),
+      ...(report.copy === undefined ? {} : { copy: report.copy }),
     };
     this.#reports.set(resource, level);
     // All know the order, and an entry that it has begun would be in the way of the next one: it can wait for the

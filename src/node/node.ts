@@ -6,7 +6,7 @@ import type { Requester } from "../model/audit.ts";
 import { MusterError } from "../model/errors.ts";
 import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
-import type { Command, CommandInput, CoreInput, InventoryItem } from "../model/inputs.ts";
+import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
@@ -298,6 +298,12 @@ export class ClusterNode {
    */
   onReleased(released: Member): void {
     if (!this.#levels.release(released)) return;
+    this.#replica.flush();
+  }
+
+  /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
+  reportCopies(report: Omit<CopiesInput, "kind" | "from">): void {
+    this.#submitVolatile({ kind: "copies", from: this.#self, ...report });
     this.#replica.flush();
   }
 

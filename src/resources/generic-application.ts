@@ -6,6 +6,7 @@ import { LimitExceededError, defineResourceType, describeExit } from "../monitor
 import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { readProcess, readProcesses, hasEnded } from "../platform/process-table.ts";
 import type { SystemUser } from "../platform/users.ts";
+import { findApplicationCopy } from "./application-copy.ts";
 import { LimitWatch, limitsOf } from "./application-limits.ts";
 import type { ReachedLimit } from "./application-limits.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
@@ -77,6 +78,8 @@ export const genericApplication = defineResourceType<Application>({
       application.exit = exit;
       if (application.isStopping || context.signal.aborted) return;
       application.reached = application.limits?.ended() ?? null;
+      const copy = findApplicationCopy(context);
+      if (copy !== null) context.reportCopy(copy);
       context.signalFailure(describeEnd(context, application, exit), application.reached?.limit);
     });
     const { health, startedMs } = application;

@@ -277,6 +277,7 @@ function environmentOf(
     onLeave: (cause, reason) => listener.onLeave(incarnation, cause, reason),
     onEntry: (entry, handled, replayed) => {
       incarnation.loop.stir();
+      if (!replayed) incarnation.subsystems.units.wake();
       listener.onEntry(incarnation, entry, handled, replayed);
     },
   };

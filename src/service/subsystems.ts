@@ -78,7 +78,12 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const disk = lease === null ? null : watchDisk(options, incarnation, onDiskDead);
   const peers = engines.ports === undefined ? null : watchPeers(options, incarnation, engines.ports);
   const losses = new LossWatch(() => (isActive() ? node.machine.state : null), log);
-  const units = new UnitWatch({ self, state: () => node.machine.state });
+  const units = new UnitWatch({
+    self,
+    state: () => node.machine.state,
+    sharesMachine: lease === null,
+    report: (copies) => incarnation.over || node.reportCopies(copies),
+  });
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const certificate = new CertificateWatch();
   const list: readonly (Subsystem | null)[] = [

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
@@ -85,6 +86,8 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     const path = join(place(lie), file);
     return existsSync(path) ? readFileSync(path, "utf8").trim() : "";
   };
+  /** How often it was asked since its start; a probe comes before that. */
+  const checks = (lie: string): number => read(lie, "calls").split("start").at(-1)!.split("monitor").length - 1;
   const server = (lie: string): number => Number(read(lie, "last"));
 
   function resource(lie: string, properties: PropertyBag = {}): ResourceRecord {
@@ -129,6 +132,22 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     );
   });
 
+  test("a server that was started by hand is restarted, so that it has the token of the role", async () => {
+    resource("by-hand");
+    const env = { PATH: process.env["PATH"], OCF_RESKEY_place: place("by-hand") };
+    spawnSync(bench.path("ocf/resource.d/liar/server"), ["start"], { env, stdio: "ignore" });
+    const byHand = server("by-hand");
+    try {
+      assert.ok(runs(byHand));
+      await start("by-hand");
+      assert.notEqual(server("by-hand"), byHand);
+      assert.ok(runs(server("by-hand")));
+      await untilGone(byHand);
+    } finally {
+      await stop("by-hand");
+    }
+  });
+
   test("a start that hangs is ended, and says so", async () => {
     const limited = resource("hangs-at-start", { PendingTimeout: 1_000 });
     node.host.send(bench.online(limited, 1, { type: TYPE }));
@@ -145,11 +164,11 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
   test("one that says 'stopped' of a server that runs does not stop it, neither when asked to", async () => {
     await start("says-stopped");
     const processId = server("says-stopped");
-    await until("a first check", () => read("says-stopped", "calls").includes("monitor"));
-    await until("it was seen", () => read("says-stopped", "calls").split("monitor").length > 2);
+    await until("a first check", () => checks("says-stopped") > 0);
+    await until("it was seen", () => checks("says-stopped") >= 2);
     writeFileSync(join(place("says-stopped"), "lie"), "");
     await until("the doubt", () => /no pid file .*left alone/.test(bench.output("says-stopped")));
-    await until("more checks", () => read("says-stopped", "calls").split("monitor").length > 6);
+    await until("more checks", () => checks("says-stopped") >= 6);
     assert.ok(runs(processId));
     assert.equal((await node.reaches("says-stopped", "online")).state, "online");
     await stop("says-stopped");
@@ -159,7 +178,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
   test("a check that hangs once is no reason to stop it; one that hangs on is", async () => {
     await start("hangs");
     const processId = server("hangs");
-    await until("it was seen twice", () => read("hangs", "calls").split("monitor").length > 3);
+    await until("it was seen twice", () => checks("hangs") >= 3);
     writeFileSync(join(place("hangs"), "lie"), "");
     await until("the doubt", () => /did not answer in time.*left alone/.test(bench.output("hangs")));
     rmSync(join(place("hangs"), "lie"));
@@ -173,7 +192,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
 
   test("one that is always well is not believed when its server has died", async () => {
     await start("always-well");
-    await until("it was seen twice", () => read("always-well", "calls").split("monitor").length > 3);
+    await until("it was seen twice", () => checks("always-well") >= 3);
     process.kill(server("always-well"), "SIGKILL");
     const { reason } = await node.reaches("always-well", "failed");
     assert.equal(reason, "its processes are gone, although the agent says that it runs");
@@ -184,7 +203,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
 
   test("one that writes without end fills neither the disk nor the memory", async () => {
     await start("writes");
-    await until("three checks", () => read("writes", "calls").split("monitor").length > 3);
+    await until("three checks", () => checks("writes") >= 3);
     await stop("writes");
     assert.ok(bench.output("writes").length < 20 * 1024 * 1024);
     await untilGone(server("writes"));

@@ -89,12 +89,13 @@ const EVENTS_ELSEWHERE: readonly string[] = [
 ];
 
 /**
- * Reasons that need nodes that are evicted, last for less than a step, or are no decision: what a node without a view
- * answers.
+ * Reasons that need systemd or nodes that are evicted, last for less than a step, or are no decision: what a node
+ * without a view answers.
  */
 const ELSEWHERE: readonly string[] = [
   "reason of a group: inventories",
   "reason of a group: no majority",
+  "reason of a group: unmanaged copy",
   "reason of a node: evicted",
   "reason of a node: initial",
   "reason of a node: no majority",

@@ -58,6 +58,7 @@ function discovery(node: string, pairs: readonly (readonly [string, string])[]):
 /** Most stories do not care what a resource is: a program, or an address when its type says so. */
 function withDefaults(command: CommandOf<"resource.create">): Command {
   if (!builtInResourceTypes.some(({ name }) => name === command.type)) return command;
+  if (command.type === "Generic Service") return command;
   const needed: PropertyBag = command.type === "IP Address" ? { Address: "127.0.0.100" } : { CommandLine: "program" };
   return { ...command, privateProperties: { ...needed, ...command.privateProperties } };
 }

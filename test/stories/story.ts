@@ -80,6 +80,9 @@ class Story {
   /** Whether a gateway answers an interface; it tells of that while it hears no node, or always. */
   readonly #gateways = new Map<string, { readonly isAnswering: boolean; readonly isAlways: boolean }>();
   #connectivityManual = false;
+  /** Units that run without the cluster, whether or not their node has reported them. */
+  #unmanaged: { readonly node: number; readonly resource: string; readonly name: string }[] = [];
+  #checksManual = false;
   #epoch = 0;
   #index = -1;
   #now = 0;
@@ -218,6 +221,11 @@ class Story {
     connected: (first) => this.#connectivity(this.#node(first)),
     networks: () => this.#sayNetworks(),
     plant: (first, rest) => this.#plant(first, rest[0] ?? "", rest[1]),
+    unmanaged: (first, [name = "", what = ""]) => this.#unmanagedCopy(this.#node(first), name, what),
+    checks: (first) => {
+      this.#checksManual = first === "manual";
+    },
+    checked: (first) => this.#reportCopies(this.#node(first)),
     vanish: (first, rest) => {
       this.#node(first).runs.delete(this.#id(rest[0] ?? ""));
     },
@@ -382,13 +390,38 @@ class Story {
     return name;
   }
 
-  #fails(name: string, reason: string, more: Pick<ReportInput, "exceeded"> = {}): void {
+  #fails(name: string, reason: string, more: Pick<ReportInput, "exceeded" | "copy"> = {}): void {
     const id = this.#id(name);
     for (const node of this.#nodes) {
       const item = node.runs.get(id);
       if (item === undefined) continue;
       node.runs.delete(id);
       this.#send(node, item, "failed", null, reason === "" ? "it ended" : reason, more);
+    }
+  }
+
+  #unmanagedCopy(node: PlayedNode, name: string, what: string): void {
+    const resource = this.#id(name);
+    if (what === "process") return this.#fails(name, "address in use", { copy: { processId: 7, startTicks: 1 } });
+    this.#unmanaged = this.#unmanaged.filter((one) => one.node !== node.id || one.resource !== resource);
+    if (what !== "gone") this.#unmanaged.push({ node: node.id, resource, name: `${name}.service` });
+    if (what !== "unnoticed") this.#reportCopies(node, what === "gone" ? [7] : []);
+  }
+
+  #reportCopies(node: PlayedNode, exited: readonly number[] = []): void {
+    const units = this.#unmanaged.filter((one) => one.node === node.id);
+    this.#say(
+      "report",
+      `${node.name}: without the cluster runs ${units.map(({ name }) => name).join(", ") || "nothing"}`,
+    );
+    const checked = core.newestCopyCheck(this.#cluster);
+    this.#step({ kind: "copies", from: this.#memberOf(node), checked, units, exited });
+  }
+
+  #answerChecks(): void {
+    for (const node of this.#checksManual || this.#state === null ? [] : this.#nodes) {
+      const answered = this.#cluster.tables.unmanagedCopies.get(String(node.id))?.checked ?? 0;
+      if (node.up && core.newestCopyCheck(this.#cluster) > answered) this.#reportCopies(node);
     }
   }
 
@@ -459,7 +492,7 @@ class Story {
     state: ReportedState,
     effect: string | null,
     reason: string,
-    more: Pick<ReportInput, "waits" | "exceeded"> = {},
+    more: Pick<ReportInput, "waits" | "exceeded" | "copy"> = {},
   ): void {
     const name = this.#names.get(item.resource) ?? item.resource;
     const details = [reason, more.waits ?? "", more.exceeded ?? ""].filter((text) => text !== "").join(", ");
@@ -540,6 +573,7 @@ class Story {
   /** Answers what is to be answered. */
   #settle(): void {
     for (;;) {
+      this.#answerChecks();
       const next = this.#answers.reduce<Answer | null>(
         (best, answer) => (best === null || answer.at < best.at ? answer : best),
         null,

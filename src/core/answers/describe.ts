@@ -36,6 +36,7 @@ import type { GroupRow, NodeRow } from "../state/records.ts";
 import { findGroup, findNode, findResource, findType, resourceTypes } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { copyWaitOf } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
@@ -123,6 +124,7 @@ export function describeGroup(state: ClusterState, name: string): GroupView {
 function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
   const row = groupRow(state, group.id);
   const { failoversMs, threshold, hours } = countedFailovers(state, group, row.failoversMs, nowOf(state));
+  const reason = waitsForInventories(state, group, row) ?? waitsForCopy(state, group, row) ?? row.reason;
   const view: GroupView = {
     id: group.id,
     name: group.name,
@@ -144,7 +146,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
       .sort(compareText),
     instances: [],
     generation: row.generation,
-    reason: withHold(state, group, viewOfReason(state, waitsForInventories(state, group, row) ?? row.reason)),
+    reason: withHold(state, group, viewOfReason(state, reason)),
     failovers: { count: failoversMs.length, threshold, periodHours: hours },
     properties: {
       ...effectiveProperties(groupProperties, group.properties),
@@ -178,6 +180,11 @@ function waitsForInventories(state: ClusterState, group: GroupRecord, row: Group
     rule: "inventories",
     sinceMs: row.reason.sinceMs,
   };
+}
+
+function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
+  const wait = copyWaitOf(state, group);
+  return wait === null ? null : { ...wait, rule: "unmanaged copy", sinceMs: row.reason.sinceMs };
 }
 
 /** Without a view nobody knows what runs (Windows: group types and status bits, first test). */

@@ -22,7 +22,8 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const nodes = explainNodes(state, group);
   const where = view.ownerNode === null ? "" : ` on ${view.ownerNode}`;
   const waits = resourcesOf(state, group.id).find(({ row }) => row.waitsFor === "copy" || row.waitsFor === "program");
-  const why = (view.known === null ? waits?.row.reason.text : undefined) ?? view.reason.text;
+  const isOwnReason = view.known !== null || view.reason.rule === "unmanaged copy";
+  const why = (isOwnReason ? undefined : waits?.row.reason.text) ?? view.reason.text;
   const isAllThere = view.reason.rule === "online" && resources.every((resource) => resource.state === "Online");
   const cutOff = view.known === null ? whyOnFailedAdapter(contextOf(state), group) : null;
   const facts = isAllThere ? "" : view.reason.text;

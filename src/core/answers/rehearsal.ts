@@ -13,6 +13,7 @@ import { compareText, sortedText } from "../state/order.ts";
 import { findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { copiesOnNode, newestCopyCheck, uncheckedNodes } from "../state/unmanaged-copies.ts";
 import { step } from "../step.ts";
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
@@ -103,7 +104,7 @@ export class Rehearsal {
       const effect = this.#pending.shift();
       if (effect !== undefined) {
         this.#answer(effect);
-      } else {
+      } else if (!this.#answerCopyCheck()) {
         this.#leaveOutRegularWork();
         const deadline = this.#state.nextDeadline();
         if (deadline === null) return;
@@ -312,6 +313,22 @@ export class Rehearsal {
       processId: null,
     };
     this.#step(answer);
+  }
+
+  /** One node answers a check for unmanaged copies with what it has reported last. @returns false if none is asked */
+  #answerCopyCheck(): boolean {
+    const state = this.#state;
+    const { copyChecks } = state.tables;
+    const [node] = copyChecks.keys().flatMap((id) => uncheckedNodes(state, id, copyChecks.get(id)!.asked));
+    if (node === undefined) return false;
+    this.#step({
+      kind: "copies",
+      from: { node, incarnation: nodeRow(state, node).incarnation ?? 0 },
+      checked: newestCopyCheck(state),
+      units: copiesOnNode(state, node).filter(({ process }) => process === undefined),
+      exited: [],
+    });
+    return true;
   }
 
   #pass(ms: number): void {

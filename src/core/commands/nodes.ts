@@ -3,6 +3,7 @@ import { NODES_MAX } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
 import { ResumeFailback } from "../../model/states.ts";
+import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { machinesOf } from "../networks/links.ts";
 import { checkAddresses } from "../networks/node-addresses.ts";
 import { bringBackDrained, drain, retryDrains } from "../nodes/drain.ts";
@@ -201,6 +202,7 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
   if (cluster !== undefined) state.tables.cluster.put(ONLY, { ...cluster, evictedAtWallMs: stamp.wallTimeMs });
   return (context) => {
     forgetQuarantine(context, node.id);
+    forgetCopies(context, node.id);
     const cause = context.event("NodeEvicted", { text: `The node ${node.name} was evicted from the cluster.` });
     networksFollow(context);
     const row = context.node(node.id);

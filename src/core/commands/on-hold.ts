@@ -6,6 +6,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { expectHoldEnd } from "../inputs/on-hold.ts";
+import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { failBackWhenOnline } from "../roles/failback.ts";
 import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsUnderWay, startAgain } from "../roles/on-hold.ts";
@@ -120,9 +121,10 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
   if (hold !== undefined && isAsked) state.tables.cluster.put(ONLY, { ...cluster, hold: without(hold, [node.id]) });
   return (context) => {
     if (context.node(node.id).state !== "Down") return `${node.name} is up: nothing was changed.`;
-    if (!isAsked) return `Nothing waits for ${node.name}.`;
+    const hadCopies = forgetCopies(context, node.id);
+    if (!isAsked && !hadCopies) return `Nothing waits for ${node.name}.`;
     const cause = sayChanged(context, null, `An administrator states that ${node.name} is off.`);
-    giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
+    if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;
   };
 }

@@ -14,6 +14,7 @@ import { isRunning } from "../state/group-state.ts";
 import type { ResourceRow } from "../state/records.ts";
 import { raise, startTakesTime, wasKilled } from "./limits.ts";
 import { seenRunning } from "./released.ts";
+import { noteProcessCopy } from "./unmanaged-copies.ts";
 
 /**
  * What a monitor says of a resource. Reports are levels: the same one may come again and changes
@@ -119,6 +120,7 @@ function reportedFailed(context: StepContext, input: ReportInput, resource: Reso
     );
     context.setResource(row.id, { lastEffect: effect });
   }
+  if (input.copy !== undefined) noteProcessCopy(context, input.from.node, row.id, input.copy);
   const next = input.exceeded === undefined ? null : raise(context.state, resource, input.exceeded);
   failResource(context, row.id, input.reason === "" ? "no reason was given" : trimEnd(input.reason), next);
 }

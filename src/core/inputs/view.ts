@@ -21,6 +21,7 @@ import { forgetFindings } from "./findings.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
 import { noteQuorum } from "./quorum.ts";
 import { noteTakeoverWaits } from "./released.ts";
+import { touchRolesWithCopies } from "./unmanaged-copies.ts";
 
 /** The membership change is an input: in its own step every node computes the same new owners. */
 export function reactToView(context: StepContext, input: ViewInput): void {
@@ -78,6 +79,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     if (!context.state.tables.nodes.has(String(id))) context.state.tables.nodeRuntime.remove(String(id));
   }
   forgetFindings(context);
+  touchRolesWithCopies(context);
   lookAtNetworksAgain(context);
   touchWaitingGroups(context);
   openWhenAllReported(context);

@@ -13,6 +13,7 @@ import type { ResourceWithRow } from "../state/group-state.ts";
 import { primaryOf, roleOf, titleOf } from "../state/instances.ts";
 import { withProviders } from "../state/providers.ts";
 import type { GroupRow, ResourceRow } from "../state/records.ts";
+import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
@@ -25,6 +26,7 @@ import { placeGroup, sayWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
+import { endCopyCheck, isFreeOfCopies, waitForCopies } from "./unmanaged-copies.ts";
 
 /** Placing, starting where it is placed, and the end of a move may follow each other in one step. */
 const ROUNDS_MAX = 8;
@@ -43,6 +45,7 @@ export function advanceGroup(context: StepContext, id: string): void {
         throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not come to rest` });
     }
   }
+  endCopyCheck(context, id);
   settleUnderWay(context, group);
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
@@ -89,6 +92,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
 function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (row.owner === null || !wantsAnything(context.state, group.id) || whyNot(context, group, row.owner) === null)
     return false;
+  if (whyCopyKeeps(context.state, group) !== null) return false;
   // A restart in place goes on even on a paused node: its roles stay, and stay watched (Windows: pause and drain).
   return context.resourcesOf(group.id).every((resource) => {
     const { state, reason, isRestarting } = context.resource(resource.id);
@@ -254,6 +258,7 @@ function startWhatCan(
   resources: readonly ResourceRecord[],
   staying: ReadonlySet<ResourceId>,
 ): void {
+  let isFree: boolean | undefined;
   for (const resource of resources) {
     const resourceRow = context.resource(resource.id);
     if (resourceRow.state !== "Offline" || !resourceWantedOnline(group, resource)) continue;
@@ -264,7 +269,8 @@ function startWhatCan(
         : null;
     if (provider !== null) sayResourceWaits(context, resourceRow, provider, null);
     else if (copy !== null) sayResourceWaits(context, resourceRow, copy, "copy");
-    else startResource(context, group, row, resource);
+    else if ((isFree ??= isFreeOfCopies(context, group))) startResource(context, group, row, resource);
+    else waitForCopies(context, group, resource.id);
   }
 }
 

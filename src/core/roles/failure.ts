@@ -13,6 +13,7 @@ import { isOnHold } from "../state/on-hold.ts";
 import { STRANDED } from "../state/placement-indices.ts";
 import type { ResourceRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
+import { copiesOnNode, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { sparesTheRest } from "./additions.ts";
 import { companionsOf, move } from "./moving.ts";
@@ -50,6 +51,7 @@ export function failResource(context: StepContext, id: ResourceId, why: string, 
     !resourceWantedOnline(group, resource) ||
     context.resource(id).state === "OfflinePending";
   if (isStopping) endFailed(context, group, resource, why);
+  else if (hasProcessCopy(context, resource)) failedBesideCopy(context, group, resource, why);
   else answerFailure(context, noteFailure(context, group, resource, { why, next }));
 }
 
@@ -71,6 +73,30 @@ function endFailed(context: StepContext, group: GroupRecord, resource: ResourceR
     state: "Offline",
     reason: context.reason("ended", `It failed ${how}`),
   });
+}
+
+function hasProcessCopy(context: StepContext, { id, group }: ResourceRecord): boolean {
+  const { owner } = context.group(group);
+  const copies = owner === null ? [] : copiesOnNode(context.state, owner);
+  return copies.some(({ resource, process }) => resource === id && process !== undefined);
+}
+
+/** A copy on its node is no sign that it cannot run there: no failure is counted, and it waits for the copy to exit. */
+function failedBesideCopy(context: StepContext, group: GroupRecord, resource: ResourceRecord, why: string): void {
+  const { owner } = context.group(group.id);
+  const cause = context.event("ResourceFailed", {
+    node: owner,
+    group: group.name,
+    resource: resource.name,
+    text: `Resource '${resource.name}' failed${on(context, owner)}: ${why}.`,
+    next: `muster why ${quote(group.name)}`,
+  });
+  context.setResource(resource.id, {
+    ...FAILED,
+    state: "Offline",
+    reason: context.reason("restart", `It failed (${why}) and is started again when its other copy has exited.`),
+  });
+  context.setGroup(group.id, { cause });
 }
 
 function noteFailure(
@@ -152,7 +178,7 @@ function returnToSource(context: StepContext, { group, resource, event, why }: F
   const { returnTo } = context.group(group.id);
   if (returnTo === null) return false;
   context.setGroup(group.id, { returnTo: null });
-  if (whyNot(context, group, returnTo) !== null) return false;
+  if (whyNot(context, group, returnTo) !== null || whyCopyKeeps(context.state, group) !== null) return false;
   move(context, group, {
     to: returnTo,
     kind: "return",
@@ -195,7 +221,7 @@ function failOver(context: StepContext, failure: Failure, why: string): void {
     context.now,
   );
   const to = nextNode(context, group, row.owner);
-  const stays = whyCompanionStays(context, companionsOf(context, group), whyPinned);
+  const stays = whyStays(context, group);
   if (!isForbidden && (to === null || stays !== null))
     return strand(context, failure, {
       why,
@@ -218,6 +244,11 @@ function failOver(context: StepContext, failure: Failure, why: string): void {
   }
   context.setGroup(group.id, { failoversMs: [...failoversMs, context.now].slice(-FAILOVERS_KEPT) });
   move(context, group, { to, kind: "failover", why, cause: event, resource });
+}
+
+/** What keeps a failed role on its node, as a clause; null = nothing does. */
+function whyStays(context: StepContext, group: GroupRecord): string | null {
+  return whyCopyKeeps(context.state, group) ?? whyCompanionStays(context, companionsOf(context, group), whyPinned);
 }
 
 /**
@@ -250,7 +281,7 @@ export function leaveWhenPossible(context: StepContext, group: GroupRecord): boo
   const resource = context.resourcesOf(group.id).find((one) => context.resource(one.id).state === "Failed");
   const { failoversMs, threshold } = countedFailovers(context.state, group, earlier, context.now);
   if (resource === undefined || failoversMs.length >= threshold) return false;
-  if (whyCompanionStays(context, companionsOf(context, group), whyPinned) !== null) return false;
+  if (whyStays(context, group) !== null) return false;
   const to = nextNode(context, group, owner);
   if (to === null) return false;
   context.setGroup(group.id, { failoversMs: [...failoversMs, context.now].slice(-FAILOVERS_KEPT) });

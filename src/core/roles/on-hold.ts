@@ -52,7 +52,7 @@ export function settleUnderWay(context: StepContext, group: GroupRecord): void {
 }
 
 function isUnderWay(context: StepContext, id: string): boolean {
-  if (context.group(id).movingTo !== null) return true;
+  if (context.group(id).movingTo !== null || context.state.tables.copyChecks.has(id)) return true;
   return context.resourcesOf(id).some((resource) => {
     const row = context.resource(resource.id);
     return isPending(row) || row.isRestarting;

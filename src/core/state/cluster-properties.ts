@@ -31,3 +31,8 @@ export function nodeNumber(state: ClusterState, node: NodeId, name: NodeProperty
 export function steppedMembers(state: ClusterState): readonly Member[] {
   return state.tables.view.get(ONLY)?.members ?? [];
 }
+
+/** The number of the view that the state has reached; 0 = none. */
+export function steppedEpoch(state: ClusterState): number {
+  return state.tables.view.get(ONLY)?.epoch ?? 0;
+}

@@ -5,6 +5,7 @@ import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId
 import type { ConnectivityInput, Effect, MoveFlags } from "../../model/inputs.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 
 /** The rows of the core that are nobody else's business. */
 
@@ -289,6 +290,19 @@ export interface ConnectivityRow {
 /** What a node finds wrong with itself, and since when; a node that finds nothing has no row. */
 export interface FindingsRow {
   readonly findings: readonly (NodeFinding & { readonly sinceMs: number })[];
+}
+
+/** Services of roles that run on a node without the cluster, at most one for each resource. */
+export interface UnmanagedCopiesRow {
+  readonly copies: readonly UnmanagedCopy[];
+  /** The newest check that the node has answered. */
+  readonly checked: Generation;
+}
+
+/** A role starts when the other nodes have looked for copies of its services. */
+export interface CopyCheckRow {
+  /** The entry that requested it. */
+  readonly asked: Generation;
 }
 
 export interface InterfaceRow {

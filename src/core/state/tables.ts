@@ -24,6 +24,7 @@ import type {
   AuditRow,
   AwayRow,
   ConnectivityRow,
+  CopyCheckRow,
   DeparturesRow,
   EventRingRow,
   FailbackRow,
@@ -47,6 +48,7 @@ import type {
   RequestRow,
   ResourceRow,
   TakeoverWaitRow,
+  UnmanagedCopiesRow,
   UnrecordedRow,
   ViewRow,
 } from "./records.ts";
@@ -106,6 +108,10 @@ export interface Rows {
   readonly away: AwayRow;
   readonly holdEnd: HoldEndRow;
   readonly findings: FindingsRow;
+  /** By node. */
+  readonly unmanagedCopies: UnmanagedCopiesRow;
+  /** By group. */
+  readonly copyChecks: CopyCheckRow;
   /** Changes by their number, see core/commands/audit.ts. */
   readonly audit: AuditRow;
   readonly auditRange: AuditRangeRow;
@@ -165,6 +171,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   away: "volatile",
   holdEnd: "volatile",
   findings: "volatile",
+  unmanagedCopies: "volatile",
+  copyChecks: "volatile",
   audit: "durable",
   auditRange: "durable",
   auditCounted: "durable",

@@ -67,11 +67,11 @@ export const nodeCommands = {
     },
     settles: "broughtBack",
   }),
-  /** What it had at the begin of a hold may be started elsewhere. */
+  /** What it ran on hold, or without the cluster, may be started elsewhere. */
   "node.declareOff": command({
     names: [{ name: "node declare-off", said: "Node {node} counts as off. What it ran is started elsewhere." }],
     api: "POST /nodes/:node/declare-off",
-    words: "State that a machine that nobody hears is off, after a hold: its roles are started elsewhere",
+    words: "State that an unreachable machine is off: roles that wait for it are started elsewhere",
     fields: { node },
   }),
   "node.clearQuarantine": command({

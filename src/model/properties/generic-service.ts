@@ -35,8 +35,8 @@ export const genericServiceProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     description:
-      "1 = a copy that the cluster did not start is stopped, wherever it runs. 0 = it is reported, and the role does " +
-      "not start beside it.",
+      "1 = a copy that the cluster did not start is stopped, wherever it runs, unless the role is on hold. 0 = it is " +
+      "reported, and the role does not start on another node while it runs.",
   },
   {
     name: ADDS_ROLE_SETTINGS,

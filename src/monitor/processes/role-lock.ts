@@ -27,6 +27,8 @@ export interface RoleLock {
   readonly descriptor: number;
   /** What had to be ended to get it. */
   readonly ended: readonly number[];
+  /** It was last taken for the same generation. */
+  readonly isRestart: boolean;
   /** Closes this process's copy: the lock is then free as soon as no process of the role has it. */
   release(): void;
 }
@@ -64,6 +66,7 @@ export async function takeRoleLock(
   closeSync(descriptor);
   const own = openSync(path, "r+");
   try {
+    const isRestart = readRecord(own)?.generation === record.generation;
     const ended = await acquire(own, realpathSync(path), record, monotonicMs() + limitMs, hasPrograms);
     let open = true;
     return {
@@ -71,6 +74,7 @@ export async function takeRoleLock(
         return open ? own : -1;
       },
       ended,
+      isRestart,
       release() {
         if (open) closeSync(own);
         open = false;

@@ -67,6 +67,11 @@ export function findRoleProcesses(clusterId: string, resource: string): FoundPro
   return findIn(look(), clusterId, resource);
 }
 
+/** Whether the process has the token of any role, of any cluster. */
+export function hasRoleToken(processId: number): boolean {
+  return readVariable(processId, ROLE_TOKEN_VARIABLE) !== null;
+}
+
 function findIn({ processes, signs, lineage }: Look, clusterId: string, resource: string): FoundProcess[] {
   const own = resourceMark(clusterId, resource);
   const found = new Map<number, FoundProcess>();

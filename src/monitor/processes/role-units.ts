@@ -16,11 +16,14 @@ export interface RoleUnit {
   /** The scope that the unit is bound to. */
   readonly lifeline: string;
   readonly token: RoleToken;
+  /** It is not named by a resource, and is claimed only because it stops with a unit that is. */
+  readonly isPart?: boolean;
 }
 
 const DIRECTORY = "/run/systemd/system";
 /** What the names of these files begin with. The last file counts: names like override.conf come before it. */
 const DROP_IN = "zz-muster-";
+const PART_NOTE = "# It stops with the unit that the role names.";
 const CALL_LIMIT_MS = 5_000;
 
 /** True when this machine was started by systemd. */
@@ -34,7 +37,7 @@ export function hasSystemd(): boolean {
  *
  * @param settings more lines of its `[Service]`
  */
-export function claimUnit({ unit, lifeline, token }: RoleUnit, settings: readonly string[] = []): void {
+export function claimUnit({ unit, lifeline, token, isPart }: RoleUnit, settings: readonly string[] = []): void {
   const path = dropInOf({ unit, lifeline });
   const name = `${ROLE_TOKEN_VARIABLE}=${formatRoleToken(token)}`;
   const ofService = [
@@ -48,6 +51,7 @@ export function claimUnit({ unit, lifeline, token }: RoleUnit, settings: readonl
   const lines = [
     "# Muster runs this unit as part of a role, and removes this file when the role leaves this node.",
     `# ${name}`,
+    ...(isPart === true ? [PART_NOTE] : []),
     "[Unit]",
     `BindsTo=${lifeline}`,
     `After=${lifeline}`,
@@ -89,7 +93,7 @@ function readClaim(unit: string, file: string): RoleUnit | null {
   }
   const token = parseRoleToken(new RegExp(`^# ${ROLE_TOKEN_VARIABLE}=(.*)$`, "m").exec(text)?.[1] ?? "");
   const lifeline = /^BindsTo=(.*)$/m.exec(text)?.[1];
-  return token === null || lifeline === undefined ? null : { unit, lifeline, token };
+  return token === null || lifeline === undefined ? null : { unit, lifeline, token, isPart: text.includes(PART_NOTE) };
 }
 
 function namesIn(directory: string): string[] {
@@ -139,7 +143,8 @@ async function forget(units: readonly RoleUnit[]): Promise<void> {
   if (bound.some((text, place) => text.includes(units[place]!.lifeline))) await systemctl("daemon-reload");
 }
 
-function releaseUnit(unit: RoleUnit): void {
+/** Removes the drop-in and its files. systemd notices that when it reads the unit again. */
+export function releaseUnit(unit: RoleUnit): void {
   const path = dropInOf(unit);
   rmSync(path, { force: true });
   rmSync(filesOf(unit), { recursive: true, force: true });

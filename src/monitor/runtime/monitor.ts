@@ -173,7 +173,7 @@ export class Monitor {
       guard,
       addresses,
       notes: calls.of(order.resource),
-      refusal: () => this.#refusal(order.startBeforeMs),
+      refusal: (hasBegun) => this.#refusal(hasBegun ? Number.POSITIVE_INFINITY : order.startBeforeMs),
       onDeadlock: (entry, limitMs) => {
         const call = { resource: order.resource.id, what: `${entry} of '${order.resource.name}'` };
         calls.blame(call);

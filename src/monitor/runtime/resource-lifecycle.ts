@@ -2,6 +2,7 @@ import type { Generation } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { InstanceInfo } from "../contract.ts";
 import { LimitExceededError, pendingLimit, reasonOf } from "../limits.ts";
@@ -44,8 +45,11 @@ export interface IncarnationOptions {
   readonly guard: Guard;
   readonly addresses: OwnedAddresses;
   readonly notes: CallNotes;
-  /** Why it may not start, or no longer; null = it may. Asked last thing before the type is called. */
-  readonly refusal: () => string | null;
+  /**
+   * Why it may not start, or no longer; null = it may. Asked last thing before the type is called, and before each
+   * program. The age of the order limits only the first of these programs; after that, the node's permit decides.
+   */
+  readonly refusal: (hasBegun: boolean) => string | null;
   /** Noticed after `start` has returned: an event, or a poll. At most once. */
   readonly onFailure: (reason: string) => void;
   /** The type says something new beside the state. */
@@ -91,6 +95,8 @@ export class ResourceLifecycle {
   #opened = false;
   /** Its type has begun to bring it online. */
   #begun = false;
+  /** Its type was allowed to start something. */
+  #hasStarted = false;
   #clearing = false;
   #serving = false;
   #failureTold = false;
@@ -99,6 +105,8 @@ export class ResourceLifecycle {
   readonly #progress: StartProgress;
   /** The limit that ended it; null = none did. */
   exceeded: ExceededLimit | null = null;
+  /** The copy of its program that made it fail; null = none did. */
+  copy: ProcessCopy | null = null;
 
   constructor(options: IncarnationOptions) {
     this.#options = options;
@@ -320,7 +328,9 @@ export class ResourceLifecycle {
       values: () => this.#values,
       providers: () => this.#providers,
       spawn: (command, words, options) => this.#spawn(command, words, options),
-      mayStart: () => this.#refuseIfLate(),
+      mayStart: () => this.#allowStart(),
+      isRestart: () => this.#lock?.isRestart === true,
+      reportCopy: (copy) => void (this.copy = copy),
       lastOutputLine: (prefix) => output.lastLine(prefix),
       progress: (how) => this.#progress.goesOn(how),
       stillWaiting: (reason) => this.#progress.waits(reason),
@@ -334,7 +344,7 @@ export class ResourceLifecycle {
     // An end with grace may need a program, and so may what is left after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");
-    if (!this.#serving && !this.#clearing) this.#refuseIfLate();
+    if (!this.#serving && !this.#clearing) this.#allowStart();
     return this.#programs.spawn(command, words, options, {
       output: this.#output,
       resourceName: this.#resource.name,
@@ -369,9 +379,14 @@ export class ResourceLifecycle {
     return this.#calls.run(entry, limitMs, () => type[entry]?.(context, this.#typeState) ?? true);
   }
 
+  #allowStart(): void {
+    this.#refuseIfLate();
+    this.#hasStarted = true;
+  }
+
   #refuseIfLate(): void {
     this.#throwIfEnding();
-    const refusal = this.#options.refusal();
+    const refusal = this.#options.refusal(this.#hasStarted);
     if (refusal !== null) throw new Error(refusal);
   }
 
@@ -414,7 +429,9 @@ interface ContextHost {
   readonly providers: () => readonly ProviderRecord[];
   readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
   readonly mayStart: () => void;
-  readonly lastOutputLine: (prefix?: string) => string | null;
+  readonly isRestart: () => boolean;
+  readonly reportCopy: (copy: ProcessCopy) => void;
+  readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
   readonly progress: (how?: string) => void;
   readonly stillWaiting: (reason: string) => void;
   readonly fail: (reason: string, exceeded?: ExceededLimit) => void;
@@ -445,6 +462,9 @@ function resourceContext(
     nodeName: monitor.nodeName,
     generation,
     isHandover,
+    get isRestart() {
+      return life.isRestart();
+    },
     workingDirectory: monitor.workingDirectory,
     signal,
     log: (text) => output.log(text),
@@ -454,6 +474,7 @@ function resourceContext(
     progress: life.progress,
     stillWaiting: life.stillWaiting,
     signalFailure: life.fail,
+    reportCopy: ({ processId, startTicks }) => life.reportCopy({ processId, startTicks }),
     setStatus: (status) => onStatus(checkStatus(status), null),
     ownAddress: life.own,
     disownAddress: life.disown,

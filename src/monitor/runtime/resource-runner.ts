@@ -2,6 +2,7 @@ import type { EffectId, Generation, ResourceId } from "../../model/identifiers.t
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
 import type { IncarnationOptions } from "./resource-lifecycle.ts";
@@ -31,6 +32,7 @@ interface Outcome {
 interface End {
   readonly permitEnded?: boolean;
   readonly exceeded?: ExceededLimit | null;
+  readonly copy?: ProcessCopy | null;
 }
 
 /** The level of one resource, and the orders that change it. Lives never overlap. */
@@ -43,6 +45,7 @@ export class ResourceRunner {
   #newestOrder: EffectId | null = null;
   #permitEnded = false;
   #exceeded: ExceededLimit | null = null;
+  #copy: ProcessCopy | null = null;
   /** What the type of the present life said beside the state, and why. */
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
@@ -86,6 +89,7 @@ export class ResourceRunner {
       ...(this.#permitEnded ? { permitEnded: true } : {}),
       ...(this.#startNews.told === null ? {} : { waits: this.#startNews.told }),
       ...(this.#exceeded === null ? {} : { exceeded: this.#exceeded }),
+      ...(this.#copy === null ? {} : { copy: this.#copy }),
     });
   }
 
@@ -197,7 +201,7 @@ export class ResourceRunner {
       this.#life = null;
       const { state, reason, effect, permitEnded = false } = this.#outcome ?? outcome;
       this.#outcome = null;
-      this.#set(state, reason, effect, { permitEnded, exceeded: life.exceeded });
+      this.#set(state, reason, effect, { permitEnded, exceeded: life.exceeded, copy: life.copy });
     });
   }
 
@@ -233,6 +237,7 @@ export class ResourceRunner {
     this.#state = state;
     this.#permitEnded = end.permitEnded ?? false;
     this.#exceeded = end.exceeded ?? null;
+    this.#copy = end.copy ?? null;
     this.#startNews.reset();
     this.#reason = reason;
     this.#effect = effect;

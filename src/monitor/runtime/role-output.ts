@@ -81,7 +81,7 @@ export class RoleOutput {
   }
 
   /** The last non-empty line that the processes wrote and that begins so, at most 200 characters; null = none. */
-  lastLine(prefix = ""): string | null {
+  lastLine(prefix: string | RegExp = ""): string | null {
     this.#readAll();
     return lastLineOf(this.#tail.toString("utf8"), prefix);
   }
@@ -131,10 +131,9 @@ function ours(text: string): string {
 }
 
 /** The last line that says something and is not ours, at most 200 characters; null = there is none. */
-export function lastLineOf(text: string, prefix = ""): string | null {
-  const last = text
-    .split("\n")
-    .findLast((line) => line.trim() !== "" && line.startsWith(prefix) && !line.startsWith(OUR_LINE));
+export function lastLineOf(text: string, prefix: string | RegExp = ""): string | null {
+  const fits = (line: string): boolean => (typeof prefix === "string" ? line.startsWith(prefix) : prefix.test(line));
+  const last = text.split("\n").findLast((line) => line.trim() !== "" && fits(line) && !line.startsWith(OUR_LINE));
   return last === undefined ? null : printable(last.trim()).slice(0, 200);
 }
 

@@ -15,7 +15,7 @@ import { isRefusal, isSilent, judgeCheck, judgeEnd, judgeStart, judgeStop, say, 
 import type { Answer } from "./judgement.ts";
 import { MainProcesses } from "./mains.ts";
 import { refusePromoted } from "./promoted.ts";
-import { addressOf, heldIn, tracesOf } from "./traces.ts";
+import { addressOf, hasNoProcesses, heldIn, tracesOf } from "./traces.ts";
 import type { Held } from "./traces.ts";
 
 /**
@@ -53,6 +53,8 @@ const ASIDE = { main: false, environment: { PATH } };
 
 /** Longest wait for an answer to "do you have what you need?": a node has a second to say whether it can run it. */
 const QUESTION_LIMIT_MS = 1_200;
+/** A probe that takes longer has found nothing. */
+const PROBE_LIMIT_MS = 5_000;
 /** Agents write a line for each attempt; more than the last ones is in nobody's interest. */
 const LINES_LOGGED = 10;
 
@@ -97,6 +99,7 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
       if (extra.length > 0)
         context.log(`passed on without a check, because the agent does not describe them: ${extra}`);
       context.noteRemainder(remedyOf(context, name, service));
+      await stopUnmanagedCopy(context, name, service);
       const limitMs = numberPropertyOf(resourceProperties, context.resource.properties, "PendingTimeout");
       const answer = await tell(context, name, service, { action: "start", limitMs, isLimited: true });
       service.wasRefused = isRefusal(answer);
@@ -112,6 +115,20 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
 
     clear: (context, service) => clear(context, name, service),
   });
+}
+
+/**
+ * The start of an agent succeeds if its service runs already, but those processes lack the role's token, so an expired
+ * lease would not kill them. They are stopped in order first. If that fails, the start adopts them as they are.
+ */
+async function stopUnmanagedCopy(context: ResourceContext, name: AgentName, service: Service): Promise<void> {
+  // Clients of a role that comes from another node do not wait for a probe. An address or a mount has no processes.
+  if ((context.isHandover && !context.isRestart) || hasNoProcesses(name)) return;
+  const probe = await tell(context, name, service, { action: "monitor", limitMs: PROBE_LIMIT_MS, isProbe: true });
+  if (probe?.code !== 0) return;
+  context.log("the agent reports that it runs already, and the cluster did not start it. It is restarted");
+  const problem = judgeStop(await tellToStop(context, name, service));
+  if (problem !== null) context.log(`it could not be stopped, and is adopted as it runs: ${problem}`);
 }
 
 async function check(context: ResourceContext, name: AgentName, service: Service): Promise<Health> {
@@ -133,15 +150,20 @@ async function check(context: ResourceContext, name: AgentName, service: Service
   return true;
 }
 
-async function stop(context: ResourceContext, name: AgentName, service: Service): Promise<void> {
+async function tellToStop(context: ResourceContext, name: AgentName, service: Service): Promise<Answer | null> {
   const limitMs = Number(context.values[AgentProperty.StopTimeout]);
   // The time is bounded by StopTimeout, which may be longer than PendingTimeout.
   const progress = setInterval(() => context.progress(), 1_000);
   try {
-    service.stopped = await tell(context, name, service, { action: "stop", limitMs });
+    return await tell(context, name, service, { action: "stop", limitMs });
   } finally {
     clearInterval(progress);
   }
+}
+
+async function stop(context: ResourceContext, name: AgentName, service: Service): Promise<void> {
+  const limitMs = Number(context.values[AgentProperty.StopTimeout]);
+  service.stopped = await tellToStop(context, name, service);
   if (service.stopped === null) throw new LimitExceededError("it did not end", "StopTimeout", limitMs);
   if (judgeStop(service.stopped) !== null) throw new Error(say(service.stopped));
   const left = await service.mains.settled();
@@ -243,7 +265,7 @@ async function tell(
   if (!isCheck) return { ...exit, reason: reasonIn(context.lastOutputLine("ocf-exit-reason:") ?? "") };
   const output = await child.output();
   const lines = output.split("\n").filter((line) => line.trim() !== "");
-  if (exit.code !== 0) for (const line of lines.slice(-LINES_LOGGED)) context.log(`${action}: ${line}`);
+  if (exit.code !== 0 && isRepeated) for (const line of lines.slice(-LINES_LOGGED)) context.log(`${action}: ${line}`);
   return { ...exit, reason: reasonIn(output) };
 }
 

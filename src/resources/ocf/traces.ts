@@ -11,6 +11,11 @@ const ADDRESSES: Readonly<Record<string, string>> = { IPaddr: "ip", IPaddr2: "ip
 /** Parameters with a directory on which the agent mounts something. */
 const MOUNTS: Readonly<Record<string, string>> = { Filesystem: "directory" };
 
+/** Whether the agent is known to set up only an address or a mount. */
+export function hasNoProcesses({ agent }: AgentName): boolean {
+  return agent in ADDRESSES || agent in MOUNTS;
+}
+
 /** The address that an agent sets up, without its length; null = it sets up none. */
 export function addressOf({ agent }: AgentName, values: PropertyBag): string | null {
   const value = String(values[ADDRESSES[agent] ?? ""] ?? "");

@@ -1,8 +1,8 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { invalid } from "../../model/errors.ts";
-import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
 import { findRoleProcesses } from "../../monitor/processes/role-processes.ts";
-import { claimOf, claimUnit } from "../../monitor/processes/role-units.ts";
+import { claimOf, claimUnit, releaseUnit } from "../../monitor/processes/role-units.ts";
 import type { RoleUnit } from "../../monitor/processes/role-units.ts";
 import type { RoleToken } from "../../monitor/processes/token.ts";
 import { formatRoleToken, roleMark } from "../../monitor/processes/token.ts";
@@ -16,14 +16,18 @@ import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks }
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
 import { roleSettings, validateRoleSettings } from "./role-settings.ts";
+import type { UnitFamily } from "./unit-family.ts";
+import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
 import { environmentLines, startLines } from "./unit-settings.ts";
 import type { UnitView } from "./unit-view.ts";
-import { judgeUnit, unitNameOf, unitNameProblem, whyNoPart } from "./unit-view.ts";
+import { isDown, judgeUnit, unitNameOf, unitNameProblem, wasStopped } from "./unit-view.ts";
 import { whyNotHere } from "./why-not-here.ts";
 
 const LOOK_MS = 100;
 /** Somebody restarts it: an upgrade of its package, for example. It has so long to be there again. */
 const RESTART_LIMIT_MS = 60_000;
+/** Scripts restart a service with `stop` and `start`. If it is back within this time, it is still the cluster's. */
+const STOP_GRACE_MS = 3_000;
 const WAITS_MS = 1_000;
 /** While systemd reads its units again, it answers nobody: no look may take that long. */
 const ANSWER_MS = 1_500;
@@ -32,6 +36,12 @@ interface Service {
   readonly health: HealthChecks;
   /** As systemd has it; "" until it is known. */
   unit: string;
+  /** The services that stop with it and were claimed with it (unit-family.ts). */
+  parts: readonly string[];
+  /** The parts that ran when it had started. Their failure is its failure. */
+  watchedParts: readonly string[];
+  /** Name of the lifeline's scope; "" until it is known. */
+  scope: string;
   /** Dies with this process, and the unit with it (role-units.ts). */
   lifeline: RoleProcess | null;
   manager: UnitManager | null;
@@ -41,6 +51,7 @@ interface Service {
   hasEnded: boolean;
   mainProcess: number;
   changingSinceMs: number | null;
+  stoppedSinceMs: number | null;
 }
 
 /**
@@ -66,6 +77,9 @@ export const genericService = defineResourceType<Service>({
   open: (context) => ({
     health: new HealthChecks(context, () => ({ environment: environmentOf(context.values) })),
     unit: "",
+    parts: [],
+    watchedParts: [],
+    scope: "",
     lifeline: null,
     manager: null,
     unwatch: () => undefined,
@@ -74,20 +88,24 @@ export const genericService = defineResourceType<Service>({
     hasEnded: false,
     mainProcess: 0,
     changingSinceMs: null,
+    stoppedSinceMs: null,
   }),
 
   async online(context, service) {
     const manager = await connectSystemd();
     const wanted = unitNameOf(text(context.values, SERVICE_NAME));
-    const before = await manager.view(wanted);
-    const problem = whyNoPart(wanted, before);
+    const family = await readFamily(manager, wanted);
+    const problem = whyNoFamily(wanted, family);
     if (problem !== null) throw new Error(problem);
-    await refuseOtherCopy(context, manager, before);
-    service.unit = before.name;
-    await claim(context, service, manager, before);
+    // A part that another resource runs is that resource's.
+    const parts = family.parts.filter(({ name }) => claimOf(name) === null);
+    await stopUnmanagedCopy(context, manager, family.main, parts);
+    service.unit = family.main.name;
+    service.parts = parts.map(({ name }) => name);
+    await claim(context, service, manager, family);
     await attach(context, service);
     const startedMs = monotonicMs();
-    await start(context, service, manager);
+    await start(context, service, manager, family);
     const { health } = service;
     const isOver = (): boolean => service.hasEnded;
     if (health.areWanted) await health.untilWell(startedMs, isOver);
@@ -107,44 +125,70 @@ export const genericService = defineResourceType<Service>({
 
   async offline(context, service) {
     service.isStopping = true;
-    const { unit } = service;
     const manager = await connectSystemd();
-    let view = await manager.view(unit);
-    // The end of the job is not the end of the service: another job may have taken its place.
-    while (!isDown(view) && !context.signal.aborted) {
-      const result = await manager.stop(unit);
-      view = await manager.view(unit);
-      if (!isDown(view)) await sleepMs(LOOK_MS, context.signal);
-      if (result !== "done" && result !== "lost") context.log(`systemd says '${result}' of stopping ${unit}`);
-    }
-    if (view.result === "timeout")
-      context.log(`${unit} did not end within the time that its unit allows (TimeoutStopSec=), and was killed`);
+    const units = unitsOf(service, service.parts);
+    await stopUnits(context, manager, units);
     tellStrays(context, service);
-    await manager.forget(unit).catch(() => undefined);
+    await forget(manager, service);
   },
 
   async terminate(_context, service) {
     service.isStopping = true;
     if (service.unit === "") return;
     const manager = await connectSystemd();
-    await manager.kill(service.unit).catch(() => undefined);
-    await manager.forget(service.unit).catch(() => undefined);
+    await Promise.allSettled(unitsOf(service, service.parts).map((unit) => manager.kill(unit)));
+    await forget(manager, service);
   },
 
   close: (_context, service) => service.unwatch(),
 });
 
-/** What runs already is not the cluster's: it has no lifeline, and could not be ended with the node's lease. */
-async function refuseOtherCopy(context: ResourceContext, manager: UnitManager, view: UnitView): Promise<void> {
-  const { name } = view;
-  const owner = claimOf(name)?.token;
-  if (owner !== undefined && (owner.resource !== context.resource.id || owner.clusterId !== context.clusterId))
-    throw new Error(`${name} is part of another role on this node. A service can only be in one role`);
-  if (isDown(view)) return;
-  if (context.values[STOPS_OTHER_COPIES] !== 1)
-    throw new Error(`${name} runs already, and the cluster did not start it. Stop it: systemctl disable --now ${name}`);
-  context.log(`${name} runs already, and the cluster did not start it. It is stopped (${STOPS_OTHER_COPIES}=1)`);
-  await manager.stop(name);
+/** The main unit, and those of the parts that no other resource has claimed since. */
+function unitsOf({ unit, scope }: Service, parts: readonly string[]): string[] {
+  return [unit, ...parts.filter((part) => claimOf(part)?.lifeline === scope)];
+}
+
+async function forget(manager: UnitManager, { unit, parts }: Service): Promise<void> {
+  await Promise.allSettled([unit, ...parts].map((one) => manager.forget(one)));
+}
+
+/** Returns when all are down, or the resource is terminated. systemd stops them in the order of their dependencies. */
+async function stopUnits(context: ResourceContext, manager: UnitManager, units: readonly string[]): Promise<void> {
+  const viewAll = (): Promise<UnitView[]> => Promise.all(units.map((unit) => manager.view(unit)));
+  let views = await viewAll();
+  // The end of the job is not the end of the service: another job may have taken its place.
+  while (!views.every(isDown) && !context.signal.aborted) {
+    const { name } = views.find((view) => !isDown(view))!;
+    const result = await manager.stop(name);
+    if (result !== "done" && result !== "lost") context.log(`systemd says '${result}' of stopping ${name}`);
+    views = await viewAll();
+    if (!views.every(isDown)) await sleepMs(LOOK_MS, context.signal);
+  }
+  for (const { name, result } of views)
+    if (result === "timeout")
+      context.log(`${name} did not end within the time that its unit allows (TimeoutStopSec=), and was killed`);
+}
+
+/** A copy that runs already has neither token nor lifeline, so an expired lease would not stop it. It is restarted. */
+async function stopUnmanagedCopy(
+  context: ResourceContext,
+  manager: UnitManager,
+  main: UnitView,
+  parts: readonly UnitView[],
+): Promise<void> {
+  const known = claimOf(main.name);
+  if (known?.isPart === true) releaseUnit(known);
+  else if (
+    known !== null &&
+    (known.token.resource !== context.resource.id || known.token.clusterId !== context.clusterId)
+  )
+    throw new Error(`${main.name} is part of another role on this node. A service can only be in one role`);
+  const running = [main, ...parts].filter((view) => !isDown(view)).map(({ name }) => name);
+  if (running.length === 0) return;
+  context.mayStart();
+  context.log(`${running.join(", ")} runs already, and the cluster did not start it. It is restarted`);
+  const waits = setInterval(() => context.stillWaiting(`an earlier copy of ${main.name} is stopping`), WAITS_MS);
+  await stopUnits(context, manager, running).finally(() => clearInterval(waits));
 }
 
 /** From here on systemd starts the unit only with the token of the role, and only while this process lives. */
@@ -152,13 +196,13 @@ async function claim(
   context: ResourceContext,
   service: Service,
   manager: UnitManager,
-  { triggers, user }: UnitView,
+  { main, triggers }: UnitFamily,
 ): Promise<void> {
   const { clusterId, resource, generation, values, groupName } = context;
   const token: RoleToken = { clusterId, resource: resource.id, generation };
   const lifeline = `muster-${roleMark(token).toString(36)}.scope`;
   const more = parseCommandLine(text(values, "StartupParameters"));
-  const commands = more.length === 0 ? [] : await manager.commands(service.unit);
+  service.scope = lifeline;
   const holder = context.spawn("setpriv", ["--pdeathsig", "KILL", "--", "sleep", "infinity"], { main: false });
   service.lifeline = holder;
   void holder.exited.then(() => {
@@ -167,15 +211,16 @@ async function claim(
   const made = await manager.createScope(lifeline, holder.processId, `${service.unit} in the role ${groupName}`);
   if (made !== "done") throw new Error(`systemd did not make ${lifeline} (${made})`);
   const claimed: RoleUnit = { unit: service.unit, lifeline, token };
-  claimUnit(claimed, [
+  const settings = [
     ...environmentLines(values["Environment"] as readonly string[]),
-    ...startLines(commands, more),
-    ...(await roleSettings(context, claimed, user)),
-  ]);
+    ...(await roleSettings(context, claimed, main.user)),
+  ];
+  claimUnit(claimed, [...settings, ...startLines(main.commands, more)]);
   // A socket that went on listening would start the service again, without the role.
-  for (const unit of triggers) claimUnit({ unit, lifeline, token });
+  const others = [...service.parts, ...triggers].filter((unit) => claimOf(unit) === null);
+  for (const unit of others) claimUnit({ unit, lifeline, token, isPart: true }, settings);
   const isRead = async (): Promise<boolean> => {
-    const views = await Promise.all([service.unit, ...triggers].map((unit) => manager.view(unit)));
+    const views = await Promise.all([service.unit, ...others].map((unit) => manager.view(unit)));
     return views.every(({ load, boundTo }) => load !== "loaded" || boundTo.includes(lifeline));
   };
   if (await isRead()) return;
@@ -183,23 +228,35 @@ async function claim(
   if (!(await isRead())) throw new Error(`systemd does not read /run/systemd/system/${service.unit}.d`);
 }
 
-async function start(context: ResourceContext, service: Service, manager: UnitManager): Promise<void> {
+async function start(
+  context: ResourceContext,
+  service: Service,
+  manager: UnitManager,
+  { pulledIn }: UnitFamily,
+): Promise<void> {
   const { unit } = service;
   // Reading the units took its time, and systemd knows nothing of permits.
   context.mayStart();
   context.log(`${unit}: systemd starts it, with the token ${formatRoleToken(claimOf(unit)!.token)}`);
   const waits = setInterval(() => context.stillWaiting(`${unit} has not said yet that it is ready`), WAITS_MS);
+  const units = [unit, ...service.parts.filter((part) => pulledIn.includes(part))];
+  const viewAll = (): Promise<UnitView[]> => Promise.all(units.map((one) => manager.view(one)));
   try {
     const result = await manager.start(unit);
-    let view = await manager.view(unit);
-    while (judgeUnit(view).kind === "changing" && !context.signal.aborted) {
+    let views = await viewAll();
+    while (views.some((view) => judgeUnit(view).kind === "changing") && !context.signal.aborted) {
       await sleepMs(LOOK_MS, context.signal);
-      view = await manager.view(unit);
+      views = await viewAll();
     }
+    const [main, ...parts] = views as [UnitView, ...UnitView[]];
+    // A part may do one job and exit. But an empty unit needs at least one that runs.
+    const lasting = parts.filter((part) => !isDown(part) || part.result !== "success");
+    const needed = [main, ...(lasting.length === 0 && isEmptyUnit(main) ? parts : lasting)];
+    service.watchedParts = lasting.map(({ name }) => name);
     service.isStarted = true;
-    service.mainProcess = view.mainProcess;
-    const judgement = judgeUnit(view);
-    if (judgement.kind !== "ended") return;
+    service.mainProcess = mainProcessOf(needed);
+    const judgement = needed.map(judgeUnit).find((one) => one.kind === "ended");
+    if (judgement === undefined) return;
     throw new Error(
       result === "dependency"
         ? `${unit} needs another unit that failed. See: systemctl status ${unit}`
@@ -210,14 +267,22 @@ async function start(context: ResourceContext, service: Service, manager: UnitMa
   }
 }
 
+function mainProcessOf(views: readonly UnitView[]): number {
+  return views.find(({ mainProcess }) => mainProcess > 0)?.mainProcess ?? 0;
+}
+
 /** Follows the unit through the present connection to systemd; a lost one is made again. */
 async function attach(context: ResourceContext, service: Service): Promise<UnitManager> {
   const manager = await connectSystemd();
   if (manager === service.manager) return manager;
   service.manager = manager;
   service.unwatch();
-  await manager.keep(service.unit);
-  service.unwatch = await manager.watch(service.unit, () => void notice(context, service));
+  const ends: (() => void)[] = [];
+  service.unwatch = () => ends.splice(0).forEach((end) => end());
+  for (const unit of [service.unit, ...service.parts]) {
+    await manager.keep(unit);
+    ends.push(await manager.watch(unit, () => void notice(context, service)));
+  }
   return manager;
 }
 
@@ -229,31 +294,46 @@ async function notice(context: ResourceContext, service: Service): Promise<void>
 }
 
 async function look(context: ResourceContext, service: Service): Promise<Health> {
-  const asked = attach(context, service).then((manager) => manager.view(service.unit));
-  const view = await withinMs(asked, ANSWER_MS, null).catch(() => null);
-  if (view === null) {
+  const asked = attach(context, service).then((manager) =>
+    Promise.all(unitsOf(service, service.watchedParts).map((unit) => manager.view(unit))),
+  );
+  const views = await withinMs(asked, ANSWER_MS, null).catch(() => null);
+  if (views === null) {
     // The service does not fail because systemd is busy, or D-Bus restarts.
     const entry = service.mainProcess > 0 ? readProcess(service.mainProcess) : null;
     if (service.mainProcess === 0 || (entry !== null && !hasEnded(entry))) return true;
     return { reason: `its process ${service.mainProcess} is gone, and systemd does not answer` };
   }
-  const judgement = judgeUnit(view);
-  if (judgement.kind === "ended") {
+  const ended = views.filter((view) => judgeUnit(view).kind === "ended");
+  const changing = views.find((view) => judgeUnit(view).kind !== "running");
+  // The time for a start by hand counts from when all units have finished stopping.
+  const isSettled = views.every((view) => judgeUnit(view).kind !== "changing");
+  if (ended.length === 0 || !isSettled) service.stoppedSinceMs = null;
+  if (!ended.every(wasStopped) || (ended.length > 0 && isSettled && !mayComeBack(context, service))) {
     service.hasEnded = true;
-    return { reason: judgement.reason };
+    return ended.map(judgeUnit).find((one) => one.kind === "ended")!;
   }
-  if (judgement.kind === "changing") {
+  if (changing !== undefined) {
     service.changingSinceMs ??= monotonicMs();
     if (monotonicMs() - service.changingSinceMs < RESTART_LIMIT_MS) return true;
-    return { reason: `${view.name} is being restarted, and has not come back for ${RESTART_LIMIT_MS / 1_000} s` };
+    return { reason: `${changing.name} is being restarted, and has not come back for ${RESTART_LIMIT_MS / 1_000} s` };
   }
   if (service.changingSinceMs !== null)
-    context.log(`${view.name} was restarted, and not by the cluster. It runs again`);
+    context.log(`${service.unit} was restarted, and not by the cluster. It runs again`);
   service.changingSinceMs = null;
-  service.mainProcess = view.mainProcess;
-  if (readProcess(view.mainProcess)?.state === "T")
-    return { reason: `its process ${view.mainProcess} is stopped (SIGSTOP) and does not respond` };
-  return true;
+  service.mainProcess = mainProcessOf(views);
+  const frozen = views.find(({ mainProcess }) => readProcess(mainProcess)?.state === "T");
+  if (frozen === undefined) return true;
+  return { reason: `its process ${frozen.mainProcess} is stopped (SIGSTOP) and does not respond` };
+}
+
+/** It was stopped by hand. @returns whether {@link STOP_GRACE_MS} still runs */
+function mayComeBack(context: ResourceContext, service: Service): boolean {
+  if (service.stoppedSinceMs === null) {
+    service.stoppedSinceMs = monotonicMs();
+    setTimeout(() => void notice(context, service), STOP_GRACE_MS + LOOK_MS).unref();
+  }
+  return monotonicMs() - service.stoppedSinceMs < STOP_GRACE_MS;
 }
 
 /** Programs that changed their user with `su` are in a session of their own; they end with the role all the same. */
@@ -261,10 +341,6 @@ function tellStrays({ clusterId, resource, log }: ResourceContext, { lifeline, u
   const strays = findRoleProcesses(clusterId, resource.id).filter(({ processId }) => processId !== lifeline?.processId);
   if (strays.length === 0) return;
   log(`processes that ${unit} left when it stopped are ended: ${strays.map(({ processId }) => processId).join(", ")}`);
-}
-
-function isDown({ active, hasJob }: UnitView): boolean {
-  return (active === "inactive" || active === "failed") && !hasJob;
 }
 
 function reasonOf(health: Health): string {

@@ -6,8 +6,6 @@ import type { UnitView } from "./unit-view.ts";
 export interface UnitManager {
   /** Also of one that does not exist: its load state says so. */
   view(unit: string): Promise<UnitView>;
-  /** What its `ExecStart=` says. */
-  commands(unit: string): Promise<readonly UnitCommand[]>;
   /** systemd forgets a unit that has ended, and how it ended, unless somebody refers to it. */
   keep(unit: string): Promise<void>;
   forget(unit: string): Promise<void>;
@@ -22,6 +20,11 @@ export interface UnitManager {
   createScope(scope: string, processId: number, description: string): Promise<string>;
   /** The listener is called when something about the unit has changed. @returns what ends that */
   watch(unit: string, listener: () => void): Promise<() => void>;
+  /**
+   * The listener gets the name of every unit for which a job begins or ends, for as long as the connection lasts.
+   * Unlike {@link UnitManager.watch}, it does not fire when a unit is only read. @returns what removes the listener
+   */
+  watchJobs(listener: (unit: string) => void): Promise<() => void>;
 }
 
 const SERVICE = "org.freedesktop.systemd1";
@@ -52,6 +55,7 @@ class SystemdBus implements UnitManager {
   readonly #results = new Map<string, string>();
   readonly #jobs = new Map<string, (result: string) => void>();
   readonly #listeners = new Map<string, Set<() => void>>();
+  readonly #jobListeners = new Set<(unit: string) => void>();
 
   private constructor(bus: MessageBus) {
     this.#bus = bus;
@@ -81,6 +85,8 @@ class SystemdBus implements UnitManager {
   }
 
   #hear({ member, path = "", body = [] }: Message): void {
+    if (member === "JobNew" || member === "JobRemoved")
+      for (const listener of this.#jobListeners) listener(String(body[2]));
     if (member === "JobRemoved") {
       const [, job, , result] = body as [number, string, string, string];
       const waiting = this.#jobs.get(job);
@@ -108,19 +114,6 @@ class SystemdBus implements UnitManager {
     const isService = unit.endsWith(".service");
     const [general, service] = await Promise.all([all("Unit"), isService ? all("Service") : {}]);
     return toView(general, service);
-  }
-
-  async commands(unit: string): Promise<readonly UnitCommand[]> {
-    const path = await this.#manager<string>("LoadUnit", "s", unit);
-    const known = await this.#call<readonly [string, readonly string[], readonly string[]][]>(
-      path,
-      PROPERTIES,
-      "Get",
-      "ss",
-      `${SERVICE}.Service`,
-      "ExecStartEx",
-    );
-    return known.map(([program, words, flags]) => ({ path: program, words, flags }));
   }
 
   async keep(unit: string): Promise<void> {
@@ -172,6 +165,16 @@ class SystemdBus implements UnitManager {
     };
   }
 
+  async watchJobs(listener: (unit: string) => void): Promise<() => void> {
+    const rule = `type='signal',sender='${SERVICE}',interface='${MANAGER}',member='JobNew'`;
+    await this.#bus.addMatch(rule);
+    this.#jobListeners.add(listener);
+    return () => {
+      this.#jobListeners.delete(listener);
+      void this.#bus.removeMatch(rule).catch(() => undefined);
+    };
+  }
+
   #job(job: string): Promise<string> {
     const known = this.#results.get(job);
     this.#results.delete(job);
@@ -201,6 +204,14 @@ class SystemdBus implements UnitManager {
 
 function toView(unit: Record<string, unknown>, service: Record<string, unknown>): UnitView {
   const text = (value: unknown): string => (typeof value === "string" ? value : "");
+  const names = (...keys: readonly string[]): string[] =>
+    keys.flatMap((key) => (unit[key] as string[] | undefined) ?? []).sort();
+  const commands = (key: string): UnitCommand[] =>
+    ((service[key] as readonly [string, string[], string[]][] | undefined) ?? []).map(([path, words, flags]) => ({
+      path,
+      words,
+      flags,
+    }));
   const [, loadError] = (unit["LoadError"] as readonly unknown[] | undefined) ?? [];
   const [job] = (unit["Job"] as readonly unknown[] | undefined) ?? [];
   const askedToStop = Number(unit["ActiveExitTimestampMonotonic"] ?? 0);
@@ -212,15 +223,21 @@ function toView(unit: Record<string, unknown>, service: Record<string, unknown>)
     active: text(unit["ActiveState"]),
     sub: text(unit["SubState"]),
     file: text(unit["UnitFileState"]),
-    triggers: (unit["TriggeredBy"] as readonly string[] | undefined) ?? [],
+    triggers: names("TriggeredBy"),
     refusesManualStart: unit["RefuseManualStart"] === true,
-    boundTo: (unit["BindsTo"] as readonly string[] | undefined) ?? [],
+    boundTo: names("BindsTo"),
+    followers: names("ConsistsOf", "BoundBy"),
+    parents: names("PartOf").filter((name) => names("WantedBy", "RequiredBy").includes(name)),
+    pullsIn: names("Wants", "Requires", "BindsTo"),
+    commands: commands("ExecStartEx"),
+    stopCommands: commands("ExecStopEx"),
+    hasStartHooks: commands("ExecStartPreEx").length + commands("ExecStartPostEx").length > 0,
     isSkipped: unit["ConditionResult"] === false && Number(unit["ConditionTimestampMonotonic"] ?? 0) > 0,
     hasJob: Number(job ?? 0) !== 0,
     result: text(service["Result"]) || "success",
     exitStatus: Number(service["ExecMainStatus"] ?? 0),
     mainProcess: Number(service["MainPID"] ?? 0),
     user: text(service["User"]),
-    endedByItself: ended > 0 && ended <= askedToStop,
+    endedByItself: service["RemainAfterExit"] !== true && ended > 0 && ended <= askedToStop,
   };
 }

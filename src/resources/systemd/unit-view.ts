@@ -1,3 +1,5 @@
+import type { UnitCommand } from "./unit-settings.ts";
+
 /** What systemd says of a unit, and what follows from that. Pure. */
 
 export interface UnitView {
@@ -18,6 +20,18 @@ export interface UnitView {
   readonly refusesManualStart: boolean;
   /** Units without which it must not run. */
   readonly boundTo: readonly string[];
+  /** Units that stop when it stops: they name it in PartOf= or BindsTo=. */
+  readonly followers: readonly string[];
+  /** Units that it is a part of, and that start it. */
+  readonly parents: readonly string[];
+  /** Units that are started with it: Wants=, Requires=, BindsTo=. */
+  readonly pullsIn: readonly string[];
+  /** ExecStart=. */
+  readonly commands: readonly UnitCommand[];
+  /** ExecStop=. */
+  readonly stopCommands: readonly UnitCommand[];
+  /** It has ExecStartPre= or ExecStartPost=. */
+  readonly hasStartHooks: boolean;
   /** A condition of the last start was not met. */
   readonly isSkipped: boolean;
   /** systemd has something to do for it. */
@@ -67,6 +81,16 @@ export function judgeUnit(view: UnitView): UnitJudgement {
     return { kind: "ended", reason: `${endOf(view)}, and systemd starts it again by itself (Restart=)` };
   if (active === "activating" || active === "deactivating" || hasJob) return { kind: "changing" };
   return { kind: "ended", reason: `${endOf(view)}. See: journalctl -u ${name}` };
+}
+
+/** Whether nothing of it runs or is about to. */
+export function isDown({ active, hasJob }: UnitView): boolean {
+  return (active === "inactive" || active === "failed") && !hasJob;
+}
+
+/** Whether it is down because it was asked to stop. */
+export function wasStopped(view: UnitView): boolean {
+  return isDown(view) && !view.endedByItself && ["success", "exit-code", "signal", "timeout"].includes(view.result);
 }
 
 function endOf({ name, active, result, exitStatus, endedByItself, isSkipped }: UnitView): string {
@@ -125,14 +149,22 @@ export interface Beside {
  * What runs or would start the unit without the cluster; null = nothing.
  *
  * @param triggers units that start it when something happens
+ * @param parts names of the services that do its work and run without the cluster
  */
-export function besideCluster(view: UnitView, triggers: readonly UnitView[], owner: UnitOwner): Beside | null {
+export function besideCluster(
+  view: UnitView,
+  triggers: readonly UnitView[],
+  owner: UnitOwner,
+  parts: readonly string[] = [],
+): Beside | null {
   const { name } = view;
   const runs = !owner.isCluster && !owner.mayRun && view.active !== "inactive" && view.active !== "failed";
-  const isEnabled = view.file.startsWith("enabled");
+  const strays = owner.mayRun ? [] : parts;
+  // A generator links postgresql@15-main to its parent. That cannot be disabled, and counts only if the parent starts.
+  const isEnabled = view.file === "enabled" || (view.file === "enabled-runtime" && view.parents.length === 0);
   const armed = triggers.filter((one) => one.file.startsWith("enabled") || one.active === "active");
   const facts = [
-    ...(runs ? ["runs without the cluster"] : []),
+    ...(runs || strays.length > 0 ? ["runs without the cluster"] : []),
     ...(isEnabled ? ["starts with the machine"] : []),
     ...(armed.length > 0 ? [`is started by ${armed.map((one) => one.name).join(", ")}`] : []),
   ];
@@ -148,6 +180,7 @@ export function besideCluster(view: UnitView, triggers: readonly UnitView[], own
       units.filter((one) => !isKept(one)),
       "--now",
     ),
+    ...(strays.length === 0 ? [] : [["systemctl", "stop", ...strays]]),
   ];
   const pasted = commands.map((words) => words.join(" ")).join(" && ");
   return { text: `${name} ${facts.join(" and ")}. Leave it to the cluster: ${pasted}`, commands };

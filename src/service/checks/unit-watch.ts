@@ -1,20 +1,29 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { copiesOnNode, isExclusiveService, isOnHold, newestCopyCheck, steppedEpoch } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding, UnitFix } from "../../model/findings.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import type { CopiesInput } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
-import { claimOf, hasSystemd } from "../../monitor/processes/role-units.ts";
-import type { UnitManager } from "../../resources/systemd/manager.ts";
+import type { ProcessCopy, UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import { withinMs } from "../../platform/clock.ts";
+import { hasEnded, readProcess } from "../../platform/process-table.ts";
 import { unitNameOf } from "../../resources/systemd/unit-view.ts";
-import type { Beside } from "../../resources/systemd/unit-view.ts";
+import { UnitInspector } from "./unit-inspector.ts";
+import type { UnitSighting } from "./unit-inspector.ts";
 
 export interface UnitWatchOptions {
   readonly self: { readonly id: NodeId; readonly name: string };
   readonly state: () => ClusterState;
+  /** All nodes have the same systemd, so a unit that runs is on the owner, which restarts it. */
+  readonly sharesMachine: boolean;
+  /** Sends a report to the cluster. It may get lost. */
+  readonly report: (copies: Omit<CopiesInput, "kind" | "from">) => void;
   /** For tests; default: this machine's systemd. */
-  readonly beside?: (unit: string, stops: boolean) => Promise<Beside | null>;
+  readonly inspect?: (unit: string, stops: boolean) => Promise<UnitSighting>;
   /** For tests; default: runs the program. @throws Error when it fails */
   readonly run?: (words: readonly string[]) => Promise<void>;
 }
@@ -25,28 +34,43 @@ export interface UnitFixRequest {
   readonly dryRun: boolean;
 }
 
-/** Upgrades of packages enable and start services at any time. */
+/** Upgrades of packages enable services at any time, and systemd has no job for that. */
 const LOOK_MS = 30_000;
+/** While a copy is known, or the state does not show the last report. */
+const RECHECK_MS = 1_000;
+/** Starts on other nodes wait for a look. After this time they go by what was known before. */
+const LOOK_LIMIT_MS = 10_000;
 /** Services may take their time to stop. */
 const RUN_LIMIT_MS = 60_000;
 
 /**
- * Whether a service that belongs to a role runs, or would start, on this node without the cluster. It would be a second
- * copy that no lease ends.
+ * Reports services of roles that run, or would start, on this node without the cluster. Each would be a second copy
+ * that no lease stops. It looks when systemd has a job for one of their units, when a role is about to start on another
+ * node, in every new view, and every 30 s.
  */
 export class UnitWatch {
   readonly #options: UnitWatchOptions;
+  readonly #systemd = new UnitInspector((unit) => this.#onJob(unit));
+  /** By the unit that resources name. */
+  readonly #sightings = new Map<string, UnitSighting>();
+  readonly #problems = new Map<string, string>();
+  readonly #changed = new Set<string>();
+  /** Of the last tick; null = there was none, or the watch is closed. */
+  #nowMs: number | null = null;
   #lookAtMs = Number.NEGATIVE_INFINITY;
+  #recheckAtMs = Number.NEGATIVE_INFINITY;
+  #epoch = 0;
+  #checked = 0;
+  #isReported = true;
   #isLooking = false;
-  #problems: readonly string[] = [];
 
   constructor(options: UnitWatchOptions) {
     this.#options = options;
   }
 
-  /** Whole sentences; "" = all is well. */
+  /** Whole sentences; "" = there is none. */
   get problem(): string {
-    return this.#problems.join(" ");
+    return [...this.#problems.values()].join(" ");
   }
 
   findings(): NodeFinding[] {
@@ -55,78 +79,156 @@ export class UnitWatch {
 
   /** To be called often. */
   tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs || this.#isLooking) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
-    this.#isLooking = true;
-    void this.#look().finally(() => (this.#isLooking = false));
+    this.#nowMs = nowMs;
+    this.wake();
   }
 
-  /** Ends what runs or would start services of roles without the cluster. What the cluster runs goes on. */
+  /** Begins a look if one is due. Cheap if none is. */
+  wake(): void {
+    const nowMs = this.#nowMs;
+    if (nowMs === null || this.#isLooking) return;
+    const state = this.#options.state();
+    const epoch = steppedEpoch(state);
+    const asked = newestCopyCheck(state);
+    const isWhole = nowMs >= this.#lookAtMs || epoch !== this.#epoch;
+    const isOpen = !this.#isReported || copiesOnNode(state, this.#options.self.id).length > 0;
+    if (!isWhole && asked <= this.#checked && this.#changed.size === 0 && !(isOpen && nowMs >= this.#recheckAtMs))
+      return;
+    if (isWhole) this.#lookAtMs = nowMs + LOOK_MS;
+    this.#recheckAtMs = nowMs + RECHECK_MS;
+    this.#epoch = epoch;
+    this.#isLooking = true;
+    void withinMs(this.#look(isWhole), LOOK_LIMIT_MS, undefined).then(() => {
+      this.#checked = Math.max(this.#checked, asked);
+      this.#isLooking = false;
+      this.#report();
+      this.wake();
+    });
+  }
+
+  close(): void {
+    this.#nowMs = null;
+    this.#systemd.close();
+  }
+
+  /** Stops what runs or would start services of roles without the cluster. What the cluster runs continues. */
   async fix({ units, dryRun }: UnitFixRequest): Promise<UnitFix> {
-    const { self, beside = lookBeside, run = runProgram } = this.#options;
+    const { self, state, run = runProgram } = this.#options;
     const commands: string[] = [];
     const problems: string[] = [];
-    for (const unit of new Set([...this.#units().keys(), ...units.map(unitNameOf)])) {
-      try {
-        for (const words of (await beside(unit, false))?.commands ?? []) {
+    const attempt = (work: () => Promise<void>): Promise<unknown> =>
+      work().catch((error: unknown) => problems.push(messageOf(error)));
+    for (const unit of new Set([...this.#resourcesByUnit().keys(), ...units.map(unitNameOf)]))
+      await attempt(async () => {
+        for (const words of (await this.#inspect(unit, false)).beside?.commands ?? []) {
           if (!dryRun) await run(words);
           commands.push(words.join(" "));
         }
-      } catch (error) {
-        problems.push(error instanceof Error ? error.message.trim() : String(error));
-      }
+      });
+    for (const { resource, process: copy } of copiesOnNode(state(), self.id)) {
+      if (copy === undefined || !isRunning(copy)) continue;
+      const signal = String(state().tables.resources.get(resource)?.privateProperties["StopSignal"] ?? "SIGTERM");
+      await attempt(async () => {
+        if (!dryRun) process.kill(copy.processId, signal);
+        commands.push(`kill -s ${signal.replace(/^SIG/, "")} ${copy.processId}`);
+      });
     }
     this.#lookAtMs = Number.NEGATIVE_INFINITY;
     return { node: self.name, commands, problems };
   }
 
-  async #look(): Promise<void> {
-    const { self, beside = lookBeside } = this.#options;
-    const problems: string[] = [];
-    for (const [unit, stops] of this.#units()) {
-      try {
-        const problem = await beside(unit, stops);
-        if (problem !== null) problems.push(`On ${self.name}, ${problem.text}.`);
-      } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
-        problems.push(`On ${self.name}, systemd does not say how ${unit} is: ${why}.`);
-      }
-    }
-    this.#problems = problems;
+  #onJob(name: string): void {
+    for (const [unit, { units }] of this.#sightings) if (units.includes(name)) this.#changed.add(unit);
+    this.wake();
   }
 
-  /** Units of resources that may run here, and whether other copies are to be stopped. */
-  #units(): ReadonlyMap<string, boolean> {
-    const { resources } = this.#options.state().tables;
-    const units = new Map<string, boolean>();
-    for (const id of resources.keys()) {
-      const { type, possibleOwners, privateProperties } = resources.get(id)!;
-      if (type !== "Generic Service" || possibleOwners?.includes(this.#options.self.id) === false) continue;
-      const unit = unitNameOf(String(privateProperties[SERVICE_NAME] ?? ""));
-      units.set(unit, units.get(unit) === true || privateProperties[STOPS_OTHER_COPIES] === 1);
+  async #look(isWhole: boolean): Promise<void> {
+    const { self } = this.#options;
+    const state = this.#options.state();
+    const byUnit = this.#resourcesByUnit();
+    for (const known of [this.#sightings, this.#problems])
+      for (const unit of known.keys()) if (!byUnit.has(unit)) known.delete(unit);
+    const due = [...byUnit].filter(
+      ([unit, resources]) =>
+        isWhole ||
+        this.#changed.has(unit) ||
+        this.#sightings.get(unit)?.running.length !== 0 ||
+        resources.some(({ group }) => state.tables.copyChecks.has(group)),
+    );
+    this.#changed.clear();
+    for (const [unit, resources] of due) {
+      try {
+        const sighting = await this.#inspect(
+          unit,
+          resources.some((resource) => stopsOtherCopies(state, resource)),
+        );
+        this.#sightings.set(unit, sighting);
+        if (sighting.beside === null) this.#problems.delete(unit);
+        else this.#problems.set(unit, `On ${self.name}, ${sighting.beside.text}.`);
+      } catch (error) {
+        this.#problems.set(unit, `On ${self.name}, systemd does not say how ${unit} is: ${messageOf(error)}.`);
+      }
     }
-    return units;
+  }
+
+  #report(): void {
+    const { self, sharesMachine, report } = this.#options;
+    const state = this.#options.state();
+    const known = copiesOnNode(state, self.id);
+    const shown = known.filter(({ process }) => process === undefined);
+    const units = [...(sharesMachine ? [] : this.#resourcesByUnit())].flatMap(([unit, resources]) =>
+      resources
+        .filter((resource) => isExclusiveService(state, resource))
+        .flatMap(({ id }): UnmanagedCopy[] => {
+          const running = this.#sightings.get(unit)?.running;
+          // While systemd does not answer, what an earlier run of the service reported still holds.
+          if (running === undefined) return shown.filter(({ resource }) => resource === id);
+          return running.slice(0, 1).map((name) => ({ resource: id, name }));
+        }),
+    );
+    const exited = known.flatMap(({ process }) =>
+      process === undefined || isRunning(process) ? [] : process.processId,
+    );
+    const answered = state.tables.unmanagedCopies.get(String(self.id))?.checked ?? 0;
+    const isAwaited = newestCopyCheck(state) > answered && this.#checked > answered;
+    this.#isReported = !isAwaited && exited.length === 0 && keyOf(units) === keyOf(shown);
+    if (!this.#isReported) report({ checked: this.#checked, units, exited });
+  }
+
+  #inspect(unit: string, stops: boolean): Promise<UnitSighting> {
+    return this.#options.inspect?.(unit, stops) ?? this.#systemd.inspect(unit, stops);
+  }
+
+  /** The services that may run on this node. */
+  #resourcesByUnit(): ReadonlyMap<string, readonly ResourceRecord[]> {
+    const { resources } = this.#options.state().tables;
+    const services = resources
+      .keys()
+      .map((id) => resources.get(id)!)
+      .filter((one) => one.type === "Generic Service" && one.possibleOwners?.includes(this.#options.self.id) !== false);
+    return Map.groupBy(services, ({ privateProperties }) => unitNameOf(String(privateProperties[SERVICE_NAME] ?? "")));
   }
 }
 
-/** Loaded when there is such a resource: most nodes have none. */
-async function lookBeside(unit: string, stops: boolean): Promise<Beside | null> {
-  if (!hasSystemd() || process.getuid?.() !== 0) return null;
-  const [{ connectSystemd }, { besideHere }] = await Promise.all([
-    import("../../resources/systemd/manager.ts"),
-    import("../../resources/systemd/why-not-here.ts"),
-  ]);
-  const manager = await connectSystemd();
-  if (stops) await stopOther(manager, unit);
-  return besideHere(manager, unit, false);
+/** On hold, an administrator may start the service by hand. */
+function stopsOtherCopies(state: ClusterState, { group, privateProperties }: ResourceRecord): boolean {
+  return privateProperties[STOPS_OTHER_COPIES] === 1 && !isOnHold(state, state.tables.groups.get(group)!);
+}
+
+function isRunning({ processId, startTicks }: ProcessCopy): boolean {
+  const entry = readProcess(processId);
+  return entry?.startTicks === startTicks && !hasEnded(entry);
+}
+
+function keyOf(copies: readonly UnmanagedCopy[]): string {
+  return JSON.stringify(copies.map(({ resource, name }) => [resource, name]));
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message.trim() : String(error);
 }
 
 /** @throws Error with what it wrote */
 async function runProgram([program = "", ...words]: readonly string[]): Promise<void> {
   await promisify(execFile)(program, words, { timeout: RUN_LIMIT_MS });
-}
-
-async function stopOther(manager: UnitManager, unit: string): Promise<void> {
-  const { name, active } = await manager.view(unit);
-  if (active === "active" && claimOf(name) === null) await manager.stop(name);
 }

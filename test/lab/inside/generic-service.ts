@@ -147,10 +147,11 @@ describe("a service of systemd in a role", () => {
     assert.match((await problem("getty@")) ?? "", /is a template\. Name one instance/);
     assert.match((await problem("enabled")) ?? "", /starts with the machine.*disable --now enabled\.service/);
     assert.match((await problem("beside")) ?? "", /runs without the cluster.*disable --now beside\.service/);
-    // The same is true when it is started, whatever was so when it was made.
-    assert.match((await start(service("beside"))) ?? "", /runs already, and the cluster did not start it/);
-    assert.equal(stateOf("beside"), "active", "somebody else's is left alone");
-    const taken = service("beside", { StopOtherCopies: 1 });
+    unit("container", "ExecStart=/bin/sh -c 'exec docker run --rm web'");
+    assert.match((await problem("container")) ?? "", /runs docker.*--type ocf:heartbeat:docker/);
+    assert.match((await start(service("container"))) ?? "", /runs docker/);
+    // What runs where the cluster starts it is restarted.
+    const taken = service("beside");
     const before_ = mainProcess("beside");
     assert.equal(await start(taken), null);
     assert.ok(!runs(before_));
@@ -190,6 +191,16 @@ describe("when it ends, or somebody else has a hand in it", () => {
     assert.ok(!runs(process_));
   });
 
+  test("a stop and a start by hand, as scripts do it, is no failure either", async () => {
+    const resource = service(unit("scripted"));
+    assert.equal(await start(resource), null);
+    assert.equal(sh("systemctl stop scripted; sleep 0.3; systemctl start scripted").code, 0);
+    await until("the restart to be noticed", () => bench.output("scripted").includes("It runs again"), 20_000);
+    assert.equal(host.reports.findLast(({ resource: id }) => id === "scripted")?.state, "online");
+    assert.match(readFileSync(`/proc/${mainProcess("scripted")}/environ`, "latin1"), /MUSTER_ROLE_TOKEN=/);
+    await stop(resource);
+  });
+
   test("processes that left the unit with su are ended with it", async () => {
     unit(
       "leaves",
@@ -223,6 +234,51 @@ describe("when it ends, or somebody else has a hand in it", () => {
     await until("it to start", () => stateOf("cancelled") === "activating");
     sh("systemctl stop cancelled");
     assert.match((await started) ?? "", /cancelled\.service/);
+  });
+});
+
+/** An empty unit, and the instance that does its work. @returns the name of the instance */
+function emptyUnit(name: string, ...lines: readonly string[]): string {
+  unit(name, "ExecStart=/bin/true", "Type=oneshot", "RemainAfterExit=yes", "[Unit]", `Wants=${name}@a.service`);
+  unit(`${name}@`, ...lines);
+  return `${name}@a`;
+}
+
+describe("a service whose work other units do", () => {
+  test("they get its settings, and their failure is its failure", async () => {
+    const instance = emptyUnit("group");
+    const resource = service("group", { Environment: ["B=b"] });
+    assert.equal(await start(resource), null);
+    assert.match(readFileSync(`/proc/${mainProcess(instance)}/environ`, "latin1"), /\0B=b\0/);
+    process.kill(mainProcess(instance), "SIGKILL");
+    assert.match(await failure(resource), /group@a\.service was ended by signal 9/);
+    emptyUnit("broken", "ExecStart=/bin/false", "Type=forking");
+    assert.match((await start(service("broken"))) ?? "", /broken@a\.service ended with code 1/);
+  });
+
+  test("one that is a resource itself is left to that resource", async () => {
+    unit("base", "[Unit]", "Wants=upper.service");
+    unit("upper", "[Unit]", "PartOf=base.service");
+    const [base, upper] = [service("base"), service("upper")];
+    assert.equal(await start(base), null);
+    assert.equal(await start(upper), null);
+    await stop(upper);
+    assert.equal(await start(upper), null);
+    assert.equal(host.reports.findLast(({ resource }) => resource === "base")?.state, "online");
+    await stop(upper);
+    await stop(base);
+  });
+
+  test("they stop when the monitor and the service are killed", async () => {
+    const instance = emptyUnit("orphan");
+    const first = await services.at(-1)!.started();
+    nextService();
+    await first.online(bench.online(service("orphan"), ++generation));
+    const process_ = mainProcess(instance);
+    assert.ok(runs(process_));
+    for (const victim of [first.monitorProcessId, first.processId]) process.kill(victim, "SIGKILL");
+    await until("the instance to stop", () => !runs(process_));
+    await until("the claims to go", () => claimedUnits().every(({ unit: name }) => !name.startsWith("orphan")));
   });
 });
 

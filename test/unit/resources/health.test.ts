@@ -11,6 +11,7 @@ import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkUrl, parseHealthCheckUrl } from "../../../src/resources/health-check.ts";
 import type { TestHost } from "../monitor/helpers.ts";
+import { freePort } from "../../support/free-port.ts";
 import { Workbench, runs, until } from "../monitor/helpers.ts";
 
 const FAST_POLLS = { LooksAlivePollInterval: 100, IsAlivePollInterval: 150 };
@@ -27,14 +28,6 @@ setTimeout(() => {
   }).listen(0, "127.0.0.1", function () { fs.writeFileSync("port", String(this.address().port)); });
 }, 300);
 `;
-
-async function freePort(): Promise<number> {
-  const server = createTcpServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise<void>((resolve) => server.close(() => resolve()));
-  return port;
-}
 
 describe("health of a Generic Application", () => {
   let bench: Workbench;

@@ -1,22 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
 import { after, before, describe, test } from "node:test";
 import { quoteCommandLine } from "../../../src/model/command-line.ts";
 import type { TestHost } from "../monitor/helpers.ts";
+import { freePort } from "../../support/free-port.ts";
 import { Workbench, until } from "../monitor/helpers.ts";
 
 const has = (program: string): boolean => spawnSync(program, ["--version"], { stdio: "ignore" }).status === 0;
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise<void>((resolve) => server.close(() => resolve()));
-  return port;
-}
 
 describe("programs people run", () => {
   let bench: Workbench;

@@ -4,6 +4,8 @@ import { serviceTemplateOf, serviceTemplates } from "../../../src/model/service-
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { genericService } from "../../../src/resources/systemd/generic-service.ts";
 import { knownServiceOf } from "../../../src/resources/systemd/known-services.ts";
+import { readFamily, whyNoFamily } from "../../../src/resources/systemd/unit-family.ts";
+import type { UnitFamily } from "../../../src/resources/systemd/unit-family.ts";
 import { environmentLines, startLines } from "../../../src/resources/systemd/unit-settings.ts";
 import type { UnitJudgement, UnitView } from "../../../src/resources/systemd/unit-view.ts";
 import {
@@ -24,6 +26,12 @@ const RUNNING: UnitView = {
   triggers: [],
   refusesManualStart: false,
   boundTo: [],
+  followers: [],
+  parents: [],
+  pullsIn: [],
+  commands: [{ path: "/usr/bin/web", words: ["/usr/bin/web"], flags: [] }],
+  stopCommands: [],
+  hasStartHooks: false,
   isSkipped: false,
   hasJob: false,
   result: "success",
@@ -138,5 +146,59 @@ describe("how a unit of systemd is", () => {
       'ExecStart=@+/bin/b "other" "-c" "$$1" "two words"',
     ]);
     assert.deepEqual(startLines([pre], []), []);
+  });
+});
+
+describe("the units that do the work of a service", () => {
+  const runs = (...words: string[]): UnitView["commands"] => [{ path: words[0]!, words, flags: [] }];
+  const familyOf = (units: Readonly<Record<string, Partial<UnitView>>>): Promise<UnitFamily> =>
+    readFamily({ view: async (name) => ({ ...RUNNING, name, ...units[name] }) }, "web.service");
+  const refusal = async (main: Partial<UnitView>, others = {}): Promise<string> =>
+    whyNoFamily("web.service", await familyOf({ "web.service": main, ...others })) ?? "";
+
+  test("are those that stop with it and the instances of an empty unit, but no shared dependency", async () => {
+    const { parts, pulledIn, triggers } = await familyOf({
+      "web.service": {
+        commands: runs("/bin/true"),
+        followers: ["helper.service", "web.socket", "data.mount"],
+        pullsIn: ["web@a.service", "rpcbind.service", "wg-quick@wg0.service"],
+      },
+      "helper.service": { followers: ["web.service", "inner.service"], triggers: ["helper.timer"] },
+    });
+    assert.deepEqual(
+      parts.map(({ name }) => name),
+      ["helper.service", "web@a.service", "inner.service"],
+    );
+    assert.deepEqual(pulledIn, ["web@a.service"]);
+    assert.deepEqual(triggers, ["web.socket", "helper.timer"]);
+  });
+
+  test("an empty unit that starts none of them is refused", async () => {
+    const empty = { commands: runs("/bin/true"), pullsIn: ["other.service"] };
+    assert.match(await refusal(empty), /has no process of its own.*systemctl list-dependencies web\.service/);
+    assert.equal(await refusal({ ...empty, followers: ["other.service"] }), "");
+    assert.equal(await refusal({ ...empty, hasStartHooks: true }), "");
+  });
+
+  test("a unit whose work a container engine does is refused, with what to use instead", async () => {
+    assert.match(await refusal({ commands: runs("/usr/bin/docker", "run", "x") }), /--type ocf:heartbeat:docker/);
+    assert.match(await refusal({ commands: runs("/bin/sh", "-c", "cd /x;/usr/bin/podman run x") }), /runs podman/);
+    assert.match(await refusal({ stopCommands: runs("/usr/bin/docker-compose", "down") }), /an OCF agent/);
+    const part = { "part.service": { commands: runs("/usr/bin/env", "nerdctl", "run") } };
+    assert.match(await refusal({ followers: ["part.service"] }, part), /^part\.service runs nerdctl/);
+    assert.equal(await refusal({ commands: runs("/usr/bin/docker-registry", "docker") }), "");
+    assert.equal(await refusal({ commands: runs("/bin/sh", "-c", "backup /var/lib/docker") }), "");
+  });
+
+  test("a part that runs without the cluster is stopped, and an instance is disabled through its parent", () => {
+    const theirs = { isCluster: false, mayRun: false };
+    assert.deepEqual(besideCluster({ ...RUNNING, ...dead }, [], theirs, ["web@a.service"])?.commands, [
+      ["systemctl", "stop", "web@a.service"],
+    ]);
+    const instance = { ...RUNNING, ...dead, name: "web@a.service", file: "enabled-runtime", parents: ["web.service"] };
+    assert.equal(besideCluster(instance, [{ ...RUNNING, ...dead }], theirs), null);
+    assert.deepEqual(besideCluster(instance, [{ ...RUNNING, ...dead, file: "enabled" }], theirs)?.commands, [
+      ["systemctl", "disable", "--now", "web.service"],
+    ]);
   });
 });

@@ -1,61 +1,125 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { test } from "node:test";
-import type { ClusterState } from "../../../src/core/index.ts";
+import { copiesOnNode, describeGroup } from "../../../src/core/index.ts";
+import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { readProcess } from "../../../src/platform/process-table.ts";
 import { UnitWatch } from "../../../src/service/checks/unit-watch.ts";
+import { Driver } from "../core/driver.ts";
+
+/** A cluster of two nodes, with the watch of node2 on a systemd that the test plays. */
+class Bench {
+  readonly driver = Driver.started(2);
+  readonly running = new Set<string>();
+  readonly asked: [string, boolean][] = [];
+  isLosingReports = false;
+  isSystemdSilent = false;
+  watch = this.newWatch();
+
+  newWatch(): UnitWatch {
+    const { driver, running } = this;
+    return new UnitWatch({
+      self: { id: 2, name: "node2" },
+      state: () => driver.state,
+      sharesMachine: false,
+      report: (copies) => this.isLosingReports || driver.step({ kind: "copies", from: driver.member(2), ...copies }),
+      inspect: async (unit, stops) => {
+        if (this.isSystemdSilent) throw new Error("no answer");
+        this.asked.push([unit, stops]);
+        if (!running.has(unit)) return { units: [unit], running: [], beside: null };
+        const beside = { text: `${unit} runs without the cluster`, commands: [["systemctl", "stop", unit]] };
+        return { units: [unit], running: [unit], beside };
+      },
+      run: async (words) => void running.delete(words.at(-1)!),
+    });
+  }
+
+  service(name: string, more: PropertyBag = {}, possibleOwners?: string[]): void {
+    this.driver.do({ verb: "group.create", name, preferredOwners: ["node1"] });
+    const privateProperties = { ServiceName: name, ...more };
+    const resource = { name: `${name} unit`, group: name, type: "Generic Service", privateProperties };
+    this.driver.do({ verb: "resource.create", ...resource, ...(possibleOwners && { possibleOwners }) });
+  }
+
+  async tick(nowMs: number): Promise<void> {
+    this.watch.tick(nowMs);
+    await new Promise((resolve) => setImmediate(resolve));
+    this.driver.settle();
+  }
+
+  stateOf(role: string): string {
+    return describeGroup(this.driver.state, role).state;
+  }
+}
 
 test("a service that runs without the cluster is named, on nodes that may run it", async () => {
-  const resource = (ServiceName: string, possibleOwners: readonly number[] | null, more: object = {}): object => ({
-    type: "Generic Service",
-    possibleOwners,
-    privateProperties: { ServiceName, ...more },
-  });
-  const resources = new Map([
-    ["r1", resource("web", null)],
-    ["r2", resource("elsewhere", [2])],
-    ["r3", resource("cache", [1, 2], { StopOtherCopies: 1 })],
-    ["r4", { type: "Generic Application", possibleOwners: null, privateProperties: {} }],
-  ]);
-  const asked: [string, boolean][] = [];
-  const ran: string[] = [];
-  let isFixed = false;
-  const watch = new UnitWatch({
-    self: { id: 1, name: "n1" },
-    state: () => ({ tables: { resources } }) as unknown as ClusterState,
-    beside: async (unit, stops) => {
-      asked.push([unit, stops]);
-      if (unit !== "web.service" || isFixed) return null;
-      const text = "web.service runs without the cluster. Leave it to the cluster: …";
-      return { text, commands: [["systemctl", "disable", "--now", unit]] };
-    },
-    run: async (words) => {
-      ran.push(words.join(" "));
-      isFixed = true;
-    },
-  });
-  const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-  assert.equal(watch.problem, "");
-  watch.tick(0);
-  await settled();
-  assert.deepEqual(asked, [
-    ["web.service", false],
+  const bench = new Bench();
+  const { watch, asked } = bench;
+  bench.service("web");
+  bench.service("elsewhere", {}, ["node1"]);
+  bench.service("cache", { StopOtherCopies: 1 });
+  await bench.tick(0);
+  assert.deepEqual(asked.toSorted(), [
     ["cache.service", true],
+    ["web.service", false],
   ]);
-  assert.equal(watch.problem, "On n1, web.service runs without the cluster. Leave it to the cluster: ….");
-  watch.tick(1_000);
-  await settled();
+  bench.running.add("web.service");
+  await bench.tick(1_000);
   assert.equal(asked.length, 2, "not more often than needed");
+  bench.driver.do({ verb: "group.hold", group: "cache", isOnHold: true });
+  await bench.tick(30_000);
+  assert.equal(watch.problem, "On node2, web.service runs without the cluster.");
+  assert.ok(!asked.slice(2).some(([, stops]) => stops), "nothing is stopped on hold");
 
-  const commands = ["systemctl disable --now web.service"];
-  assert.deepEqual(await watch.fix({ units: [], dryRun: true }), { node: "n1", commands, problems: [] });
-  assert.deepEqual(ran, [], "a dry run changes nothing");
-  assert.deepEqual(await watch.fix({ units: ["cache"], dryRun: false }), { node: "n1", commands, problems: [] });
-  assert.deepEqual(ran, commands);
-  watch.tick(2_000);
-  await settled();
+  const fixed = { node: "node2", commands: ["systemctl stop web.service"], problems: [] };
+  assert.deepEqual(await watch.fix({ units: [], dryRun: true }), fixed);
+  assert.equal(bench.running.size, 1, "a dry run changes nothing");
+  assert.deepEqual(await watch.fix({ units: ["cache"], dryRun: false }), fixed);
+  await bench.tick(30_001);
   assert.equal(watch.problem, "", "it looks again at once");
-  isFixed = false;
-  resources.clear();
-  watch.tick(60_000);
-  await settled();
-  assert.equal(watch.problem, "");
+});
+
+test("a start on another node waits for a new look, and a lost answer is repeated", async () => {
+  const bench = new Bench();
+  bench.service("web");
+  await bench.tick(0);
+  bench.running.add("web.service");
+  bench.isLosingReports = true;
+  bench.driver.do({ verb: "group.online", group: "web" });
+  await bench.tick(1);
+  assert.match(describeGroup(bench.driver.state, "web").reason.text, /waits for node2 to confirm/);
+  bench.isLosingReports = false;
+  await bench.tick(2_000);
+  assert.match(describeGroup(bench.driver.state, "web").reason.text, /\(web\.service\) runs on node2/);
+
+  bench.watch = bench.newWatch();
+  bench.isSystemdSilent = true;
+  await bench.tick(3_000);
+  assert.equal(copiesOnNode(bench.driver.state, 2).length, 1, "a restarted service that cannot look keeps the copy");
+  bench.isSystemdSilent = false;
+  bench.running.clear();
+  await bench.tick(5_000);
+  await bench.tick(5_001);
+  assert.equal(bench.stateOf("web"), "Online");
+});
+
+test("a process that was reported as a copy is stopped by a fix, and the role starts", async (t) => {
+  const bench = new Bench();
+  const { driver } = bench;
+  const child = spawn("sleep", ["999"]);
+  t.after(() => child.kill("SIGKILL"));
+  driver.role("web", { preferred: ["node2"], online: false });
+  driver.command({ verb: "group.online", group: "web" });
+  const { id: effect, resource, generation } = driver.orders.shift()!;
+  const copy = { processId: child.pid!, startTicks: readProcess(child.pid!)!.startTicks };
+  const failure = { resource: resource.id, generation, effect, reason: "address in use", processId: null, copy };
+  driver.step({ kind: "report", from: driver.member(2), state: "failed", ...failure });
+  await bench.tick(0);
+  assert.equal(bench.stateOf("web"), "Pending");
+  const exited = once(child, "exit");
+  assert.deepEqual((await bench.watch.fix({ units: [], dryRun: false })).commands, [`kill -s TERM ${child.pid}`]);
+  await exited;
+  await bench.tick(1);
+  assert.equal(bench.stateOf("web"), "Online");
 });

@@ -1,0 +1,107 @@
+import type { Generation, NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import { isOfPrimary } from "./instances.ts";
+import type { ClusterState } from "./state.ts";
+import { resourceWantedOnline } from "./wanted.ts";
+
+/** What is known of services that run without the cluster (docs/safety.md, "Copies that the cluster did not start"). */
+
+/** Why a role does not start. */
+export interface CopyWait {
+  /** Whole sentences. */
+  readonly text: string;
+  readonly command?: string;
+}
+
+/** Whether nodes look for other copies of the resource: it is a unit of systemd that may run on only one node. */
+export function isExclusiveService(state: ClusterState, resource: ResourceRecord): boolean {
+  const group = resource.type === "Generic Service" ? state.tables.groups.get(resource.group) : undefined;
+  return group !== undefined && (isOfPrimary(group) || (group.instances === undefined && group.instance === undefined));
+}
+
+/** Whether the resource is set to online, and the cluster is not running it. */
+export function isToBeStarted(state: ClusterState, group: GroupRecord, resource: ResourceRecord): boolean {
+  const now = state.tables.resourceRuntime.get(resource.id)?.state;
+  return now !== "Online" && now !== "OnlinePending" && resourceWantedOnline(group, resource);
+}
+
+/** The copies that a node has reported last. */
+export function copiesOnNode(state: ClusterState, node: NodeId): readonly UnmanagedCopy[] {
+  return state.tables.unmanagedCopies.get(String(node))?.copies ?? [];
+}
+
+function copiesOfRole(
+  state: ClusterState,
+  group: GroupRecord,
+  node: NodeId,
+): { readonly copy: UnmanagedCopy; readonly resource: ResourceRecord }[] {
+  return copiesOnNode(state, node).flatMap((copy) => {
+    const resource = state.tables.resources.get(copy.resource);
+    return resource?.group === group.id && resourceWantedOnline(group, resource) ? [{ copy, resource }] : [];
+  });
+}
+
+/** Why the role must not leave its owner by itself, as a clause; null = no copy is known there. */
+export function whyCopyKeeps(state: ClusterState, group: GroupRecord): string | null {
+  const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
+  const [found] = owner === null ? [] : copiesOfRole(state, group, owner);
+  return found === undefined ? null : `${found.copy.name} runs on ${nameOf(state, owner!)} without the cluster`;
+}
+
+/** The known copy that prevents every start in the role; null = there is none. */
+export function blockingCopy(state: ClusterState, group: GroupRecord): CopyWait | null {
+  if (state.tables.unmanagedCopies.size === 0) return null;
+  const owner = state.tables.groupRuntime.get(group.id)?.owner;
+  for (const node of state.nodeIds()) {
+    const found = copiesOfRole(state, group, node).find(
+      (one) => (node !== owner || one.copy.process !== undefined) && isToBeStarted(state, group, one.resource),
+    );
+    if (found === undefined) continue;
+    const name = nameOf(state, node);
+    const copy = `A copy that the cluster did not start (${found.copy.name})`;
+    if (state.tables.nodeRuntime.get(String(node))?.state === "Up")
+      return {
+        text: `${copy} runs on ${name}. The role starts when it has stopped.`,
+        command: "muster status --fix",
+      };
+    return {
+      text:
+        `${copy} ran on ${name} when that node was last heard, and may still run. ` +
+        `The role starts when ${name} reports that the copy has stopped, or is declared off.`,
+      command: `muster node declare-off ${name}`,
+    };
+  }
+  return null;
+}
+
+/** Nodes that have yet to answer the check that was requested at `asked`. The owner checks when it starts the unit. */
+export function uncheckedNodes(state: ClusterState, group: string, asked: Generation): NodeId[] {
+  const { groupRuntime, nodeRuntime, unmanagedCopies } = state.tables;
+  return state.nodeIds().filter((node) => {
+    const row = nodeRuntime.get(String(node));
+    const isAsked = row?.state === "Up" && row.inventoryKnown && node !== groupRuntime.get(group)?.owner;
+    return isAsked && (unmanagedCopies.get(String(node))?.checked ?? 0) < asked;
+  });
+}
+
+/** The newest check that a role waits for; 0 = none does. */
+export function newestCopyCheck({ tables: { copyChecks } }: ClusterState): Generation {
+  return copyChecks.size === 0 ? 0 : Math.max(...copyChecks.keys().map((id) => copyChecks.get(id)!.asked));
+}
+
+/** Why a role that is about to start does not: a known copy, or a check that is under way. null = neither. */
+export function copyWaitOf(state: ClusterState, group: GroupRecord): CopyWait | null {
+  const { copyChecks, resourceRuntime, unmanagedCopies } = state.tables;
+  if (unmanagedCopies.size + copyChecks.size === 0) return null;
+  if (!state.someResourceOf(group.id, (id) => resourceRuntime.get(id)?.waitsFor === "copy")) return null;
+  const blocking = blockingCopy(state, group);
+  const check = copyChecks.get(group.id);
+  if (blocking !== null || check === undefined) return blocking;
+  const names = uncheckedNodes(state, group.id, check.asked).map((node) => nameOf(state, node));
+  return { text: `It waits for ${names.join(", ")} to confirm that its service does not run there.` };
+}
+
+function nameOf(state: ClusterState, node: NodeId): string {
+  return state.tables.nodes.get(String(node))?.name ?? `node ${node}`;
+}
