@@ -10,8 +10,8 @@ import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkUrl, parseHealthCheckUrl } from "../../../src/resources/health-check.ts";
-import type { TestHost } from "../monitor/helpers.ts";
 import { freePort } from "../../support/free-port.ts";
+import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench, runs, until } from "../monitor/helpers.ts";
 
 const FAST_POLLS = { LooksAlivePollInterval: 100, IsAlivePollInterval: 150 };

@@ -3,8 +3,8 @@ import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { quoteCommandLine } from "../../../src/model/command-line.ts";
-import type { TestHost } from "../monitor/helpers.ts";
 import { freePort } from "../../support/free-port.ts";
+import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench, until } from "../monitor/helpers.ts";
 
 const has = (program: string): boolean => spawnSync(program, ["--version"], { stdio: "ignore" }).status === 0;
