@@ -16,7 +16,7 @@ test("a failover waits for a copy on a third node, also while that node restarts
       writeFileSync(inHost(host, "/etc/systemd/system/shop.service"), UNIT);
     }
     const cluster = await LabCluster.create(lab);
-    await cluster.muster("n2", "role", "create", "shop", "--unit", "shop", "--prefer", "n1,n2,n3");
+    await cluster.muster("n2", "role", "create", "shop", "--unit", "shop", "--preferred-owners", "n1,n2,n3");
     await cluster.untilOnline("n2", "shop", { on: "n1" });
     const untilAdvised = (command: string): Promise<void> =>
       cluster.until(`the role advises '${command}'`, async () => {

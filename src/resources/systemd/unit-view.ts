@@ -95,6 +95,8 @@ export function wasStopped(view: UnitView): boolean {
 
 function endOf({ name, active, result, exitStatus, endedByItself, isSkipped }: UnitView): string {
   if (isSkipped) return `${name} was not started, because a condition of the unit is not met`;
+  // The status is that of the main process, which a forking service does not have before it has started.
+  if (result === "exit-code" && exitStatus === 0) return `${name} failed: one of its commands exited with an error`;
   if (result === "exit-code") {
     const before = BEFORE_PROGRAM[exitStatus];
     return `${name} ended with code ${exitStatus}${before === undefined ? "" : ` (${before})`}`;

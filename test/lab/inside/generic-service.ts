@@ -253,12 +253,13 @@ describe("a service whose work other units do", () => {
     process.kill(mainProcess(instance), "SIGKILL");
     assert.match(await failure(resource), /group@a\.service was ended by signal 9/);
     emptyUnit("broken", "ExecStart=/bin/false", "Type=forking");
-    assert.match((await start(service("broken"))) ?? "", /broken@a\.service ended with code 1/);
+    assert.match((await start(service("broken"))) ?? "", /broken@a\.service failed: one of its commands/);
   });
 
   test("one that is a resource itself is left to that resource", async () => {
-    unit("base", "[Unit]", "Wants=upper.service");
-    unit("upper", "[Unit]", "PartOf=base.service");
+    // They run side by side, so they are not counted as copies.
+    unit("base", "ExecStart=/bin/sleep 1000", "[Unit]", "Wants=upper.service");
+    unit("upper", "ExecStart=/bin/sleep 1000", "[Unit]", "PartOf=base.service");
     const [base, upper] = [service("base"), service("upper")];
     assert.equal(await start(base), null);
     assert.equal(await start(upper), null);
