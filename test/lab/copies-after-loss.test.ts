@@ -24,17 +24,22 @@ test("a failover waits for a copy on a third node, also while that node restarts
         checkSafety("two owners", () => assert.ok(state !== "Online" || ownerNode === "n1", `online on ${ownerNode}`));
         return reason.command === command;
       });
+    const powerOn = async (name: string): Promise<void> => {
+      await lab.powerOn(name);
+      const { code, stderr } = await lab.host(name).run(["systemctl", "start", "--no-block", "muster"]);
+      assert.equal(code, 0, stderr);
+    };
 
     await lab.host("n3").run(["systemctl", "enable", "--now", "shop"]);
     await lab.powerOff("n1");
     const copies = new UnitCopies(lab, "shop");
     try {
       await untilAdvised("muster status --fix");
-      await lab.powerOn("n1");
+      await powerOn("n1");
       await cluster.untilUp("n2", 3);
       await lab.powerOff("n3");
       await untilAdvised("muster node declare-off n3");
-      await lab.powerOn("n3");
+      await powerOn("n3");
       await untilAdvised("muster status --fix");
       await cluster.untilUp("n2", 3);
       assert.deepEqual(copies.now(), ["n3"]);
