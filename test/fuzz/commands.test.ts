@@ -4,6 +4,7 @@ import * as core from "../../src/core/index.ts";
 import type { Field, Fields } from "../../src/model/commands/field.ts";
 import { commands } from "../../src/model/commands/index.ts";
 import type { Command, Verb } from "../../src/model/commands/index.ts";
+import { KEY_PHASES } from "../../src/model/keys.ts";
 import { commonProperties } from "../../src/model/properties.ts";
 import * as fc from "../support/fast-check.ts";
 import { Driver } from "../unit/core/driver.ts";
@@ -186,6 +187,16 @@ const FIELDS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   generation: fc.integer({ min: 0, max: 9 }),
   saved: fc.record({ digest: fc.constantFrom("a".repeat(64), "b"), files: fc.nat(9), bytes: fc.nat(9) }),
   restored: fc.record({ kept: fc.array(name, { maxLength: 2 }) }),
+  step: fc.record({
+    kind: fc.constantFrom("identify", "propose", "confirm", "advance", "reseal", "other"),
+    node: fc.oneof(fc.nat(4), nonsense),
+    machine: fc.constantFrom("a".repeat(64), "b"),
+    id: fc.constantFrom("a".repeat(64), "b"),
+    number: fc.nat(2),
+    generation: fc.nat(2),
+    phase: fc.constantFrom(...KEY_PHASES),
+    values: fc.oneof(fc.constant([["sealed:a", "sealed:b"]]), nonsense),
+  }),
   interfaces,
   operations: fc.array(operation, { maxLength: 4 }),
   defaultOwners: fc.array(fc.tuple(name, fc.integer({ min: 0, max: 9 })), { maxLength: 2 }),
@@ -271,6 +282,8 @@ function begin(): Driver {
         defaultGateway: subnet === 0,
       })),
     });
+  for (const node of [1, 2, 3])
+    driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: String(node).repeat(64) } });
   return driver;
 }
 

@@ -18,7 +18,7 @@ export const keysHandlers = {
   "keys.record": recordStep,
 } satisfies Partial<Handlers>;
 
-const SHA_256 = /^[0-9a-f]{64}$/;
+const isHash = (value: unknown): boolean => typeof value === "string" && /^[0-9a-f]{64}$/.test(value);
 
 function requestRotation({ state }: Configuring): Reaction {
   const machines = machinesOf(state);
@@ -51,14 +51,14 @@ function recordStep({ state }: Configuring, command: CommandOf<"keys.record">): 
   const rotation = state.tables.cluster.get(ONLY)!.keys;
   switch (step.kind) {
     case "identify": {
-      const node: NodeRecord = findNode(state, String(step.node));
-      if (!SHA_256.test(String(step.machine))) throw invalid("step", "a fingerprint is required");
+      const node: NodeRecord = findNode(state, Number.isInteger(step.node) ? String(step.node) : null);
+      if (!isHash(step.machine)) throw invalid("step", "a fingerprint is required");
       if (node.machine === undefined) state.tables.nodes.put(String(node.id), { ...node, machine: step.machine });
       return NO_REACTION;
     }
     case "propose": {
       const { number, id, generation } = step;
-      if (!SHA_256.test(String(id)) || !Number.isSafeInteger(generation))
+      if (!isHash(id) || !Number.isSafeInteger(generation))
         throw invalid("step", "a hash and a generation are required");
       // Once a node may use the keys, they are no longer exchanged for others.
       if (rotation?.number === number && (rotation.phase === "requested" || rotation.phase === "distributing"))
