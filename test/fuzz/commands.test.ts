@@ -212,6 +212,18 @@ function fieldValue(verb: string, field: string, declared: Field): fc.Arbitrary<
   const owner = OWNERS[object];
   const made: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
     ...FIELDS,
+    reports: fc.array(
+      fc.record({
+        who: name,
+        from: name,
+        what: name,
+        role: fc.constant(null),
+        refusal: fc.option(name),
+        count: fc.nat(),
+        refusedIds: fc.array(name),
+      }),
+    ),
+    ...(verb === "login.revoke" && { login: fc.record({ id: name, who: name, sinceWallMs: fc.nat() }) }),
     properties: fc.oneof(
       { weight: 3, arbitrary: owner === undefined ? bag : allowed(owner) },
       { weight: 1, arbitrary: bag },

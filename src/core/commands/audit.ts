@@ -1,8 +1,10 @@
 import { AUDIT_CHANGES_KEPT, AUDIT_COUNTED_KEPT, BATCH_TEXT } from "../../model/audit.ts";
-import type { AuditEntry } from "../../model/audit.ts";
+import type { AuditEntry, AuditReport } from "../../model/audit.ts";
+import { invalid } from "../../model/errors.ts";
 import { withRevoked } from "../../model/session.ts";
 import { USERS_MAX } from "../state/limits.ts";
 import type { AuditRow } from "../state/records.ts";
+import { requireBag, requireText } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { NO_REACTION } from "./handler.ts";
@@ -14,7 +16,8 @@ const SEARCHED_MAX = 1_000;
 /** Changes and refusals are kept apart, and refusals by user: no number of refusals displaces another user's record. */
 export const auditHandlers: Pick<Handlers, "audit.record" | "login.revoke"> = {
   "audit.record": ({ state, stamp }, { reports }) => {
-    for (const { refusedIds, ...report } of reports) {
+    if (!Array.isArray(reports)) throw invalid("reports", "a list is required");
+    for (const { refusedIds, ...report } of reports.map(checkReport)) {
       const entry = { ...report, atMs: stamp.wallTimeMs };
       if (refusedIds.length > 0) removeChanges(state, refusedIds);
       if (report.refusal === null && report.what !== BATCH_TEXT) recordChange(state, entry);
@@ -24,10 +27,21 @@ export const auditHandlers: Pick<Handlers, "audit.record" | "login.revoke"> = {
   },
   "login.revoke": ({ state }, { login }) => {
     const { revokedLogins } = state.tables;
+    const { id, who, sinceWallMs } = requireBag(login, "login");
+    for (const text of [id, who]) requireText(text, "login");
+    if (!Number.isSafeInteger(sinceWallMs)) throw invalid("login", "a wall time in milliseconds is required");
     revokedLogins.put(login.who, withRevoked(revokedLogins.get(login.who), login));
     return NO_REACTION;
   },
 };
+
+function checkReport(report: AuditReport): AuditReport {
+  const { who, from, what, count: times, refusedIds } = requireBag(report, "reports");
+  for (const text of [who, from, what]) requireText(text, "reports");
+  if (!Number.isSafeInteger(times) || !Array.isArray(refusedIds))
+    throw invalid("reports", "a count and a list of ids are required");
+  return report;
+}
 
 /** Appends to the audit log, and drops its oldest change when it is full. For the configure phase. */
 export function recordChange({ tables: { audit, auditRange } }: ClusterState, row: AuditRow): void {

@@ -87,6 +87,8 @@ export class LeaseCluster {
   /** Each half of the nodes can continue with the witness. */
   readonly hasHalves: boolean;
   faultsEndMs = 0;
+  /** When the last scheduled step of an episode happens. */
+  lastFaultMs = 0;
   readonly #bug: Bug | null;
   readonly #disks: Disk[] = [];
   readonly #services = new Map<number, Service>();

@@ -24,6 +24,7 @@ export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false
   try {
     disturb(cluster, seed);
     cluster.scheduler.runUntil(FAULTS_MS);
+    cluster.scheduler.runUntil(Math.max(FAULTS_MS, cluster.lastFaultMs));
     calm(cluster);
     // A bug is looked for in what it breaks, not in what it delays.
     if (bug === null) recover(cluster);
@@ -118,6 +119,8 @@ function episode(cluster: LeaseCluster): void {
   const then = (delayMs: number, action: () => void): void => {
     atMs += delayMs;
     scheduler.after(atMs, action);
+    // Peace begins only after the last step of an episode.
+    cluster.lastFaultMs = scheduler.nowMs + atMs;
   };
   cluster.lossChance = 0;
   cluster.delayMaxMs = random.pick([1, 5]);
