@@ -6,9 +6,9 @@ import type { ApiServer } from "../http/http-server.ts";
 import { askedText } from "../model/asked.ts";
 import { auditText, BATCH_TEXT } from "../model/audit.ts";
 import type { AuditReport, Requester } from "../model/audit.ts";
-import { MusterError } from "../model/errors.ts";
+import { invalid, MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
-import { HIDDEN, propertyTexts } from "../model/secrets.ts";
+import { HIDDEN, propertyTexts, SECRET_MARK } from "../model/secrets.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 
 /**
@@ -20,9 +20,15 @@ declare module "fastify" {
   interface FastifyInstance {
     audit: AuditReporter;
   }
+  interface FastifyContextConfig {
+    /** It changes nothing, although it is not a GET and needs more than Read. */
+    readonly isQuery?: true;
+    /** It honours `?dryRun=true` without declaring it, because it passes the request on. */
+    readonly passesDryRun?: true;
+  }
   interface FastifyRequest {
-    /** The command that the request stands for; "batches" = each batch is reported by itself. */
-    asked: { readonly command: Command; readonly requester: Requester } | "batches" | null;
+    /** The command that the request stands for; "reported" = its route reports what it does. */
+    asked: { readonly command: Command; readonly requester: Requester } | "reported" | null;
     refusal: MusterError | null;
   }
 }
@@ -45,6 +51,17 @@ export function auditRequests(server: ApiServer, facade: ServiceFacade): void {
   server.decorate("audit", audit);
   server.decorateRequest("asked", null);
   server.decorateRequest("refusal", null);
+  // A route that ignored the parameter would act, and would not be recorded.
+  server.addHook("preValidation", (request, _reply, done) => {
+    const { config, schema } = request.routeOptions;
+    const declared = (schema?.querystring as { readonly properties?: object } | undefined)?.properties ?? {};
+    const isHonoured = "dryRun" in declared || config.passesDryRun === true;
+    done(
+      isDryRun(request) && mayChange(request) && !isHonoured
+        ? invalid("dryRun", "this operation has no dry run")
+        : undefined,
+    );
+  });
   server.addHook("onError", async (request, _reply, error) => {
     request.refusal = toMusterError(error);
   });
@@ -69,14 +86,29 @@ function originOf(request: FastifyRequest, facade: ServiceFacade): Pick<Requeste
   return { who: request.caller?.name ?? "root", from: addressOf(request) ?? facade.nodeName };
 }
 
+function isDryRun({ query }: FastifyRequest): boolean {
+  return (query as { readonly dryRun?: string }).dryRun === "true";
+}
+
+function mayChange({ method, routeOptions: { config } }: FastifyRequest): boolean {
+  return method !== "GET" && method !== "HEAD" && config.needs !== "Read" && config.isQuery !== true;
+}
+
 function isChange(request: FastifyRequest): boolean {
-  const { dryRun } = request.query as { readonly dryRun?: string };
-  return (
-    request.method !== "GET" &&
-    request.method !== "HEAD" &&
-    request.routeOptions.config.needs !== "Read" &&
-    dryRun !== "true"
-  );
+  return mayChange(request) && !isDryRun(request);
+}
+
+/** A refusal may quote a value, or one word of a value that is marked as secret. */
+function wordsToHide(command: Command): string[] {
+  return propertyTexts(command)
+    .flatMap((text) => [text, ...(text.split(SECRET_MARK)[1]?.split(/\s+/) ?? [])])
+    .filter(({ length }) => length >= SECRET_LENGTH_MIN);
+}
+
+/** Load balancing has no secrets, and its commands are only in the body. */
+function routeText({ method, url, body, routeOptions }: FastifyRequest): string {
+  const detail = routeOptions.config.passesDryRun === true && body !== undefined ? ` ${JSON.stringify(body)}` : "";
+  return auditText(`${method} ${url.split("?")[0]}${detail}`);
 }
 
 class AuditReporter {
@@ -96,14 +128,11 @@ class AuditReporter {
     const { asked, caller, refusal } = request;
     // Requests of unknown clients are not recorded: any client could fill the disk with them.
     const isKnown = caller !== null || refusal === null || asked !== null;
-    if (asked === "batches" || !isChange(request) || !isKnown) return;
+    if (asked === "reported" || !isChange(request) || !isKnown) return;
     if (asked?.command.verb === BATCH_TEXT) return this.onBatch(request, refusal?.message ?? null);
     const { what, role } =
-      asked === null
-        ? { what: auditText(`${request.method} ${request.url.split("?")[0]}`), role: null }
-        : this.#describe(asked.command, refusal !== null);
-    const texts =
-      asked === null ? [] : propertyTexts(asked.command).filter(({ length }) => length >= SECRET_LENGTH_MIN);
+      asked === null ? { what: routeText(request), role: null } : this.#describe(asked.command, refusal !== null);
+    const texts = asked === null ? [] : wordsToHide(asked.command);
     const why =
       refusal && auditText(texts.reduce((message, text) => message.replaceAll(text, HIDDEN), refusal.message));
     const change = { ...originOf(request, this.#facade), what, refusal: why };
@@ -112,6 +141,15 @@ class AuditReporter {
     // After a time-out the command may still take effect, and then its entry is right.
     const refusedIds = asked === null || refusal?.code === "MUSTER_TIMEOUT" ? [] : [asked.requester.id];
     if (asked === null || why !== null) this.#add({ ...change, role, count: 1, refusedIds });
+  }
+
+  /** Records an action before it is carried out, because this node may not survive it. @throws MusterError */
+  async recordNow(request: FastifyRequest, what: string): Promise<void> {
+    request.asked = "reported";
+    const change = { ...originOf(request, this.#facade), what, refusal: null };
+    this.#facade.history.events.own("Asked", askedText(change));
+    const reports = [{ ...change, role: null, count: 1, refusedIds: [] }];
+    await this.#facade.command({ verb: "audit.record", reports }, REPORT_TIMEOUT_MS);
   }
 
   /** @param refusal why the batch was refused; null = it was not */

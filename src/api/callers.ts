@@ -18,7 +18,8 @@ declare module "fastify" {
 }
 
 /** Bodies of users without full access. Parsing cannot be done in slices. */
-const BODY_BYTES_MAX = 1024 * 1024;
+const JSON_BYTES_MAX = 1024 * 1024;
+const XML_BYTES_MAX = 64 * 1024;
 
 /** @throws MusterError MUSTER_NO_QUORUM while the node is between two incarnations */
 export function callerOf(facade: ServiceFacade, { token, certificate, login }: Shown): Caller | null {
@@ -53,13 +54,15 @@ export function limitCallers(server: ApiServer): void {
   server.decorate("budget", budget);
   server.addHook("preParsing", (request, _reply, payload, done) => {
     const { "content-length": bytes = 0, "transfer-encoding": encoding } = request.headers;
+    const limit =
+      request.headers["content-type"]?.startsWith("application/json") === true ? JSON_BYTES_MAX : XML_BYTES_MAX;
     // Without a length, the limit of the route applies.
     const mostBytes = encoding === undefined ? Number(bytes) : request.routeOptions.bodyLimit;
-    if (isAdministrator(request) || mostBytes <= BODY_BYTES_MAX) return done(null, payload);
+    if (isAdministrator(request) || mostBytes <= limit) return done(null, payload);
     done(
       new MusterError("MUSTER_LIMIT", {
         what: "A request of a user without full access",
-        limit: `${BODY_BYTES_MAX} bytes`,
+        limit: `${limit} bytes`,
       }),
     );
   });

@@ -12,7 +12,7 @@ export const CODE_MS = 3_600_000;
 /** Its page renews it while it is looked at. */
 const PASS_MS = 90_000;
 const CODE_BYTES = 24;
-const CODES_MAX = 1_000;
+const CODES_PER_CALLER_MAX = 20;
 
 interface Kept extends Shown {
   readonly untilWallMs: number;
@@ -117,7 +117,10 @@ export class ConsoleSessions implements Sessions {
     const untilWallMs = Date.now() + CODE_MS;
     this.#keys();
     this.#codes.set(code, { ...shown, untilWallMs });
-    if (this.#codes.size > CODES_MAX) this.#codes.delete(this.#codes.keys().next().value!);
+    const callerOf = ({ token, certificate, login }: Shown): string => JSON.stringify([token, certificate, login]);
+    const own = [...this.#codes].filter(([, kept]) => callerOf(kept) === callerOf(shown));
+    if (own.length > CODES_PER_CALLER_MAX) this.#codes.delete(own[0]![0]);
+    for (const [one, kept] of this.#codes) if (kept.untilWallMs < Date.now()) this.#codes.delete(one);
     return { code, untilWallMs };
   }
 

@@ -274,13 +274,13 @@ async function authorize(request: FastifyRequest, options: HttpServerOptions, at
     if (shown.token !== "" && session === null) attempts.failed(address, performance.now());
     throw new MusterError("MUSTER_UNAUTHORIZED");
   }
-  markAuthenticated(from.socket);
+  markAuthenticated(from.socket, request.caller.isAdministrator ? null : request.caller.name);
   checkRights(request, request.caller);
 }
 
 /** @throws MusterError MUSTER_FORBIDDEN */
 function checkRights(request: FastifyRequest, caller: Caller): void {
-  const needs = request.routeOptions.config.needs ?? (request.method === "GET" ? "Read" : "Full");
+  const needs = request.routeOptions.config.needs ?? (isRead(request) ? "Read" : "Full");
   caller.check(needs, request.params as Readonly<Record<string, string>>);
 }
 

@@ -50,3 +50,8 @@ const TEXT_MAX = 500;
 export function auditText(text: string): string {
   return text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX - 1)}…`;
 }
+
+/** The key of a user's change in the table of the audit log. Each user's changes are numbered without gaps. */
+export function auditKey(who: string, number: number): string {
+  return `${who} ${number}`;
+}

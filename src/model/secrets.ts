@@ -38,9 +38,11 @@ export type ChangeSecret = (text: string, name: string) => string;
 export const SECRET_MARK = "secret:";
 
 /** Other programs do not declare which settings are secret, so the name or the form of the value decides. */
-const SECRET_NAME = /passw|passphrase|pwd$|secret|token$|api_?key$|credential|(^|[_-])(pass|pw|key|psk|auth)$/i;
-/** A URL with a password, a connection string with one, or a PEM key. */
-const SECRET_VALUE = /:\/\/[^\s/@:]*:[^\s/@]+@|\b(password|passwd|pwd)=|PRIVATE KEY-----/i;
+const SECRET_NAME =
+  /passw|passphrase|pwd$|secret|token$|api_?key$|credential|(?<!by)pass([_\d]*)$|(^|[_-])(pw|key|psk|auth)$/i;
+/** A URL with a password, a connection string or an option with one, or a PEM key. */
+const SECRET_VALUE =
+  /:\/\/[^\s/@:]*:[^\s@]+@|\b(password|passwd|pwd)=|-(password|secret|token|api-key)[ =]\S|PRIVATE KEY-----/i;
 
 export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name);
@@ -136,6 +138,7 @@ export function propertyTexts(command: Command): string[] {
 /** A refused command as it may be shown: a mistyped name leaves no way to know which of its values are secret. */
 export function hideAllTexts(command: Command): Command {
   const hidden = structuredClone(mapSecretsOf(command, [], hide));
+  if ("to" in hidden && hidden.verb.startsWith("alert.")) Object.assign(hidden, { to: HIDDEN });
   for (const bag of bagsOf(hidden))
     for (const [name, value] of Object.entries(bag))
       if (typeof value === "string" || Array.isArray(value)) Object.assign(bag, { [name]: HIDDEN });

@@ -9,6 +9,9 @@ import type { Server, Socket } from "node:net";
 export const PENDING_PER_ADDRESS_MAX = 128;
 const PENDING_MAX = 512;
 const CONNECTIONS_MAX = 4_096;
+/** Connections of one user without full access. All of them together leave half of the listener to the others. */
+export const PER_USER_MAX = 256;
+const ADMIT_EVERY_MS = 50;
 /** New connections that do not authenticate: at once, and then per second. A TLS handshake takes about 2 ms. */
 export const ADDRESS_RATE = { burst: 256, perSecond: 20 };
 /** The same for all addresses together that have never authenticated. */
@@ -25,76 +28,111 @@ class TokenBucket {
     this.#tokens = rate.burst;
   }
 
-  take(): boolean {
+  hasToken(): boolean {
     const nowMs = performance.now();
     this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((nowMs - this.#atMs) / 1_000) * this.#rate.perSecond);
     this.#atMs = nowMs;
-    if (this.#tokens < 1) return false;
-    this.#tokens--;
-    return true;
+    return this.#tokens >= 1;
   }
 
-  refund(): void {
-    this.#tokens++;
+  add(tokens: number): void {
+    this.#tokens += tokens;
   }
 }
 
 /** By the endpoints of a connection, which its TLS socket shares with the TCP socket below it. */
-const onAuthenticated = new Map<string, () => void>();
+const onAuthenticated = new Map<string, (user: string | null) => void>();
 
 function keyOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 }
 
-/** The client has shown valid credentials, so its connection no longer counts against the limits. */
-export function markAuthenticated(socket: Socket): void {
-  if (onAuthenticated.size > 0) onAuthenticated.get(keyOf(socket))?.();
+/**
+ * The client has shown valid credentials, so its connection no longer counts against its address.
+ *
+ * @param user a user whose connections are limited instead; null = no limit
+ */
+export function markAuthenticated(socket: Socket, user: string | null = null): void {
+  if (onAuthenticated.size > 0) onAuthenticated.get(keyOf(socket))?.(user);
 }
 
-/** Applies the limits to a listener, with or without TLS. */
+/** Connections by address or by user, oldest first. */
+class Pool {
+  readonly #sockets = new Map<string, Set<Socket>>();
+  readonly #eachMax: number;
+  readonly #allMax: number;
+  #size = 0;
+
+  constructor(eachMax: number, allMax: number) {
+    this.#eachMax = eachMax;
+    this.#allMax = allMax;
+  }
+
+  /** Over a limit, it closes the oldest connection of the owner that has most. */
+  add(owner: string, socket: Socket): void {
+    const own = (this.#sockets.get(owner) ?? new Set()).add(socket);
+    this.#sockets.set(owner, own);
+    this.#size++;
+    socket.once("close", () => this.remove(owner, socket));
+    if (own.size <= this.#eachMax && this.#size <= this.#allMax) return;
+    const [most, [oldest]] = [...this.#sockets].reduce((best, one) => (one[1].size > best[1].size ? one : best));
+    this.remove(most, oldest!);
+    oldest!.destroy();
+  }
+
+  remove(owner: string, socket: Socket): void {
+    if (this.#sockets.get(owner)?.delete(socket) !== true) return;
+    this.#size--;
+    if (this.#sockets.get(owner)!.size === 0) this.#sockets.delete(owner);
+  }
+}
+
+/**
+ * Applies the limits to a listener, with or without TLS. Connections beyond the rate are not refused. They wait in
+ * order before the server sees them, so that a client with the right token gets through beside one with wrong tokens.
+ */
 export function limitConnections<Listener extends Server>(server: Listener): Listener {
-  /** By address, oldest first. */
-  const pending = new Map<string, Set<Socket>>();
-  let pendingCount = 0;
+  const handlers = server.listeners("connection");
+  const pending = new Pool(PENDING_PER_ADDRESS_MAX, PENDING_MAX);
+  const users = new Pool(PER_USER_MAX, CONNECTIONS_MAX / 2);
   const buckets = new Map<string, TokenBucket>();
   const known = new Set<string>();
   const strangers = new TokenBucket(STRANGERS_RATE);
-  const release = (address: string, socket: Socket): void => {
-    if (pending.get(address)?.delete(socket) !== true) return;
-    pendingCount--;
-    if (pending.get(address)!.size === 0) pending.delete(address);
-  };
-  const closeOldest = (address: string): void => {
-    const [oldest] = pending.get(address)!;
-    release(address, oldest!);
-    oldest!.destroy();
+  const waiting = new Map<Socket, readonly TokenBucket[]>();
+  let timer: NodeJS.Timeout | undefined;
+  const admit = (): void => {
+    for (const [socket, needed] of waiting) {
+      if (!server.listening) socket.destroy();
+      if (!socket.destroyed && !needed.every((bucket) => bucket.hasToken())) continue;
+      waiting.delete(socket);
+      if (socket.destroyed) continue;
+      for (const bucket of needed) bucket.add(-1);
+      for (const handler of handlers) handler.call(server, socket);
+    }
+    if (waiting.size > 0)
+      timer ??= setTimeout(() => {
+        timer = undefined;
+        admit();
+      }, ADMIT_EVERY_MS);
   };
   server.maxConnections = CONNECTIONS_MAX;
-  return server.on("connection", (socket: Socket) => {
-    const { remoteAddress: address } = socket;
+  return server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+    const { remoteAddress: address } = socket.on("error", () => undefined);
     if (address === undefined) return void socket.destroy();
     const bucket = buckets.get(address) ?? new TokenBucket(ADDRESS_RATE);
-    buckets.set(address, bucket);
-    forgetOldest(buckets);
-    if (!bucket.take() || !(known.has(address) || strangers.take())) return void socket.destroy();
-    const own = (pending.get(address) ?? new Set()).add(socket);
-    pending.set(address, own);
-    pendingCount++;
+    forgetOldest(buckets.set(address, bucket));
     const key = keyOf(socket);
-    const done = (): void => {
+    onAuthenticated.set(key, (user) => {
       onAuthenticated.delete(key);
-      release(address, socket);
-    };
-    socket.once("close", done);
-    onAuthenticated.set(key, () => {
-      socket.off("close", done);
-      done();
-      bucket.refund();
+      pending.remove(address, socket);
+      bucket.add(1);
       forgetOldest(known.add(address));
+      if (user !== null) users.add(user, socket);
     });
-    if (own.size > PENDING_PER_ADDRESS_MAX) closeOldest(address);
-    else if (pendingCount > PENDING_MAX)
-      closeOldest([...pending].reduce((most, one) => (one[1].size > most[1].size ? one : most))[0]);
+    socket.once("close", () => onAuthenticated.delete(key));
+    pending.add(address, socket);
+    waiting.set(socket, known.has(address) ? [bucket] : [bucket, strangers]);
+    admit();
   });
 }
 

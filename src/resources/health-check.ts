@@ -25,7 +25,7 @@ export function parseHealthCheckUrl(text: string): URL {
 /** Asks once. Never rejects; takes at most `limitMs`. */
 export async function checkUrl(url: URL, limitMs: number, signal: AbortSignal): Promise<CheckResult> {
   // What a datagram should say, only its protocol knows. A server without a socket is deaf in any case.
-  if (url.protocol === "udp:") return takesDatagrams(Number(url.port)) ? null : `nothing listens at ${url.href}`;
+  if (url.protocol === "udp:") return takesDatagrams(Number(url.port)) ? null : `nothing listens at ${shown(url)}`;
   return url.protocol === "tcp:" ? checkTcp(url, limitMs, signal) : checkHttp(url, limitMs, signal);
 }
 
@@ -34,7 +34,7 @@ function checkTcp(url: URL, limitMs: number, signal: AbortSignal): Promise<Check
     const socket = connect({ host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port) });
     const finish = bounded(
       limitMs,
-      `${url.href} did not accept a connection within ${limitMs} ms`,
+      `${shown(url)} did not accept a connection within ${limitMs} ms`,
       signal,
       (result) => {
         socket.destroy();
@@ -57,23 +57,28 @@ function checkHttp(url: URL, limitMs: number, signal: AbortSignal): Promise<Chec
     // Loaded now, because TLS alone takes 2 MB of each monitor.
     const client = process.getBuiltinModule(url.protocol === "https:" ? "node:https" : "node:http");
     const request = client.request(url, options);
-    const finish = bounded(limitMs, `${url.href} did not answer within ${limitMs} ms`, signal, (result) => {
+    const finish = bounded(limitMs, `${shown(url)} did not answer within ${limitMs} ms`, signal, (result) => {
       request.destroy();
       resolve(result);
     });
     request.once("response", (response) => {
       const status = response.statusCode ?? 0;
-      finish(status < HTTP_STATUS_BAD ? null : `${url.href} answered with status ${status}`);
+      finish(status < HTTP_STATUS_BAD ? null : `${shown(url)} answered with status ${status}`);
     });
     request.on("error", (error) => finish(noAnswer(url, error)));
     request.end();
   });
 }
 
+/** Without its user and password: these texts reach events and logs. */
+function shown({ protocol, host, pathname, search }: URL): string {
+  return `${protocol}//${host}${pathname}${search}`;
+}
+
 /** In the system's words where it has some: "connection refused". */
 function noAnswer(url: URL, error: NodeJS.ErrnoException): string {
   const known = error.errno === undefined ? undefined : getSystemErrorMap().get(error.errno)?.[1];
-  return `${url.href} does not answer (${known ?? error.message})`;
+  return `${shown(url)} does not answer (${known ?? error.message})`;
 }
 
 /**

@@ -18,6 +18,12 @@ interface Waiting {
   readonly reason: () => string;
 }
 
+/** @throws MusterError MUSTER_LIMIT */
+export function checkCommandSize(command: Command): void {
+  if (Buffer.byteLength(JSON.stringify(command)) > COMMAND_BYTES_MAX)
+    throw new MusterError("MUSTER_LIMIT", { what: "One command", limit: `${COMMAND_BYTES_MAX} bytes` });
+}
+
 /**
  * Sends a command through the log. It waits for a view, which may just be forming, but not for nodes that are missing.
  *
@@ -29,8 +35,7 @@ export async function sendCommand(
   { timeoutMs, view, reason }: Waiting,
   requester?: Requester,
 ): Promise<CommandOutcome> {
-  if (Buffer.byteLength(JSON.stringify(command)) > COMMAND_BYTES_MAX)
-    throw new MusterError("MUSTER_LIMIT", { what: "One command", limit: `${COMMAND_BYTES_MAX} bytes` });
+  checkCommandSize(command);
   const askedAtMs = monotonicMs();
   return new Promise((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined;

@@ -148,6 +148,7 @@ const CHOSEN: readonly (readonly [Request, number])[] = [
   ],
   [whatIf({ verb: "resource.create", name: "a", group: "web", type: AGENT }), 404],
   [{ method: "GET", url: `/v1/resource-types/${AGENT}` }, 403],
+  [whatIf({ verb: "audit.record", reports: [] }), 400],
   [LONG_PLAN, 200],
   [documentOf(10_000), 200],
   [documentOf(50_000), 400],

@@ -39,7 +39,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
     "/backup/changes",
     {
       bodyLimit: DOCUMENT_BYTES_MAX,
-      config: { needs: "Full" },
+      config: { needs: "Full", isQuery: true },
       schema: {
         operationId: "clusterRestore",
         tags: ["cluster"],

@@ -33,7 +33,7 @@ export async function batchRoutes(server: ApiServer, facade: ServiceFacade): Pro
     },
     (request, reply) => {
       reply.hijack();
-      request.asked = "batches";
+      request.asked = "reported";
       exchangeLines(request.raw, reply.raw, async (line) => {
         try {
           const { operations } = checkPart<{ operations: DatabaseOperation[] }>(request, BATCH_SCHEMA, parse(line));

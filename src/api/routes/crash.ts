@@ -20,8 +20,9 @@ export function crashRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: Type.Object({ node: Type.String() }), ...failures },
       },
     },
-    async ({ params }) => {
-      const { name } = describeNode(facade.state(), params.node);
+    async (request) => {
+      const { name } = describeNode(facade.state(), request.params.node);
+      await server.audit.recordNow(request, `crash test of node ${name}`);
       if ((await facade.crash(name)) === null) throw invalid("node", `${name} does not answer`);
       return { node: name };
     },

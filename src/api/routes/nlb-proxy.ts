@@ -23,6 +23,7 @@ export function nlbProxyRoutes(server: ApiServer, facade: Pick<ServiceFacade, "d
     server.route({
       method,
       url: `/nlb/${path}`,
+      config: { passesDryRun: true },
       schema: {
         operationId: `balancing${words.replaceAll(/(?:^| )(.)/g, (_, letter: string) => letter.toUpperCase())}`,
         tags: ["balancing"],

@@ -32,7 +32,9 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: Type.Array(UnitFixSchema), ...failures },
       },
     },
-    async ({ body: { units = [], dryRun = false } }) => {
+    async (request) => {
+      const { units = [], dryRun = false } = request.body;
+      if (dryRun) request.asked = "reported";
       const nodes = describeNodes(facade.state()).filter(({ state }) => state !== "Down" && state !== "StateUnknown");
       const answers = await Promise.all(
         nodes.map(

@@ -1,7 +1,11 @@
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
+import { commands } from "../../model/commands/index.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { invalid } from "../../model/errors.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { checkCommandSize } from "../../service/sending.ts";
 import { isAdministrator, runnerOf } from "../callers.ts";
 import { HypothesesSchema, PlanSchema } from "../schemas/explanations.ts";
 
@@ -22,6 +26,18 @@ export function whatIfRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: ref(PlanSchema), ...failures },
       },
     },
-    async (request) => mutable(await facade.whatIf(request.body.steps, runnerOf(request), isAdministrator(request))),
+    async (request) => {
+      const { steps } = request.body;
+      for (const step of steps) if (step.what === "command") checkStep(step.command);
+      return mutable(await facade.whatIf(steps, runnerOf(request), isAdministrator(request)));
+    },
   );
+}
+
+/** One step cannot be sliced, so it must be a command that an administrator could send. */
+function checkStep(command: Command): void {
+  const declaration = Object.hasOwn(commands, command.verb) ? commands[command.verb] : null;
+  if (declaration?.api === null && declaration.names.length === 0)
+    throw invalid("steps", `only the service itself sends '${command.verb}'`);
+  checkCommandSize(command);
 }

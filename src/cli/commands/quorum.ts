@@ -60,7 +60,11 @@ async function setWitness(witness: NewWitness | null, options: ChangeOptions): P
   const done = await client.command({ verb: "quorum.set", witness }, limit);
   if (done.plan !== null) return printPlan(options, done.plan);
   if (options.json === true) json(await client.ask("quorum show"));
-  talk(witness === null ? "Removed the witness. The nodes alone decide." : "Configured the witness.");
+  talk(
+    witness === null
+      ? "Removed the witness. The nodes alone decide."
+      : "Configured the witness. It votes once it has answered: muster witness show",
+  );
 }
 
 /**

@@ -1,4 +1,4 @@
-import { auditText } from "../../model/audit.ts";
+import { auditKey, auditText } from "../../model/audit.ts";
 import type { AuditEntry, AuditQuery } from "../../model/audit.ts";
 import { typedLine } from "../../model/commands/words.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -8,21 +8,19 @@ import type { BrowserLogin } from "../../model/session.ts";
 import { roleOf } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
-import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { withoutSecrets } from "./kept-properties.ts";
 
 /** Changes, refusals and counted batches that match, oldest first. */
 export function describeAudit({ tables }: ClusterState, query: AuditQuery): AuditEntry[] {
   const { who, role, sinceMs = 0, untilMs = Infinity, limit } = query;
-  const { first, next } = tables.auditRange.get(ONLY) ?? { first: 0, next: 0 };
-  const changes: AuditEntry[] = [];
-  for (let number = first; number < next; number++) {
-    const row = tables.audit.get(String(number));
-    if (row === undefined) continue;
-    const { id: _, ...entry } = row;
-    changes.push(entry);
-  }
+  const changes = tables.auditRange.keys().flatMap((user) => {
+    const { first, next } = tables.auditRange.get(user)!;
+    return Array.from({ length: next - first }, (_, at): AuditEntry => {
+      const { id: _id, ...entry } = tables.audit.get(auditKey(user, first + at))!;
+      return entry;
+    });
+  });
   const matches = (name: string | null, wanted?: string): boolean =>
     wanted === undefined || foldName(name ?? "") === foldName(wanted);
   return [...changes, ...tables.auditCounted.keys().flatMap((user) => tables.auditCounted.get(user)!.entries)]

@@ -46,17 +46,21 @@ export function keptProperties(state: ClusterState, command: Command): KeptPrope
 }
 
 /**
- * Any value of an OCF agent or a user's type may be a secret. Of a built-in type, commands may be; Muster itself must
- * read its other values, such as addresses.
+ * Any value of an OCF agent or a user's type may be a secret. Of a built-in type, commands and URLs may be; Muster
+ * itself must read its other values, such as addresses.
  */
 function tableOf(type: ResourceTypeRecord): PropertyTable {
   const isBuiltIn = builtInResourceTypes.some(({ name }) => name === type.name);
   return type.privateProperties.map((one) =>
-    one.secret === undefined && (!isBuiltIn || /Command(Line)?$/.test(one.name)) ? { ...one, secret: "byName" } : one,
+    one.secret === undefined && (!isBuiltIn || /Command(Line)?$|Url$/.test(one.name))
+      ? { ...one, secret: "byName" }
+      : one,
   );
 }
 
-/** The command as it may be shown or recorded. A refused one loses all its text values. */
+/** The command as it may be shown or recorded. One that is refused, or names an unknown type, loses all text values. */
 export function withoutSecrets(state: ClusterState, command: Command, isRefused = false): Command {
-  return isRefused ? hideAllTexts(command) : mapSecretsOf(command, keptProperties(state, command).table, () => HIDDEN);
+  const { table } = keptProperties(state, command);
+  const isUnknown = table.length === 0 && (command.verb === "resource.create" || command.verb === "resource.set");
+  return isRefused || isUnknown ? hideAllTexts(command) : mapSecretsOf(command, table, () => HIDDEN);
 }

@@ -1,11 +1,10 @@
-import { AUDIT_CHANGES_KEPT, AUDIT_COUNTED_KEPT, BATCH_TEXT } from "../../model/audit.ts";
+import { AUDIT_CHANGES_KEPT, AUDIT_COUNTED_KEPT, auditKey, BATCH_TEXT } from "../../model/audit.ts";
 import type { AuditEntry, AuditReport } from "../../model/audit.ts";
 import { invalid } from "../../model/errors.ts";
 import { withRevoked } from "../../model/session.ts";
 import { USERS_MAX } from "../state/limits.ts";
 import type { AuditRow } from "../state/records.ts";
 import { requireBag, requireText } from "../state/resolve.ts";
-import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { Handlers } from "./handler.ts";
@@ -19,7 +18,7 @@ export const auditHandlers: Pick<Handlers, "audit.record" | "login.revoke"> = {
     if (!Array.isArray(reports)) throw invalid("reports", "a list is required");
     for (const { refusedIds, ...report } of reports.map(checkReport)) {
       const entry = { ...report, atMs: stamp.wallTimeMs };
-      if (refusedIds.length > 0) removeChanges(state, refusedIds);
+      if (refusedIds.length > 0) removeChanges(state, report.who, refusedIds);
       if (report.refusal === null && report.what !== BATCH_TEXT) recordChange(state, entry);
       else count(state, entry);
     }
@@ -43,20 +42,35 @@ function checkReport(report: AuditReport): AuditReport {
   return report;
 }
 
-/** Appends to the audit log, and drops its oldest change when it is full. For the configure phase. */
+/**
+ * Appends to the audit log, in the configure phase. When the log is full, the user with the most changes loses the
+ * oldest one, so that no user can displace more than a fair share of the others' records.
+ */
 export function recordChange({ tables: { audit, auditRange } }: ClusterState, row: AuditRow): void {
-  const { first, next } = auditRange.get(ONLY) ?? { first: 0, next: 0 };
-  audit.put(String(next), row);
-  let oldest = first;
-  while (audit.size > AUDIT_CHANGES_KEPT) audit.remove(String(oldest++));
-  auditRange.put(ONLY, { first: oldest, next: next + 1 });
+  const own = auditRange.get(row.who) ?? { first: 0, next: 0 };
+  audit.put(auditKey(row.who, own.next), row);
+  auditRange.put(row.who, { first: own.first, next: own.next + 1 });
+  if (audit.size <= AUDIT_CHANGES_KEPT) return;
+  const size = (who: string): number => auditRange.get(who)!.next - auditRange.get(who)!.first;
+  const who = auditRange.keys().reduce((most, one) => (size(one) > size(most) ? one : most));
+  const { first, next } = auditRange.get(who)!;
+  audit.remove(auditKey(who, first));
+  if (first + 1 === next) auditRange.remove(who);
+  else auditRange.put(who, { first: first + 1, next });
 }
 
 /** A command that is refused because of what runs has passed the configure phase, which recorded it as a change. */
-function removeChanges({ tables: { audit, auditRange } }: ClusterState, ids: readonly string[]): void {
-  const { first, next } = auditRange.get(ONLY) ?? { first: 0, next: 0 };
-  for (let number = Math.max(first, next - SEARCHED_MAX); number < next; number++)
-    if (ids.includes(audit.get(String(number))?.id ?? "")) audit.remove(String(number));
+function removeChanges({ tables: { audit, auditRange } }: ClusterState, who: string, ids: readonly string[]): void {
+  const range = auditRange.get(who);
+  if (range === undefined) return;
+  let next = Math.max(range.first, range.next - SEARCHED_MAX);
+  for (let number = next; number < range.next; number++) {
+    const row = audit.get(auditKey(who, number))!;
+    if (!ids.includes(row.id ?? "")) audit.put(auditKey(who, next++), row);
+  }
+  for (let number = next; number < range.next; number++) audit.remove(auditKey(who, number));
+  if (next === range.first) auditRange.remove(who);
+  else if (next < range.next) auditRange.put(who, { first: range.first, next });
 }
 
 function count({ tables: { auditCounted } }: ClusterState, entry: AuditEntry): void {

@@ -16,7 +16,7 @@ export interface AuditRow extends AuditEntry {
   readonly id?: string;
 }
 
-/** The numbers of the rows of the audit log are at least `first` and less than `next`. */
+/** The numbers of one user's rows of the audit log are at least `first` and less than `next`. */
 export interface AuditRangeRow {
   readonly first: number;
   readonly next: number;

@@ -112,7 +112,7 @@ export interface Rows {
   readonly unmanagedCopies: UnmanagedCopiesRow;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
-  /** Changes by their number, see core/commands/audit.ts. */
+  /** Changes by user and number, see core/commands/audit.ts. */
   readonly audit: AuditRow;
   readonly auditRange: AuditRangeRow;
   /** Refusals and batches, by user. */

@@ -14,6 +14,7 @@ import { requireProperties, validateProperties } from "../../model/properties.ts
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
+import { HIDDEN } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
 import { builtInTypes } from "../../resources/index.ts";
@@ -202,7 +203,8 @@ function checkValues(
   }
   const values = {
     ...Object.fromEntries(type.privateProperties.map((property) => [property.name, property.default])),
-    ...before,
+    // A hidden URL was checked when it was set.
+    ...Object.fromEntries(Object.entries(before).filter(([name, value]) => value !== HIDDEN || !name.endsWith("Url"))),
     ...change,
   };
   type.validate(values, surroundings);

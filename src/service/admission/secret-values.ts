@@ -40,8 +40,8 @@ function mapGivenSecrets(
   const others = propertyTexts(mapSecretsOf(command, table, () => HIDDEN));
   if (table.length > 0 && others.some((text) => text.startsWith(SECRET_MARK)))
     throw invalid(
-      SECRET_MARK,
-      "Muster must be able to read this property. Mark a variable of Environment, or a command",
+      "properties",
+      "Muster must be able to read this value. Only variables, commands and URLs can be secret",
     );
   const open = (text: string, name: string): string => {
     if (text.startsWith(SECRET_MARK)) return text.slice(SECRET_MARK.length);

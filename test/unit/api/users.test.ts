@@ -303,15 +303,34 @@ describe("the audit log", () => {
     );
   });
 
-  test("drops its oldest changes when it is full", async () => {
-    for (let count = 0; count < AUDIT_CHANGES_KEPT + 2; count++)
-      await facade.command({ verb: "cluster.set", name: `c${count}` }, 0, {
-        who: "root",
-        from: "n1",
-        id: String(count),
-      });
+  test("drops the oldest changes of the user who has most when it is full", async () => {
+    for (let count = 0; count < AUDIT_CHANGES_KEPT + 2; count++) {
+      const requester = { who: count === 0 ? "root" : "ada", from: "n1", id: String(count) };
+      await facade.command({ verb: "cluster.set", name: `c${count}` }, 0, requester);
+    }
     const all = await audit("?limit=9999");
     assert.equal(all.length, AUDIT_CHANGES_KEPT);
-    assert.match(all[0]!.what, /\bc2$/);
+    assert.deepEqual(
+      all.slice(0, 2).map(({ what }) => /c\d+$/.exec(what)?.[0]),
+      ["c0", "c3"],
+    );
+  });
+
+  test("has actions that are no commands, which refuse a dry run instead of ignoring it", async () => {
+    const crash = mock.method(facade, "crash");
+    assert.equal((await ask(OWN, "POST", "/v1/nodes/n2/crash?dryRun=true")).body.error.field, "dryRun");
+    assert.equal(crash.mock.callCount(), 0);
+    await ask(OWN, "POST", "/v1/nodes/n2/crash");
+    assert.deepEqual(
+      (await audit()).map(({ what }) => what),
+      ["crash test of node n2"],
+    );
+  });
+
+  test("shows no target of a refused alert", async () => {
+    await ask(OWN, "POST", "/v1/alerts", { name: "", to: "htps://u:hunter2@h/hook" });
+    await ask(OWN, "PATCH", "/v1/alerts/none", { to: "htps://u:hunter2@h/hook" });
+    await reported();
+    assert.match(JSON.stringify([await audit(), facade.written]), /^(?!.*hunter2).*alert set none/);
   });
 });

@@ -76,7 +76,10 @@ test("values are secret by their name, their form or a mark, and a marked one st
   set({ Environment: ["LICENSE=e"], CommandLine: "secret:p --pin 1234" });
   assert.deepEqual(shown(), ["LICENSE=(set)"]);
   assert.equal(describeResource(driver.state, "p").privateProperties["CommandLine"], HIDDEN);
-  assert.throws(() => set({ CurrentDirectory: "secret:/srv" }), /must be able to read this property/);
+  set({ HealthCheckUrl: "http://u:a/b@h/", HealthCheckCommand: "check --password x", Environment: ["PGPASS=a"] });
+  const { HealthCheckUrl, HealthCheckCommand } = describeResource(driver.state, "p").privateProperties;
+  assert.deepEqual([HealthCheckUrl, HealthCheckCommand, shown()], [HIDDEN, HIDDEN, ["PGPASS=(set)"]]);
+  assert.throws(() => set({ CurrentDirectory: "secret:/srv" }), /must be able to read this value/);
 
   send({ verb: "node.set", node: "1", properties: { FenceParameters: ["ip=192.0.2.1", "secret_key=f"] } });
   assert.deepEqual(describeNode(driver.state, "1").properties["FenceParameters"], ["ip=192.0.2.1", "secret_key=(set)"]);
