@@ -197,7 +197,8 @@ function copyPlatform(): void {
 function writeDocumentation(packages: readonly Package[]): void {
   for (const [name, page] of manualPages(version, epochS))
     write(join(MANUAL, `${name}.gz`), gzipSync(page, { level: 9 }));
-  for (const name of ["README.md", "CHANGELOG.md"]) copy(join(root, name), join(DOCUMENTATION, name), 0o644);
+  for (const name of ["README.md", "CHANGELOG.md", "SECURITY.md"])
+    copy(join(root, name), join(DOCUMENTATION, name), 0o644);
   for (const name of readdirSync(join(root, "docs")).filter((name) => /\.(md|svg)$/.test(name)))
     copy(join(root, "docs", name), join(DOCUMENTATION, name), 0o644);
   const license = readFileSync(join(root, "LICENSE"), "utf8")

@@ -40,6 +40,7 @@ const pages = [
   "README.md",
   "CHANGELOG.md",
   "CONTRIBUTING.md",
+  "SECURITY.md",
   "test/stories/README.md",
   ...globSync("docs/**/*.md", { cwd: root }),
 ]
