@@ -321,6 +321,8 @@ export class HostEngines implements EngineSource {
 
   onStatus(status: LogStatus): void {
     this.#hasView = status.phase === "active";
+    // The lease misses a change of the keys while its thread starts.
+    if (this.#hasView) this.#leaseWays.followKeys();
     // After a cut the links take a moment to work again.
     if (status.phase === "waiting") this.#memberSince.clear();
   }

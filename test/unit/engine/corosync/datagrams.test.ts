@@ -157,3 +157,19 @@ describe("datagrams on the wire", () => {
     assert.equal(received.length, 1, "its own are not listened to");
   });
 });
+
+test("during a rotation both keys are accepted, and afterwards only the new one", () => {
+  const next = randomBytes(32);
+  let sending: readonly Buffer[] = [KEY, next];
+  let receiving = sending;
+  const one = new DatagramCipher("c", ONE, () => sending);
+  const two = new DatagramCipher("c", TWO, () => receiving);
+  const [first, late] = [one.seal(Buffer.from("first")), one.seal(Buffer.from("late"))];
+  assert.equal(String(two.open(ONE, first)), "first");
+  sending = [next, KEY];
+  assert.equal(String(two.open(ONE, one.seal(Buffer.from("second")))), "second");
+  assert.equal(two.open(ONE, first), null, "a replay");
+  receiving = [next];
+  assert.equal(two.open(ONE, late), null, "the old key");
+  assert.equal(String(two.open(ONE, one.seal(Buffer.from("third")))), "third");
+});
