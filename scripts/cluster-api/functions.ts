@@ -15,7 +15,7 @@ export const functions: readonly Family[] = [
   family(
     "The cluster",
     `
-ClusapiSetReasonHandler | - | No reason is asked for. Who changed what is in \`muster events --level audit\`.
+ClusapiSetReasonHandler | - | No reason is asked for. Who changed what is in \`muster audit\`.
 GetNodeClusterState | ask node show
 OpenCluster, OpenClusterEx | call constructor | What the user may do decides the cluster.
 CloseCluster | - | ${HANDLES}

@@ -170,7 +170,7 @@ async function runIncarnation(
       incarnation.connections.close(),
       database.close(),
     ]);
-    // Whoever ended it has planned the next one.
+    // The code that made it leave has planned the next incarnation.
     if (hasLeft) return null;
     throw error;
   }

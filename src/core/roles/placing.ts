@@ -169,6 +169,6 @@ export function forgetPlacement(context: StepContext, group: GroupId): void {
   stopAskingIfDone(context);
   context.forgetLoads();
   context.touchWaiting();
-  // Whoever it was to free capacity for, or that freed capacity for it, goes on without it.
+  // Roles that it was to free capacity for, or that freed capacity for it, continue without it.
   for (const id of preempted.keys()) if (preempted.get(id)?.by === group) context.touched.add(id);
 }

@@ -15,8 +15,8 @@ import { takeoverAtMs } from "./protection.ts";
  */
 
 /**
- * Why a start has to wait for somebody who was left out; null = it need not. *Every* wait counts, whoever the state
- * takes for the last owner: a start that only the excluded node saw was lost with it.
+ * Why a start has to wait for a node that was left out; null = it need not. *Every* wait counts, whichever node the
+ * state takes for the last owner: a start that only the excluded node saw was lost with it.
  */
 export function whyTakeoverWaits(context: StepContext, resource: ResourceId): string | null {
   const { holds, holdFree, held, resources } = context.state.tables;
