@@ -86,7 +86,8 @@ export class SimulatedDisk {
   crash(): void {
     this.#release();
     const survivors = this.#random.integer(0, this.#pending.length);
-    for (const { write } of this.#pending.slice(0, survivors)) this.#apply(write);
+    // After a failed write the database writes nothing more (src/database/worker.ts).
+    for (const { write } of this.#pending.slice(0, this.#hasFailed ? 0 : survivors)) this.#apply(write);
     this.#pending = [];
     this.#held = [];
     this.#syncing = false;
