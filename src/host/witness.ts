@@ -61,7 +61,7 @@ async function identityIn(directory: string): Promise<KeyPair> {
     return readKeyPair(
       paths.certificate,
       paths.key,
-      `Restore it from a backup. Or delete ${paths.certificate}, start the daemon, ` +
+      `Restore it from a file system backup. Or delete ${paths.certificate}, start the daemon, ` +
         "and give its new fingerprint to each cluster: muster witness set",
     );
   const identity = await createIdentity(hostname());

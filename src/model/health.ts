@@ -29,7 +29,7 @@ export interface Risks {
 export interface HealthView extends Risks {
   readonly level: HealthLevel;
   readonly broken: readonly HealthLine[];
-  /** Nodes that an administrator has paused or drained, which is no fault. Earlier releases do not send it. */
+  /** No faults: paused or drained nodes, and keys to rotate after a removal. Earlier releases do not send it. */
   readonly maintenance?: readonly HealthLine[];
   /** Whether the risks are those of the cluster as it is now. */
   readonly isChecked: boolean;

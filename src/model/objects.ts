@@ -32,6 +32,8 @@ export interface ClusterRecord {
   readonly hold?: ClusterHold;
   /** Absent = its keys were never rotated. */
   readonly keys?: KeyRotation;
+  /** Name of the last machine that was removed by force. Absent = none since the last request to rotate the keys. */
+  readonly keysLeftOn?: string;
 }
 
 /** The cluster changes nothing by itself, or did (docs/safety.md, "On hold"). */

@@ -1,4 +1,4 @@
-import { clusterNumber, configuredWitness, witnessState } from "../core/index.ts";
+import { clusterNumber, configuredWitness, keyRotation, witnessState } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { WitnessInput } from "../model/inputs.ts";
@@ -34,6 +34,8 @@ export class WitnessKeeper {
   } | null = null;
   #probe: { readonly witness: string; readonly epoch: number; readonly sinceMs: number } | null = null;
   #nextMs = 0;
+  /** Of the keys that all members used at the last probe. */
+  #probedGeneration = 0;
   /** How long a failed one is left alone next time. */
   #pauseMs = PROBE_MS;
   #worksSinceMs: number | null = null;
@@ -64,8 +66,20 @@ export class WitnessKeeper {
     if (this.#probe?.witness !== record.id || this.#probe.epoch !== epoch) this.#probe = null;
     if (this.#probe !== null && nowMs - this.#probe.sinceMs > this.#limitMs())
       this.#learn(nowMs, "failed", `it did not answer within ${this.#limitMs() / 1000} s`);
-    if (this.#probe === null && (this.#known === null || nowMs >= this.#nextMs)) this.#look(nowMs, record, epoch);
+    // A witness daemon accepts the old keys until it sees the new ones.
+    const generation = this.#generationInUse();
+    const isDue = this.#known === null || nowMs >= this.#nextMs || generation !== this.#probedGeneration;
+    if (this.#probe === null && isDue) {
+      this.#probedGeneration = generation;
+      this.#look(nowMs, record, epoch);
+    }
     this.#tell();
+  }
+
+  /** Changes when all members have switched to new keys. */
+  #generationInUse(): number {
+    const rotation = keyRotation(this.#state());
+    return rotation?.phase === "retiring" || rotation?.phase === "done" ? rotation.generation : this.#probedGeneration;
   }
 
   #limitMs(): number {

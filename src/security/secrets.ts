@@ -51,6 +51,12 @@ export class Secrets {
     return null;
   }
 
+  /** The same secret under the present key. What this cluster did not encrypt is returned unchanged. */
+  reseal(text: string): string {
+    const opened = this.open(text);
+    return opened === null ? text : this.seal(opened);
+  }
+
   /** What former releases kept as it was stays usable. */
   read(text: string): string {
     return this.open(text) ?? text;

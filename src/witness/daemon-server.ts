@@ -132,10 +132,15 @@ function authorize(options: WitnessDaemonOptions, cluster: string, request: Inco
   if (known.length !== hash.length)
     throw new Refusal(503, `its file ${path} is damaged. Delete the file, so that the cluster can register again`);
   if (timingSafeEqual(known, hash)) return;
-  // The cluster has rotated its keys.
+  // The cluster has rotated its keys. An old disk can claim the same until then (docs/keys.md).
   const former = String(request.headers[FORMER_TOKENS_HEADER] ?? "").match(/\S+/g) ?? [];
   if (!former.some((one) => timingSafeEqual(known, createHash("sha256").update(one).digest())))
-    throw new Refusal(403, "another cluster has this name here, or the token has changed");
+    throw new Refusal(
+      403,
+      "it knows this cluster by another token, which a removed node's disk may have set. On the witness machine, " +
+        `delete ${path}. Such a disk also knows the admission code, so delete the file admission-code too and ` +
+        "restart the daemon. Then run the 'muster witness set' command from its log",
+    );
   writeWhole(path, hash.toString("hex"));
   options.log(`${cluster} has a new token`);
 }

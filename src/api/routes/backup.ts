@@ -3,7 +3,9 @@ import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup } from "../../model/backup.ts";
+import { mapSealed } from "../../model/secrets.ts";
 import { version } from "../../model/version.ts";
+import type { Secrets } from "../../security/secrets.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";
 import { ClusterBackupSchema, DocumentChangesSchema } from "../schemas/document.ts";
@@ -53,7 +55,13 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       const { body, query } = request;
       await beforeReading(facade, { consistent: "true" });
       const state = fork(facade.state());
-      return mutable(await runnerOf(request)(inWords(state, changesBackTo(state, body, query.delete === "true"))));
+      const backup = { ...body, document: resealed(body.document, facade.secrets) };
+      return mutable(await runnerOf(request)(inWords(state, changesBackTo(state, backup, query.delete === "true"))));
     },
   );
+}
+
+/** Secrets are compared in encrypted form, so those from before a rotation need the present key. */
+function resealed<Document>(document: Document, secrets: Secrets): Document {
+  return JSON.parse(mapSealed(JSON.stringify(document), (sealed) => secrets.reseal(sealed))) as Document;
 }

@@ -75,7 +75,9 @@ export const HealthSchema = component(
       ),
       broken: Type.Array(Type.Object(healthLine)),
       maintenance: Type.Optional(
-        Type.Array(Type.Object(healthLine), { description: "Nodes that are paused or drained." }),
+        Type.Array(Type.Object(healthLine), {
+          description: "Paused or drained nodes, and keys to rotate after a removal.",
+        }),
       ),
       risks: Type.Array(Type.Object({ ...healthLine, accept: text("The command that accepts the risk.") })),
       accepted: number("Further risks, which an administrator has accepted."),

@@ -11,7 +11,7 @@ import type { ClusterState } from "../state/state.ts";
 import { witnessState } from "../votes/votes.ts";
 import { unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
-import { unfinishedRotation } from "./keys.ts";
+import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
 
 /**
@@ -25,7 +25,10 @@ export function describeHealth(
   nodes: readonly NodeView[] = describeNodes(state),
   groups: readonly GroupView[] = rolesInQuestion(state),
 ): HealthView {
-  return { ...healthOf(brokenThings(state, nodes, groups), risks), maintenance: nodesInMaintenance(nodes) };
+  return {
+    ...healthOf(brokenThings(state, nodes, groups), risks),
+    maintenance: [...nodesInMaintenance(nodes), ...rotationReminder(state)],
+  };
 }
 
 function rolesInQuestion(state: ClusterState): GroupView[] {

@@ -77,3 +77,11 @@ export function unfinishedRotation(state: ClusterState): HealthLine[] {
   const text = `The rotation of keys is not complete: ${KEY_PHASE_WORDS[phase]}.${waiting}`;
   return [{ text, command: "muster cluster rotate-keys" }];
 }
+
+/** A forced removal that no rotation has followed. It is no fault: the disk may have been destroyed. */
+export function rotationReminder(state: ClusterState): HealthLine[] {
+  const name = state.tables.cluster.get(ONLY)?.keysLeftOn;
+  if (name === undefined) return [];
+  const text = `Node ${name} was removed by force. Its disk may still hold the cluster's keys, which give full access.`;
+  return [{ text, command: "muster cluster rotate-keys" }];
+}

@@ -37,7 +37,9 @@ function requestRotation({ state }: Configuring): Reaction {
   if (before !== undefined && before.phase !== "done" && before.lastRemovalMs === lastRemovalMs)
     return () => "A rotation is already under way.";
   const [number, generation] = [(before?.number ?? 0) + 1, before?.generation ?? 0];
-  put(state, { number, phase: "requested", id: "", generation, pending: [], lastRemovalMs });
+  const { keysLeftOn: _covered, ...cluster } = state.tables.cluster.get(ONLY)!;
+  const keys: KeyRotation = { number, phase: "requested", id: "", generation, pending: [], lastRemovalMs };
+  state.tables.cluster.put(ONLY, { ...cluster, keys });
   return (context) => {
     const down = machines.filter(({ id }) => context.node(id).state === "Down").map(({ name }) => name);
     const later = down.length === 0 ? "" : ` Nodes that are down fetch them when they start: ${down.join(", ")}.`;

@@ -199,7 +199,8 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
   accountFor(state, [node.id]);
   const networksFollow = forgetInterfacesOf({ state, stamp }, node.id);
   const cluster = state.tables.cluster.get(ONLY);
-  if (cluster !== undefined) state.tables.cluster.put(ONLY, { ...cluster, evictedAtWallMs: stamp.wallTimeMs });
+  const left = command.force === true && node.addresses !== undefined ? { keysLeftOn: node.name } : {};
+  if (cluster !== undefined) state.tables.cluster.put(ONLY, { ...cluster, ...left, evictedAtWallMs: stamp.wallTimeMs });
   return (context) => {
     forgetQuarantine(context, node.id);
     forgetCopies(context, node.id);

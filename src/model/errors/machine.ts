@@ -24,7 +24,7 @@ export const machineErrors = {
     httpStatus: 500,
     exitCode: 74,
     message: "The database {path} is damaged ({problem}) and there is no other node to copy from.",
-    next: "Restore {path} from a backup, or remove it to start an empty cluster.",
+    next: "Restore {path} from a file system backup, or remove it to start an empty cluster.",
   },
   MUSTER_DATABASE_FORMAT: {
     httpStatus: 500,
@@ -36,7 +36,7 @@ export const machineErrors = {
     httpStatus: 500,
     exitCode: 78,
     message: "The file {path} cannot be used: {problem}.",
-    next: "Restore it from a backup, or copy it from another node.",
+    next: "Restore it from a file system backup, or copy it from another node.",
   },
   MUSTER_DISK_FULL: {
     httpStatus: 507,

@@ -128,7 +128,7 @@ export function newClusterId(): string {
 
 /** @throws MusterError MUSTER_FILE_DAMAGED */
 export function readSecrets(directory: string): ClusterSecrets {
-  const remedy = "Copy it from another host of this cluster, or restore it from a backup.";
+  const remedy = "Copy it from another host of this cluster, or restore it from a file system backup.";
   const authority = readKeyPair(hostPaths.authority(directory), hostPaths.authorityKey(directory), remedy);
   return {
     key: readChecked(hostPaths.key(directory), CLUSTER_KEY, remedy),
@@ -139,7 +139,7 @@ export function readSecrets(directory: string): ClusterSecrets {
 
 /** The host's own certificate and key. @throws MusterError MUSTER_FILE_DAMAGED */
 export function readIdentity(directory: string): KeyPair {
-  const remedy = "Restore it from a backup. Or remove this host from its cluster, and let it join again.";
+  const remedy = "Restore it from a file system backup. Or remove this host from its cluster, and let it join again.";
   return readKeyPair(hostPaths.certificate(directory), hostPaths.certificateKey(directory), remedy);
 }
 

@@ -204,8 +204,8 @@ export function readCluster(directory: string): ClusterConfiguration | null {
   const configuration = readChecked(
     path,
     CONFIGURATION,
-    "Restore it from a backup. Or delete it, remove this node on another one (muster node remove NAME --force), " +
-      "and let it join again: muster node join TOKEN",
+    "Restore it from a file system backup. Or delete it, remove this node on another one " +
+      "(muster node remove NAME --force), and let it join again: muster node join TOKEN",
   );
   if (configuration.format !== 1)
     throw new MusterError("MUSTER_VERSION_MISMATCH", { node: path, theirs: String(configuration.format), ours: 1 });
@@ -237,7 +237,7 @@ export function readMembers(directory: string, configuration: ClusterConfigurati
   const { host, nodes } = configuration;
   const isFounder = host === undefined || nodes.some(({ name }) => name === host.node);
   if (existsSync(path) || !isFounder)
-    return readChecked(path, MEMBERS, "Copy it from another node, or restore it from a backup.");
+    return readChecked(path, MEMBERS, "Copy it from another node, or restore it from a file system backup.");
   return {
     tokenMs: configuration.host?.tokenMs ?? 0,
     nodes: configuration.nodes.map(({ id, name, addresses }) => ({ id, name, addresses: addresses ?? [] })),

@@ -17,7 +17,7 @@ interface KeyRecord extends Pick<KeySet, "generation" | "formerKeys" | "machines
 }
 
 export const COPY_KEYS =
-  "Copy these files from another node, or restore them from a backup: " +
+  "Copy these files from another node, or restore them from a file system backup: " +
   "key, token, engine.key, authority.pem, authority.key, keys.json.";
 
 const KEY_RECORD = jsonCheck<KeyRecord>(
@@ -29,7 +29,7 @@ const KEY_RECORD = jsonCheck<KeyRecord>(
 
 /** Of a cluster on one machine. */
 export function readKey(directory: string): Buffer {
-  const remedy = "Restore it from a backup: the cluster's secrets are encrypted with it.";
+  const remedy = "Restore it from a file system backup: the cluster's secrets are encrypted with it.";
   return Buffer.from(readChecked(clusterPaths.key(directory), CLUSTER_KEY, remedy), "hex");
 }
 

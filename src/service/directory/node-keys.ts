@@ -50,7 +50,7 @@ export class NodeKeys {
     this.#ownKey = readChecked(
       clusterPaths.certificateKey(directory),
       PRIVATE_KEY,
-      `Restore it from a backup. Or run 'muster node remove ${host.node} --force' on another node, ` +
+      `Restore it from a file system backup. Or run 'muster node remove ${host.node} --force' on another node, ` +
         "and then here: muster node reset --force; muster node join TOKEN",
     );
     this.machine = fingerprintOfPublicKey(createPublicKey(this.#ownKey));

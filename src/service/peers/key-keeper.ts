@@ -45,6 +45,8 @@ const RETRY_MS = 1_000;
 const ASK_MS = 3_000;
 /** A node that is off delays the start by so much. */
 const ASK_AT_START_MS = 1_000;
+/** Before newer keys are taken, nodes that have not answered get this much more time to contradict them. */
+const ASK_AGAIN_MS = 5_000;
 /** A change of the view takes less. */
 const NO_VIEW_MS = 2_000;
 /** Added to that for each node, because without a view all ask each other. */
@@ -248,8 +250,7 @@ export class KeyKeeper {
     const values: [string, string][] = [];
     let characters = 0;
     for (const before of sealedValues(state)) {
-      const opened = secrets.open(before);
-      const after = opened === null ? before : secrets.seal(opened);
+      const after = secrets.reseal(before);
       if (after === before) continue;
       characters += before.length + after.length;
       if (values.length > 0 && characters > RESEAL_CHARACTERS_MAX) break;
@@ -262,11 +263,18 @@ export class KeyKeeper {
   async #catchUp(nodes: readonly KnownMember[], limitMs: number): Promise<string | null> {
     const { self, keys, ask, isActive } = this.#options;
     const peers = nodes.filter(({ id }) => id !== self.id);
-    const answers = await Promise.all(peers.map((peer) => ask(peer, limitMs)));
-    const offered = answers.flatMap((answer) =>
-      answer === null || answer === "refused" ? [] : (answer.current ?? []),
-    );
-    const newest = chooseKeys(keys.current, offered);
+    const choose = (all: readonly KeyAnswer[]): ReturnType<typeof chooseKeys> =>
+      chooseKeys(
+        keys.current,
+        all.flatMap((answer) => (answer === null || answer === "refused" ? [] : (answer.current ?? []))),
+      );
+    const first = await Promise.all(peers.map((peer) => ask(peer, limitMs)));
+    // The quickest answer may come from a machine whose removal this node has missed.
+    const answers =
+      choose(first) === null
+        ? first
+        : await Promise.all(peers.map(async (peer, at) => first[at] ?? ask(peer, ASK_AGAIN_MS)));
+    const newest = choose(answers);
     if (newest === "conflict")
       throw new MusterError("MUSTER_KEYS_UNAVAILABLE", {
         problem: "other machines offer different new keys, so one of them is not a node of this cluster any more",

@@ -38,6 +38,8 @@ class Cluster {
   /** The last state of each node that is in no view. */
   readonly stale = new Map<number, ClusterState>();
   readonly forged = new Map<number, KeySet>();
+  /** How long a node takes to answer. */
+  readonly delaysMs = new Map<number, number>();
 
   static async create(): Promise<Cluster> {
     const cluster = new Cluster();
@@ -69,7 +71,7 @@ class Cluster {
       keys,
       secrets,
       engine: { members, stageKey: () => undefined, activateKey: async () => undefined },
-      ask: (peer) => this.ask(id, peer.id),
+      ask: async (peer, limitMs) => ((this.delaysMs.get(peer.id) ?? 0) > limitMs ? null : this.ask(id, peer.id)),
       state: () => this.stale.get(id) ?? this.driver.state,
       isActive: () => !this.stale.has(id),
       read: async () => undefined,
@@ -168,6 +170,9 @@ test("a removed node gets no keys, also from a node that still lists it, and can
   const before = cluster.node(3).keys.current;
   cluster.forged.set(3, await createKeySet("test", { generation: 99, machines: [], before }));
   await assert.rejects(cluster.node(2).keeper.start(), { code: "MUSTER_KEYS_UNAVAILABLE" });
+  cluster.delaysMs.set(1, 2_000);
+  await assert.rejects(cluster.node(2).keeper.start(), { code: "MUSTER_KEYS_UNAVAILABLE" }, "a slow node is heard");
+  cluster.delaysMs.clear();
   const forged = cluster.forged.get(3)!;
   cluster.forged.clear();
   await cluster.node(2).keeper.start();
@@ -176,4 +181,24 @@ test("a removed node gets no keys, also from a node that still lists it, and can
   cluster.forged.set(3, forged);
   await cluster.node(2).keeper.start();
   assert.deepEqual(cluster.node(2).keys.current, current);
+});
+
+test("a forced removal is a reminder, and no fault, until a rotation follows", async () => {
+  const cluster = await Cluster.create();
+  const { driver } = cluster;
+  const reminders = (): unknown => core.describeHealth(driver.state, null).maintenance?.map(({ command }) => command);
+  await cluster.identify();
+  cluster.down(3);
+  assert.deepEqual(reminders(), []);
+  driver.do({ verb: "node.evict", node: "node3", force: true });
+  assert.deepEqual(reminders(), ["muster cluster rotate-keys"]);
+  assert.deepEqual(core.describeHealth(driver.state, null).broken, []);
+  driver.do(ROTATE);
+  await cluster.run([1, 2], () => cluster.phase === "done");
+  assert.deepEqual(reminders(), []);
+
+  const local = Driver.started(3);
+  local.down(3);
+  local.do({ verb: "node.evict", node: "node3", force: true });
+  assert.deepEqual(core.describeHealth(local.state, null).maintenance, [], "a cluster on one machine cannot rotate");
 });

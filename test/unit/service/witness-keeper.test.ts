@@ -4,7 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { describeHealth } from "../../../src/core/index.ts";
 import type { WitnessInput } from "../../../src/model/inputs.ts";
+import type { KeyStep } from "../../../src/model/keys.ts";
 import type { Replica } from "../../../src/node/replica.ts";
 import { WitnessKeeper } from "../../../src/node/witness-keeper.ts";
 import type { Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
@@ -23,8 +25,7 @@ interface Keeping {
   readonly looks: ((answer: WitnessAnswer) => void)[];
 }
 
-function keeping(properties: Record<string, number>, real?: Witness): Keeping {
-  const driver = Driver.started(2);
+function keeping(properties: Record<string, number>, real?: Witness, driver = Driver.started(2)): Keeping {
   driver.do({ verb: "cluster.set", properties });
   driver.do({ verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/srv/witness" } } });
   const looks: ((answer: WitnessAnswer) => void)[] = [];
@@ -136,4 +137,26 @@ test("a look that takes longer than QuorumArbitrationTimeMax counts as a failure
   looks[0]?.(WORKS);
   keeper.tick(3_200);
   assert.equal(said.length, 1);
+});
+
+test("the witness is asked as soon as all nodes use new keys, and its refusal is reported", () => {
+  const { keeper, driver, looks } = keeping({}, undefined, Driver.started(2, true));
+  const record = (step: KeyStep): unknown => driver.do({ verb: "keys.record", step });
+  keeper.tick(0);
+  looks[0]!(WORKS);
+  const id = "a".repeat(64);
+  for (const node of [1, 2]) record({ kind: "identify", node, machine: String(node).repeat(64) });
+  driver.do({ verb: "cluster.rotateKeys" });
+  record({ kind: "propose", number: 1, id, generation: 1 });
+  for (const phase of ["distributing", "switching"] as const) {
+    keeper.tick(1);
+    assert.equal(looks.length, 1);
+    record({ kind: "advance", id, phase });
+  }
+  keeper.tick(2);
+  assert.equal(looks.length, 2);
+  looks[1]!({ kind: "unreachable", reason: "the witness daemon refused: another token" });
+  keeper.tick(3);
+  assert.equal(looks.length, 2);
+  assert.match(JSON.stringify(describeHealth(driver.state, null).broken), /daemon refused: another token/);
 });

@@ -241,6 +241,20 @@ test("daemon: a cluster that has rotated its keys replaces its token, and the ol
   await assert.rejects(withTokens("another", "old").list(), /token/);
 });
 
+test("daemon: after an old disk has replaced the token, the refusal names a remedy that works", async () => {
+  const withTokens = (...tokens: string[]): RecordStore => daemonOf("w", { cluster: "taken", tokens: () => tokens });
+  await withTokens("old").list();
+  await withTokens("intruder", "old").list();
+  const path = join(base, "daemon", "taken", "token");
+  await assert.rejects(
+    withTokens("new", "old").list(),
+    ({ message }: Error) => message.includes(`delete ${path}`) && message.includes("admission-code"),
+  );
+  rmSync(path);
+  await withTokens("new", "old").list();
+  await assert.rejects(withTokens("intruder", "old").list(), /token/);
+});
+
 test("daemon: another certificate, another token, names and methods that are none", async () => {
   await initialise(createRecordWitness(daemonOf("guarded")));
   const reasonOf = async (store: RecordStore): Promise<string> => {
