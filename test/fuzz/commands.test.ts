@@ -167,7 +167,10 @@ const FIELDS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   instances: fc.constantFrom(1, 2, 3, "all", 0, 65),
   user: fc.constantFrom("ada", "new"),
   alert: fc.constantFrom("ops", "new"),
-  to: fc.constantFrom("https://example.com/key", "/usr/bin/true -x", "true", "https://[", "'"),
+  to: fc.oneof(
+    { weight: 3, arbitrary: fc.constantFrom("https://example.com/key", "/usr/bin/true -x") },
+    { weight: 1, arbitrary: fc.constantFrom("true", "https://[", "'") },
+  ),
   level: fc.constantFrom("error", "information", "loud"),
   event: fc.constantFrom("1.2.3", "0.1.99", "0.9.1", "1.2"),
   access: fc.constantFrom("Read", "Operate", "Full"),
@@ -198,12 +201,23 @@ const FIELDS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
     values: fc.oneof(fc.constant([["sealed:a", "sealed:b"]]), nonsense),
   }),
   interfaces,
-  operations: fc.array(operation, { maxLength: 4 }),
+  addresses: fc.constantFrom(["10.0.0.9"], ["10.0.0.8"], ["10.0.0.1"], ["nonsense"]),
+  operations: fc.oneof(
+    fc.array(fc.record({ operation: fc.constant("delete"), key: name }), { minLength: 1, maxLength: 2 }),
+    fc.array(operation, { maxLength: 4 }),
+  ),
   defaultOwners: fc.array(fc.tuple(name, fc.integer({ min: 0, max: 9 })), { maxLength: 2 }),
   quarantines: fc.array(
     fc.record({ node: fc.integer({ min: 0, max: 9 }), untilWallMs: fc.oneof(fc.constant(null), fc.integer()) }),
     { maxLength: 2 },
   ),
+};
+
+/** What the field `type` means depends on the object. */
+const TYPES: Readonly<Record<string, readonly string[]>> = {
+  resource: ["Generic Application", "Generic Application", "Generic Application", "IP Address"],
+  affinity: ["SameNode", "DifferentNode", "DifferentFaultDomain"],
+  faultdomain: ["Site", "Rack", "Chassis"],
 };
 
 /** Mostly what the field is made for, so that commands get far; otherwise anything. */
@@ -236,17 +250,7 @@ function fieldValue(verb: string, field: string, declared: Field): fc.Arbitrary<
             properties: fc.constant({}),
             privateProperties: fc.oneof(fc.constant([]), nonsense),
           })
-        : fc.constantFrom(
-            "Generic Application",
-            "Generic Application",
-            "Generic Application",
-            "IP Address",
-            "SameNode",
-            "DifferentFaultDomain",
-            "Site",
-            "Rack",
-            "Chassis",
-          ),
+        : fc.constantFrom(...(TYPES[object] ?? Object.values(TYPES).flat())),
   };
   return fc.oneof(
     { weight: 12, arbitrary: made[field] ?? (declared.written === "flag" ? fc.boolean() : name) },
@@ -254,7 +258,7 @@ function fieldValue(verb: string, field: string, declared: Field): fc.Arbitrary<
   );
 }
 
-const command: fc.Arbitrary<unknown> = fc.constantFrom(...VERBS).chain((verb) => {
+function randomCommand(verb: Verb): fc.Arbitrary<object> {
   const declared: Fields = commands[verb].fields;
   const fields = Object.fromEntries(Object.entries(declared).map(([name, one]) => [name, fieldValue(verb, name, one)]));
   const extra = fc.dictionary(fc.string({ maxLength: 4 }), nonsense, { maxKeys: 1 });
@@ -263,13 +267,41 @@ const command: fc.Arbitrary<unknown> = fc.constantFrom(...VERBS).chain((verb) =>
   return fc
     .tuple(
       fc.oneof(
-        { weight: 9, arbitrary: fc.record(fields, { requiredKeys: needed }) },
+        // Each optional field is another chance of a refusal.
+        { weight: 3, arbitrary: fc.record(Object.fromEntries(needed.map((name) => [name, fields[name]!]))) },
+        { weight: 6, arbitrary: fc.record(fields, { requiredKeys: needed }) },
         { weight: 1, arbitrary: fc.record(fields, { requiredKeys: [] }) },
       ),
       extra,
     )
     .map(([given, more]) => ({ ...more, ...given, verb }));
-});
+}
+
+/** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
+const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
+  "cluster.release": fc.constant([{ verb: "cluster.hold" }, { verb: "cluster.release" }]),
+  "network.unlink": fc.constantFrom("Network 1", "Network 2").map((network) => [
+    { verb: "network.link", network: "Network 2" },
+    { verb: "network.unlink", network },
+  ]),
+  "resource.create": fc
+    .record({ name: fresh, group: groupName })
+    .map((given) => [
+      { verb: "resource.create", type: "Generic Application", privateProperties: { CommandLine: "true" }, ...given },
+    ]),
+  "checkpoint.record": fc
+    .record({ node: nodeName, generation: fc.nat(9), problem: name })
+    .map((given) => [{ verb: "checkpoint.record", resource: "idle-program", ...given }]),
+};
+
+/** One command, or one with the command that prepares it. Built once, because building arbitraries is slow. */
+const move: fc.Arbitrary<readonly object[]> = fc.oneof(
+  ...VERBS.map((verb) => {
+    const random = randomCommand(verb).map((one) => [one]);
+    const likely = LIKELY[verb];
+    return likely === undefined ? random : fc.oneof(random, likely);
+  }),
+);
 
 function begin(): Driver {
   const driver = Driver.started(3, true);
@@ -325,27 +357,27 @@ function checkOne(driver: Driver, given: unknown): void {
   core.describeCluster(driver.state);
 }
 
-const MORE_TRIES = 5;
-
-test(`${RUNS} commands of every kind, one after the other on clusters that they change`, () => {
-  const carriedOut = new Map<string, number>();
-  const play = (seed: number): void =>
-    fc.assert(
-      fc.property(fc.array(command, { minLength: 1, maxLength: 12 }), (commands) => {
-        const driver = begin();
-        for (const one of commands) {
-          checkOne(driver, one);
-          const { verb } = one as { verb: string };
-          if (driver.lastOutcome?.error === null) carriedOut.set(verb, (carriedOut.get(verb) ?? 0) + 1);
-        }
-      }),
-      { numRuns: Math.ceil(RUNS / 6), seed },
-    );
-  const never = (): readonly string[] => VERBS.filter((verb) => !carriedOut.has(verb) && verb !== "group.cancel");
-  play(SEED);
-  // A fuzzer that is always turned away at the door tests the door. What needs luck gets more tries.
-  for (let more = 1; never().length > 0 && more <= MORE_TRIES; more++) play(SEED + more);
-  assert.deepEqual(never(), [], "verbs that were never carried out");
+test(`${RUNS} commands of every kind, one after the other on clusters that they change`, (context) => {
+  const carriedOut = new Map<string, number>(VERBS.filter((verb) => verb !== "group.cancel").map((verb) => [verb, 0]));
+  fc.assert(
+    fc.property(fc.array(move, { minLength: 1, maxLength: 12 }), (moves) => {
+      const driver = begin();
+      for (const one of moves.flat()) {
+        checkOne(driver, one);
+        const { verb } = one as { verb: string };
+        if (driver.lastOutcome?.error === null) carriedOut.set(verb, (carriedOut.get(verb) ?? 0) + 1);
+      }
+    }),
+    { numRuns: Math.ceil(RUNS / 6), seed: SEED },
+  );
+  const rarest = [...carriedOut].sort(([, one], [, other]) => one - other);
+  context.diagnostic(`carried out least often: ${rarest.slice(0, 8).join(" ")}`);
+  // A fuzzer whose commands are always refused tests only the validation.
+  assert.deepEqual(
+    rarest.filter(([, count]) => count === 0),
+    [],
+    "verbs that were never carried out",
+  );
 });
 
 test("a batch of the database changes all of it or nothing", () => {
