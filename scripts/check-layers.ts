@@ -32,6 +32,7 @@ const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {
     "src/resources/health-checks.ts",
     "src/resources/ocf/mains.ts",
     "src/resources/systemd/generic-service.ts",
+    "src/resources/systemd/pid-file.ts",
   ],
   // Processes that systemd starts are no children of the monitor, and are tied to it in another way.
   "src/monitor/processes/role-units.ts": [

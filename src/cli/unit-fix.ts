@@ -39,18 +39,23 @@ export async function fix(client: ClusterClient, options: ChangeOptions): Promis
   const isDry = options.dryRun === true;
   const nodes = await fixUnits(client, isDry);
   const worth = nodes.filter(({ commands, problems }) => commands.length + problems.length > 0);
+  const all = await client.ask("node list");
+  const unasked = all.map(({ name }) => name).filter((name) => !nodes.some(({ node }) => node === name));
+  const asked = unasked.length === 0 ? "node" : "node that is up";
   print(
     options,
     nodes,
     () =>
       worth.length === 0
-        ? "Nothing to fix: no node runs or starts a service of a role by itself."
+        ? `Nothing to fix: no ${asked} runs or starts a service of a role by itself.`
         : table(
             ["NODE", isDry ? "WOULD RUN" : "DONE", "PROBLEMS"],
             worth.map(({ node, commands, problems }) => [node, commands.join(" && "), list(problems)]),
           ),
     () => worth.map(({ node }) => node),
   );
+  for (const name of unasked)
+    talk(`${name} is down and was not checked. A copy may still run there. Next: muster node start ${name}`);
   if (isDry) talk("Nothing was changed.");
   if (nodes.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
 }

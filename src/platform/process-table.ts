@@ -19,7 +19,7 @@ export interface ProcessEntry {
 
 const KERNEL_THREADS_PARENT = 2;
 /** What the kernel shows to programs counts 100 of them a second, on every machine. */
-const TICK_MS = 10;
+export const TICK_MS = 10;
 
 /** @returns null when there is no such process */
 export function readProcess(processId: number): ProcessEntry | null {

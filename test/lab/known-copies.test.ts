@@ -89,6 +89,14 @@ async function postgresql(cluster: LabCluster, instance: string): Promise<void> 
     });
     await cluster.untilOnline("n1", "pg", { on: other.name });
     assert.equal(await sh(other, "cd /; runuser -u postgres -- psql -Atc 'select 42'"), "42");
+
+    await cluster.muster("n1", "role", "hold", "pg");
+    await sh(other, `systemctl stop ${instance}`);
+    await cluster.until("the stop is noticed", async () => (await cluster.group("n1", "pg")).state === "Failed");
+    await sh(other, `cd /; runuser -u postgres -- pg_ctlcluster ${instance.split("@")[1]} start >/dev/null 2>&1`);
+    await cluster.muster("n1", "role", "release", "pg");
+    await cluster.untilOnline("n1", "pg");
+    assert.deepEqual(copies.now(), [other.name], "a server that was started without systemd is restarted in place");
   });
 }
 

@@ -9,7 +9,7 @@ import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { whyCompanionStays } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { forgetFailback } from "../roles/failback.ts";
-import { companionsOf, move } from "../roles/moving.ts";
+import { companionsOf, move, whyCopyForbidsMove } from "../roles/moving.ts";
 import { callOff, queueMove } from "../roles/queued-moves.ts";
 import { titleOf } from "../state/instances.ts";
 import { findGroup, findNode } from "../state/resolve.ts";
@@ -64,6 +64,8 @@ export function moveAsAsked(
   const to = wished?.id ?? bestNode(context, group, owner, flags);
   if (to === null)
     throw new MusterError("MUSTER_NO_NODE_AVAILABLE", { group: group.name, reason: whyNowhere(context, group, owner) });
+  const copy = whyCopyForbidsMove(context, group, to, flags);
+  if (copy !== null) throw new MusterError("MUSTER_UNMANAGED_COPY", { group: group.name, reason: copy });
   const [locked] = flags.ignoreLocked === true ? [] : lockedResources(context, group);
   if (locked !== undefined && flags.queue !== true)
     throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });

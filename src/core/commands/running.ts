@@ -19,6 +19,7 @@ import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
+import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline } from "../state/wanted.ts";
 import { sayChanged } from "./handler.ts";
 import type { Configuring, Handlers, Reaction } from "./handler.ts";
@@ -224,6 +225,7 @@ function groupRestart(configuring: Configuring, command: CommandOf<"group.restar
   return (context) => {
     const resources = runningOf(context, context.resourcesOf(group.id));
     if (resources.length === 0) return start(context);
+    refuseRestartBesideCopy(context, group, context.resourcesOf(group.id));
     restartHere(context, group);
     const cause = sayChanged(context, group.name, `An administrator restarts role '${group.name}'.`);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
@@ -238,10 +240,22 @@ function resourceRestart(configuring: Configuring, command: CommandOf<"resource.
   return (context) => {
     const resources = runningOf(context, [resource]);
     if (resources.length === 0) return start(context);
+    refuseRestartBesideCopy(context, group, resources);
     const text = `An administrator restarts resource '${resource.name}'.`;
     const cause = sayChanged(context, group.name, text, resource.name);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
   };
+}
+
+function refuseRestartBesideCopy(
+  { state }: StepContext,
+  group: GroupRecord,
+  resources: readonly ResourceRecord[],
+): void {
+  const stopped = new Set(resources.map(({ id }) => id));
+  for (const id of stopped) for (const dependent of state.dependentIdsOf(id)) stopped.add(dependent);
+  const reason = whyCopyForbidsStop(state, group, null, stopped);
+  if (reason !== null) throw new MusterError("MUSTER_UNMANAGED_COPY", { group: group.name, reason });
 }
 
 function runningOf(context: StepContext, resources: readonly ResourceRecord[]): readonly ResourceRecord[] {

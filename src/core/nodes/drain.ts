@@ -6,7 +6,7 @@ import { isEnding } from "../placement/instances.ts";
 import { whyCompanionStays, whyLocked, whyOnHold } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { endInstance } from "../roles/instances.ts";
-import { companionsOf, move } from "../roles/moving.ts";
+import { cancelFailbackForCopy, companionsOf, move } from "../roles/moving.ts";
 import { restartWaitMs } from "../roles/owner-wait.ts";
 import { isOfPrimary, titleOf } from "../state/instances.ts";
 import { clusterHold } from "../state/on-hold.ts";
@@ -126,6 +126,7 @@ export function bringBackDrained(context: StepContext, id: NodeId, cause: EventI
   for (const group of drained.sort(compareStart)) {
     const { owner, movingTo } = context.group(group.id);
     if (owner === null || owner === id || movingTo !== null || whyNot(context, group, id) !== null) continue;
+    if (cancelFailbackForCopy(context, group, id)) continue;
     move(context, group, {
       to: id,
       kind: "failback",

@@ -3,6 +3,7 @@ import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
 import { lockedResources } from "../context/status-bits.ts";
 import { isOnHold } from "../state/on-hold.ts";
+import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 
 export function whyOnHold(context: StepContext, group: GroupRecord): string | null {
   return isOnHold(context.state, group) ? "it is on hold" : null;
@@ -20,7 +21,7 @@ export function whyPinned(context: StepContext, group: GroupRecord): string | nu
 export function whyLocked(context: StepContext, group: GroupRecord): string | null {
   if (numberPropertyOf(groupProperties, group.properties, "LockedFromMoving") === 1)
     return "it is locked from moving (LockedFromMoving)";
-  return whyPinned(context, group);
+  return whyPinned(context, group) ?? whyCopyForbidsStop(context.state, group);
 }
 
 /** What must be together stays together: why one of those that go along cannot leave; null = all can. */

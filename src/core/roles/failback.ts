@@ -7,7 +7,7 @@ import { partyOf } from "../placement/units.ts";
 import { deriveGroupState } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
-import { move } from "./moving.ts";
+import { cancelFailbackForCopy, move } from "./moving.ts";
 
 /**
  * Failback (Windows: choice of a node): a role with a list of preferred owners and AutoFailbackType 1 goes back when
@@ -66,7 +66,7 @@ function failBack(context: StepContext, group: GroupRecord, to: NodeId): void {
     return void context.state.tables.failbacks.put(group.id, { node: to, atMs: null });
   forgetFailback(context, group.id);
   const { owner } = context.group(group.id);
-  if (owner === null || !wouldGoBack(context, group, to)) return;
+  if (owner === null || !wouldGoBack(context, group, to) || cancelFailbackForCopy(context, group, to)) return;
   move(context, group, { to, kind: "failback", why: `its preferred owner ${context.nodeName(to)} is back` });
 }
 

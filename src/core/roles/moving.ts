@@ -10,6 +10,7 @@ import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { initialResourceRow } from "../state/records.ts";
 import type { MoveKind } from "../state/records.ts";
+import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { freeCapacity } from "./preemption.ts";
 import { closeAfterLoss } from "./start-order.ts";
@@ -74,6 +75,33 @@ function takeCompany(
 /** Those that go where the group goes; none when an administrator does not mind the rules. */
 export function companionsOf(context: StepContext, group: GroupRecord, flags: MoveFlags = {}): readonly GroupRecord[] {
   return flags.ignoreAffinity === true ? [] : partyOf(context, group).filter(({ id }) => id !== group.id);
+}
+
+/** Why a planned move would leave the role or a companion offline, as a clause; null = no known copy is in the way. */
+export function whyCopyForbidsMove(
+  context: StepContext,
+  group: GroupRecord,
+  to: NodeId,
+  flags: MoveFlags = {},
+): string | null {
+  for (const one of [group, ...companionsOf(context, group, flags)]) {
+    const why = whyCopyForbidsStop(context.state, one, to);
+    if (why !== null) return one === group ? why : `'${one.name}' must run with it, and ${why}`;
+  }
+  return null;
+}
+
+/** Cancels a failback that a known copy forbids, and logs why. @returns whether it was cancelled */
+export function cancelFailbackForCopy(context: StepContext, group: GroupRecord, to: NodeId): boolean {
+  const why = whyCopyForbidsMove(context, group, to);
+  if (why === null) return false;
+  context.event("GroupMoveGivenUp", {
+    node: context.group(group.id).owner,
+    group: group.name,
+    text: `${titleOf(context.state, group)} does not move back to ${context.nodeName(to)}: ${why}.`,
+    next: "muster status --fix",
+  });
+  return true;
 }
 
 function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, flags = {}, ...rest }: Move): void {

@@ -1,6 +1,7 @@
-import type { Generation, NodeId } from "../../model/identifiers.ts";
+import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import { isRunning } from "./group-state.ts";
 import { isOfPrimary } from "./instances.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline } from "./wanted.ts";
@@ -42,10 +43,43 @@ function copiesOfRole(
   });
 }
 
+/** Only a node that is up can restart a copy under the cluster's control. */
+function isUp(state: ClusterState, node: NodeId): boolean {
+  return state.tables.nodeRuntime.get(String(node))?.state === "Up";
+}
+
+/**
+ * Why a role that runs must not be stopped for a move or a restart, as a clause: it could not start again.
+ *
+ * @param to where it would start, if that is known. A unit that runs there is restarted, so it is no obstacle
+ * @param stopped the resources that would stop; default: all
+ * @returns null if no other node has a copy, or nothing of the role runs
+ */
+export function whyCopyForbidsStop(
+  state: ClusterState,
+  group: GroupRecord,
+  to: NodeId | null = null,
+  stopped?: ReadonlySet<ResourceId>,
+): string | null {
+  const { groupRuntime, resourceRuntime, unmanagedCopies } = state.tables;
+  if (unmanagedCopies.size === 0) return null;
+  const runs = (id: ResourceId): boolean => resourceRuntime.has(id) && isRunning(resourceRuntime.get(id)!);
+  for (const node of state.nodeIds()) {
+    if (node === groupRuntime.get(group.id)?.owner) continue;
+    const found = copiesOfRole(state, group, node).find(
+      ({ copy }) => (node !== to || copy.process !== undefined) && stopped?.has(copy.resource) !== false,
+    );
+    if (found === undefined || !state.someResourceOf(group.id, runs)) continue;
+    const where = `${isUp(state, node) ? "runs" : "may still run"} on ${nameOf(state, node)}`;
+    return `a copy that the cluster did not start (${found.copy.name}) ${where}, so the role could not start again`;
+  }
+  return null;
+}
+
 /** Why the role must not leave its owner by itself, as a clause; null = no copy is known there. */
 export function whyCopyKeeps(state: ClusterState, group: GroupRecord): string | null {
   const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
-  const [found] = owner === null ? [] : copiesOfRole(state, group, owner);
+  const [found] = owner === null || !isUp(state, owner) ? [] : copiesOfRole(state, group, owner);
   return found === undefined ? null : `${found.copy.name} runs on ${nameOf(state, owner!)} without the cluster`;
 }
 
@@ -54,21 +88,32 @@ export function blockingCopy(state: ClusterState, group: GroupRecord): CopyWait 
   if (state.tables.unmanagedCopies.size === 0) return null;
   const owner = state.tables.groupRuntime.get(group.id)?.owner;
   for (const node of state.nodeIds()) {
+    const restartsUnits = node === owner && isUp(state, node);
     const found = copiesOfRole(state, group, node).find(
-      (one) => (node !== owner || one.copy.process !== undefined) && isToBeStarted(state, group, one.resource),
+      (one) => (!restartsUnits || one.copy.process !== undefined) && isToBeStarted(state, group, one.resource),
     );
     if (found === undefined) continue;
     const name = nameOf(state, node);
     const copy = `A copy that the cluster did not start (${found.copy.name})`;
-    if (state.tables.nodeRuntime.get(String(node))?.state === "Up")
+    if (isUp(state, node))
       return {
         text: `${copy} runs on ${name}. The role starts when it has stopped.`,
         command: "muster status --fix",
       };
+    // After a clean stop the machine is probably on, and the copy with it.
+    const start = `muster node start ${name}`;
+    if (state.tables.nodeRuntime.get(String(node))?.reason.command === start)
+      return {
+        text:
+          `${copy} ran on ${name} when its Cluster Service was stopped, and may still run. ` +
+          `The role starts when ${name} is back and reports that the copy has stopped.`,
+        command: start,
+      };
     return {
       text:
         `${copy} ran on ${name} when that node was last heard, and may still run. ` +
-        `The role starts when ${name} reports that the copy has stopped, or is declared off.`,
+        `The role starts when ${name} reports that the copy has stopped. Declare ${name} off ` +
+        `only after you have checked that the machine is powered off, or the service may run twice.`,
       command: `muster node declare-off ${name}`,
     };
   }

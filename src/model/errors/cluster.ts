@@ -44,6 +44,12 @@ export const clusterErrors = {
     message: "No other node can run role '{group}': {reason}.",
     next: "See why: muster why {group}",
   },
+  MUSTER_UNMANAGED_COPY: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "Role '{group}' was left running: {reason}.",
+    next: "Stop the copy first: muster status --fix",
+  },
   MUSTER_ON_HOLD: {
     httpStatus: 409,
     exitCode: 113,

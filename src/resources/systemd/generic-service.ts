@@ -15,6 +15,7 @@ import { builtIn } from "../built-in.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "../health-checks.ts";
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
+import { pidFileCopy, stopCopy } from "./pid-file.ts";
 import { roleSettings, validateRoleSettings } from "./role-settings.ts";
 import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
@@ -184,11 +185,14 @@ async function stopUnmanagedCopy(
   )
     throw new Error(`${main.name} is part of another role on this node. A service can only be in one role`);
   const running = [main, ...parts].filter((view) => !isDown(view)).map(({ name }) => name);
-  if (running.length === 0) return;
+  const daemons = [main, ...parts].flatMap((view) => pidFileCopy(view) ?? []);
+  const names = [...running, ...daemons.map(({ processId }) => `process ${processId}`)];
+  if (names.length === 0) return;
   context.mayStart();
-  context.log(`${running.join(", ")} runs already, and the cluster did not start it. It is restarted`);
+  context.log(`${names.join(", ")} runs already, and the cluster did not start it. It is restarted`);
   const waits = setInterval(() => context.stillWaiting(`an earlier copy of ${main.name} is stopping`), WAITS_MS);
-  await stopUnits(context, manager, running).finally(() => clearInterval(waits));
+  const stops = [stopUnits(context, manager, running), ...daemons.map((copy) => stopCopy(copy, context.signal))];
+  await Promise.all(stops).finally(() => clearInterval(waits));
 }
 
 /** From here on systemd starts the unit only with the token of the role, and only while this process lives. */

@@ -237,6 +237,7 @@ function toView(unit: Record<string, unknown>, service: Record<string, unknown>)
     result: text(service["Result"]) || "success",
     exitStatus: Number(service["ExecMainStatus"] ?? 0),
     mainProcess: Number(service["MainPID"] ?? 0),
+    pidFile: text(service["PIDFile"]),
     user: text(service["User"]),
     endedByItself: service["RemainAfterExit"] !== true && ended > 0 && ended <= askedToStop,
   };

@@ -42,6 +42,8 @@ export interface UnitView {
   readonly exitStatus: number;
   /** 0 = there is none. */
   readonly mainProcess: number;
+  /** PIDFile=; "" = it has none. */
+  readonly pidFile: string;
   /** Whose processes are; "" = root's. */
   readonly user: string;
   /** The main process ended before anybody asked the unit to stop. */
@@ -152,21 +154,24 @@ export interface Beside {
  *
  * @param triggers units that start it when something happens
  * @param parts names of the services that do its work and run without the cluster
+ * @param processes ids of its daemons that run without systemd
  */
 export function besideCluster(
   view: UnitView,
   triggers: readonly UnitView[],
   owner: UnitOwner,
   parts: readonly string[] = [],
+  processes: readonly number[] = [],
 ): Beside | null {
   const { name } = view;
   const runs = !owner.isCluster && !owner.mayRun && view.active !== "inactive" && view.active !== "failed";
   const strays = owner.mayRun ? [] : parts;
+  const daemons = owner.mayRun ? [] : processes;
   // A generator links postgresql@15-main to its parent. That cannot be disabled, and counts only if the parent starts.
   const isEnabled = view.file === "enabled" || (view.file === "enabled-runtime" && view.parents.length === 0);
   const armed = triggers.filter((one) => one.file.startsWith("enabled") || one.active === "active");
   const facts = [
-    ...(runs || strays.length > 0 ? ["runs without the cluster"] : []),
+    ...(runs || strays.length + daemons.length > 0 ? ["runs without the cluster"] : []),
     ...(isEnabled ? ["starts with the machine"] : []),
     ...(armed.length > 0 ? [`is started by ${armed.map((one) => one.name).join(", ")}`] : []),
   ];
@@ -183,6 +188,7 @@ export function besideCluster(
       "--now",
     ),
     ...(strays.length === 0 ? [] : [["systemctl", "stop", ...strays]]),
+    ...daemons.map((processId) => ["kill", String(processId)]),
   ];
   const pasted = commands.map((words) => words.join(" ")).join(" && ");
   return { text: `${name} ${facts.join(" and ")}. Leave it to the cluster: ${pasted}`, commands };

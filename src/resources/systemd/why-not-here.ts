@@ -1,11 +1,13 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { claimOf, claimedUnits, hasSystemd } from "../../monitor/processes/role-units.ts";
 import type { Place, PrivateValues } from "../../monitor/resource-type.ts";
 import { findExecutable } from "../../platform/executables.ts";
 import { text } from "../application-place.ts";
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
+import { pidFileCopy } from "./pid-file.ts";
 import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
 import type { Beside } from "./unit-view.ts";
@@ -37,6 +39,8 @@ export interface Inspection {
   readonly family: UnitFamily;
   /** Names of its units that run without the cluster. An empty unit is not among them. */
   readonly running: readonly string[];
+  /** Its daemons that run without systemd. Their units are among `running`. */
+  readonly processes: readonly ProcessCopy[];
   /** What runs or would start it without the cluster; null = nothing. */
   readonly beside: Beside | null;
 }
@@ -64,9 +68,15 @@ export async function inspectUnit(manager: UnitManager, unit: string, mayRun: bo
     .filter((view) => !isDown(view) && !isEmptyUnit(view) && !isClaimed(view.name))
     .map(({ name }) => name);
   const strays = running.filter((name) => name !== main.name);
+  const daemons = [main, ...parts].flatMap((view) => {
+    const copy = isClaimed(view.name) ? null : pidFileCopy(view);
+    return copy === null ? [] : [{ name: view.name, copy }];
+  });
+  const processIds = daemons.map(({ copy }) => copy.processId);
   return {
     family,
-    running,
-    beside: besideCluster(main, triggers, { isCluster: isClaimed(main.name), mayRun }, strays),
+    running: [...running, ...daemons.map(({ name }) => name)],
+    processes: daemons.map(({ copy }) => copy),
+    beside: besideCluster(main, triggers, { isCluster: isClaimed(main.name), mayRun }, strays, processIds),
   };
 }

@@ -1,5 +1,6 @@
 import { hasSystemd } from "../../monitor/processes/role-units.ts";
 import type { UnitManager } from "../../resources/systemd/manager.ts";
+import { stopCopy } from "../../resources/systemd/pid-file.ts";
 import type { Beside } from "../../resources/systemd/unit-view.ts";
 
 /** A service on this node, as far as the cluster does not control it. */
@@ -36,10 +37,11 @@ export class UnitInspector {
       this.#unwatch = await manager.watchJobs(this.#onJob);
       if (this.#isClosed) this.#unwatch();
     }
-    const { family, running, beside } = await inspectUnit(manager, unit, false);
+    const { family, running, processes, beside } = await inspectUnit(manager, unit, false);
     const views = [family.main, ...family.parts];
     for (const { name, active } of stops ? views : [])
       if (active === "active" && running.includes(name)) manager.stop(name).catch(() => undefined);
+    for (const copy of stops ? processes : []) stopCopy(copy, AbortSignal.abort()).catch(() => undefined);
     return { units: views.map(({ name }) => name), running, beside };
   }
 

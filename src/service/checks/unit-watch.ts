@@ -8,9 +8,10 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { CopiesInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
-import type { ProcessCopy, UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import { withinMs } from "../../platform/clock.ts";
-import { hasEnded, readProcess } from "../../platform/process-table.ts";
+import { readProcess } from "../../platform/process-table.ts";
+import { isCopyRunning, stopCopy } from "../../resources/systemd/pid-file.ts";
 import { unitNameOf } from "../../resources/systemd/unit-view.ts";
 import { UnitInspector } from "./unit-inspector.ts";
 import type { UnitSighting } from "./unit-inspector.ts";
@@ -126,7 +127,7 @@ export class UnitWatch {
         }
       });
     for (const { resource, process: copy } of copiesOnNode(state(), self.id)) {
-      if (copy === undefined || !isRunning(copy)) continue;
+      if (copy === undefined || !isCopyRunning(copy)) continue;
       const signal = String(state().tables.resources.get(resource)?.privateProperties["StopSignal"] ?? "SIGTERM");
       await attempt(async () => {
         if (!dryRun) process.kill(copy.processId, signal);
@@ -187,7 +188,7 @@ export class UnitWatch {
         }),
     );
     const exited = known.flatMap(({ process }) =>
-      process === undefined || isRunning(process) ? [] : process.processId,
+      process === undefined || isCopyRunning(process) ? [] : process.processId,
     );
     const answered = state.tables.unmanagedCopies.get(String(self.id))?.checked ?? 0;
     const isAwaited = newestCopyCheck(state) > answered && this.#checked > answered;
@@ -215,11 +216,6 @@ function stopsOtherCopies(state: ClusterState, { group, privateProperties }: Res
   return privateProperties[STOPS_OTHER_COPIES] === 1 && !isOnHold(state, state.tables.groups.get(group)!);
 }
 
-function isRunning({ processId, startTicks }: ProcessCopy): boolean {
-  const entry = readProcess(processId);
-  return entry?.startTicks === startTicks && !hasEnded(entry);
-}
-
 function keyOf(copies: readonly UnmanagedCopy[]): string {
   return JSON.stringify(copies.map(({ resource, name }) => [resource, name]));
 }
@@ -230,5 +226,10 @@ function messageOf(error: unknown): string {
 
 /** @throws Error with what it wrote */
 async function runProgram([program = "", ...words]: readonly string[]): Promise<void> {
-  await promisify(execFile)(program, words, { timeout: RUN_LIMIT_MS });
+  if (program !== "kill") return void (await promisify(execFile)(program, words, { timeout: RUN_LIMIT_MS }));
+  // Like `systemctl stop`, this returns only when the service has stopped.
+  const copy = readProcess(Number(words[0]));
+  if (copy === null) return;
+  await stopCopy(copy, AbortSignal.timeout(RUN_LIMIT_MS));
+  if (isCopyRunning(copy)) throw new Error(`process ${copy.processId} has not exited after SIGTERM`);
 }

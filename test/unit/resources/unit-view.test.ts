@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, test } from "node:test";
 import { serviceTemplateOf, serviceTemplates } from "../../../src/model/service-templates.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { genericService } from "../../../src/resources/systemd/generic-service.ts";
 import { knownServiceOf } from "../../../src/resources/systemd/known-services.ts";
+import type { UnitManager } from "../../../src/resources/systemd/manager.ts";
 import { readFamily, whyNoFamily } from "../../../src/resources/systemd/unit-family.ts";
 import type { UnitFamily } from "../../../src/resources/systemd/unit-family.ts";
 import { environmentLines, startLines } from "../../../src/resources/systemd/unit-settings.ts";
@@ -15,6 +20,7 @@ import {
   unitNameProblem,
   whyNoPart,
 } from "../../../src/resources/systemd/unit-view.ts";
+import { inspectUnit } from "../../../src/resources/systemd/why-not-here.ts";
 
 const RUNNING: UnitView = {
   name: "web.service",
@@ -39,6 +45,7 @@ const RUNNING: UnitView = {
   mainProcess: 100,
   user: "",
   endedByItself: false,
+  pidFile: "",
 };
 const dead = { active: "inactive", sub: "dead" };
 const failed = { active: "failed", sub: "failed" };
@@ -201,4 +208,26 @@ describe("the units that do the work of a service", () => {
       ["systemctl", "disable", "--now", "web.service"],
     ]);
   });
+});
+
+test("a daemon in a unit's PID file is a copy, unless the file is stale or it belongs to a role", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "muster-pid-"));
+  const daemon = spawn("sleep", ["999"], { env: {} });
+  const ofRole = spawn("sleep", ["999"], { env: { MUSTER_ROLE_TOKEN: "x" } });
+  t.after(() => {
+    for (const child of [daemon, ofRole]) child.kill("SIGKILL");
+    rmSync(directory, { recursive: true });
+  });
+  const pidFile = join(directory, "web.pid");
+  const view: UnitView = { ...RUNNING, ...dead, pidFile };
+  const inspect = () => inspectUnit({ view: async () => view } as unknown as UnitManager, view.name, false);
+  assert.deepEqual((await inspect()).running, [], "no file");
+  writeFileSync(pidFile, `${daemon.pid}\n`);
+  assert.deepEqual((await inspect()).running, [view.name]);
+  assert.deepEqual((await inspect()).beside?.commands, [["kill", String(daemon.pid)]]);
+  const earlier = new Date(Date.now() - 3_600_000);
+  utimesSync(pidFile, earlier, earlier);
+  assert.deepEqual((await inspect()).running, [], "a reused process id");
+  writeFileSync(pidFile, `${ofRole.pid}\n`);
+  assert.deepEqual((await inspect()).running, [], "a process of a role");
 });
