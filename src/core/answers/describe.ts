@@ -99,7 +99,8 @@ function refusalOf(state: ClusterState, id: NodeId): Reason | null {
     .nodeIds()
     .flatMap((node) => state.tables.findings.get(String(node))?.findings ?? [])
     .find(({ keepsOut }) => keepsOut?.includes(id) === true);
-  return finding === undefined ? null : { rule: "left", text: finding.text, sinceMs: finding.sinceMs };
+  if (finding === undefined) return null;
+  return { rule: "left", text: finding.text, sinceMs: finding.sinceMs, command: "muster node list" };
 }
 
 /** Paused is shown of a node that is up: a member that takes no groups (Windows: states). */
