@@ -168,7 +168,7 @@ async function deaths(): Promise<void> {
   const summary = summarize("a host is dead until all is answered", "ms", times);
   results.push(summary);
   goals.push(goal("a host is dead until all is answered, median, ms", summary.median, "<= 1200"));
-  cluster.muster(1, "set", "--period", "1000");
+  cluster.muster(1, "set", "--period", "1s");
   await cluster.settled();
   talk("a host dies, with heartbeats of a second");
   results.push(summarize("the same with the profile classic", "ms", [await killed(cluster, 2)]));

@@ -15,8 +15,8 @@ import { ErrorCatalogue } from "../src/model/errors.ts";
 import { EventCatalogue } from "../src/model/events.ts";
 import { commonProperties } from "../src/model/properties.ts";
 import type { PropertyDefinition, PropertyTable } from "../src/model/property-definition.ts";
+import { describeRange, writeValue } from "../src/model/property-text.ts";
 import { builtInResourceTypes } from "../src/model/resource-types.ts";
-import { UNSET } from "../src/model/states.ts";
 import { loadBalancing } from "../src/nlb/api/provider/index.ts";
 import { createNlbApi } from "../src/nlb/api/server.ts";
 import type { NlbFacade } from "../src/nlb/host/facade.ts";
@@ -344,11 +344,11 @@ function properties(): string {
 
 function propertyTable(definitions: PropertyTable): string {
   return table(
-    ["property", "type", "default", "range", "unit", "meaning"],
+    ["property", "type", "default", "range", "unit in the API", "meaning"],
     definitions.map((one) => [
       code(one.name),
       one.type,
-      one.required ? "(required)" : valueOf(one.default),
+      one.required ? "(required)" : defaultValueOf(one),
       rangeOf(one),
       one.unit ?? "",
       one.readOnly ? `${one.description} Read-only.` : one.description,
@@ -356,20 +356,12 @@ function propertyTable(definitions: PropertyTable): string {
   );
 }
 
-function valueOf(value: PropertyDefinition["default"]): string {
-  return value === UNSET
-    ? "unset"
-    : Array.isArray(value)
-      ? value.length === 0
-        ? "none"
-        : value.join(", ")
-      : value === ""
-        ? "empty"
-        : String(value);
+function defaultValueOf(one: PropertyDefinition): string {
+  return writeValue(one.default, one) || (one.type === "stringList" ? "none" : "empty");
 }
 
 function rangeOf(one: PropertyDefinition): string {
-  if (one.type === "number") return `${one.minimum ?? 0} to ${one.maximum ?? Number.MAX_SAFE_INTEGER}`;
+  if (one.type === "number") return describeRange(one).replace(/a (whole number|size) from /, "");
   if (one.oneOf !== undefined) return one.oneOf.join(", ");
   return one.type === "boolean" ? "true, false" : "";
 }

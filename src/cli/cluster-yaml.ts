@@ -34,6 +34,25 @@ export function readYaml<Value = ClusterDocument>(text: string): Value {
   }
 }
 
+/** The error with the line of the file, if its field is a path in it, such as roles.web.properties.Priority. */
+export function withLine(text: string, error: unknown): unknown {
+  if (!(error instanceof MusterError) || error.details["field"] === undefined) return error;
+  const field = String(error.details["field"]);
+  const offset = offsetOf(read(text).contents, field);
+  if (offset === null) return error;
+  const line = text.slice(0, offset).split("\n").length;
+  return new MusterError(error.code, { ...error.details, field: `${field} (line ${line})` }, { cause: error });
+}
+
+/** Of the deepest key on the path. Names may contain dots, so the path cannot be split beforehand. */
+function offsetOf(node: unknown, path: string): number | null {
+  for (const { key, value } of isMap(node) ? node.items : []) {
+    if (!isScalar(key) || !`${path}.`.startsWith(`${String(key.value)}.`)) continue;
+    return offsetOf(value, path.slice(String(key.value).length + 1)) ?? key.range?.[0] ?? null;
+  }
+  return null;
+}
+
 /** Of a few lines they can make more than a machine holds. */
 const ALIASES_MAX = 100;
 

@@ -1,10 +1,10 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
+import { readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
 import type { ConnectOptions } from "./connect.ts";
 import { data, duration, json, list, table, talk } from "./output.ts";
-import { lengthMs } from "./times.ts";
 
 /** What commands have in common: how they find the cluster, print and wait. */
 
@@ -75,9 +75,12 @@ export function checkOption(): Option {
 
 /** @throws MusterError naming the option */
 export function timeoutMs({ timeout = WAIT_DEFAULT }: ChangeOptions): number {
-  const ms = lengthMs(timeout, 1_000);
+  const ms = readDuration(timeout);
   if (ms === null || ms <= 0 || ms > WAIT_MAX_MS)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "--timeout", problem: "a time up to 15m, such as 30s" });
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "--timeout",
+      problem: "a duration with a unit, up to 15m, such as 30s",
+    });
   return ms;
 }
 

@@ -1,5 +1,6 @@
 import { Command as Program } from "commander";
 import type { Option } from "commander";
+import { invalid } from "../model/errors.ts";
 import { version } from "../model/version.ts";
 import { COMMON_OPTIONS } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
@@ -32,7 +33,21 @@ export function inheritSettings(program: Program): void {
     command.copyInheritedSettings(program);
     const description = command.description();
     command.description(`${description.charAt(0).toUpperCase()}${description.slice(1)}`);
+    refuseRepeatedOptions(command);
     inheritSettings(command);
+  }
+}
+
+/** Commander would keep the last value and drop the others. */
+function refuseRepeatedOptions(command: Program): void {
+  for (const option of command.options) {
+    const collects = option.variadic || (option.parseArg !== undefined && option.argChoices === undefined);
+    if (collects || !(option.required || option.optional)) continue;
+    let first: unknown;
+    command.on(`option:${option.name()}`, (value: unknown) => {
+      if ((first ??= value) !== value)
+        throw invalid(`--${option.name()}`, "it is given twice. Give it once, and a list with commas");
+    });
   }
 }
 

@@ -1,4 +1,4 @@
-import { readDuration } from "../model/commands/property-words.ts";
+import { readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 
 const DAY_MS = 86_400_000;
@@ -39,16 +39,6 @@ function parseDate(text: string): number | null {
   if (day === undefined || Number.isNaN(ms)) return null;
   const midnight = new Date(`${day}T00:00:00Z`);
   return Number.isNaN(midnight.getTime()) || midnight.toISOString().slice(0, 10) !== day ? null : ms;
-}
-
-/**
- * A length of time as people write it: 500ms, 30s, 5m, 2h.
- *
- * @param unitMs what a number without a unit counts
- * @returns ms; null for what is no length of time
- */
-export function lengthMs(text: string, unitMs: number): number | null {
-  return /^\d{1,12}$/.test(text) ? Number(text) * unitMs : readDuration(text);
 }
 
 export function timeOption(text: string | undefined, field: string): string | undefined {

@@ -56,7 +56,7 @@ export { auditedAs, describeAudit, isLoginRevoked } from "./answers/audit.ts";
 export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.ts";
 export type { KeyDuty } from "./answers/keys.ts";
 export { sealedValues } from "./state/sealed-values.ts";
-export { keptProperties, withoutSecrets } from "./answers/kept-properties.ts";
+export { keptProperties, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
 export { describeDocument } from "./answers/document.ts";
 export { changesBackTo, describeBackup } from "./answers/backup.ts";
 export { changesTo, changesToSliced } from "./answers/document-changes.ts";
@@ -105,3 +105,5 @@ export function nextDeadline(state: ClusterState): number | null {
   const next = state.nextDeadline();
   return record === null || next === null ? (record ?? next) : Math.min(record, next);
 }
+export { shownLine, withStoredValues } from "./answers/command-values.ts";
+export { withoutUnits, withUnits } from "./answers/document-units.ts";

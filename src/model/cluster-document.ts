@@ -9,6 +9,8 @@ import type { Access, AffinityRuleType, FaultDomainType, WitnessKind } from "./s
  * runs where is no part of it, nor are the nodes themselves.
  */
 export interface ClusterDocument {
+  /** Absent = a duration may be a bare number in Windows' unit, as in earlier exports and in backups. */
+  readonly version?: typeof DOCUMENT_VERSION;
   readonly name: string;
   readonly properties?: PropertyBag;
   /** Its secrets are not in the file. Absent = it stays as it is: without one, a cluster may lose its majority. */
@@ -22,6 +24,9 @@ export interface ClusterDocument {
   readonly users?: ByName<UserDocument>;
   readonly alerts?: ByName<AlertDocument>;
 }
+
+/** From this version on, durations need a unit. */
+export const DOCUMENT_VERSION = 2;
 
 export type ByName<Value> = Readonly<Record<string, Value>>;
 
@@ -95,4 +100,6 @@ export interface DocumentChanges {
   readonly commands: readonly { readonly command: Command; readonly words: string }[];
   /** What is there and not in the document, such as "role web". It stays, unless it is to be deleted. */
   readonly others: readonly string[];
+  /** About values that may not mean what their author thinks. */
+  readonly warnings?: readonly string[];
 }

@@ -8,7 +8,7 @@ import { nodeProperties } from "./properties/node.ts";
 import { resourceTypeProperties } from "./properties/resource-type.ts";
 import { resourceProperties } from "./properties/resource.ts";
 import type { PropertyBag, PropertyValue, PropertyTable, PropertyDefinition } from "./property-definition.ts";
-import { writeSize } from "./sizes.ts";
+import { describeRange, writeValue } from "./property-text.ts";
 
 export {
   clusterProperties,
@@ -103,7 +103,7 @@ export function validateProperties(table: PropertyTable, bag: PropertyBag, objec
     if (!allows(definition, value)) {
       throw new MusterError("MUSTER_PROPERTY_RANGE", {
         field: name,
-        value: JSON.stringify(value),
+        value: typeof value === "number" ? writeValue(value, definition) : JSON.stringify(value),
         range: describeRange(definition),
       });
     }
@@ -135,25 +135,5 @@ function allows(definition: PropertyDefinition, value: PropertyValue): boolean {
       if (typeof value !== "number" || !Number.isInteger(value)) return false;
       if (value === definition.unset) return true;
       return value >= (definition.minimum ?? 0) && value <= (definition.maximum ?? Number.MAX_SAFE_INTEGER);
-  }
-}
-
-/** The allowed values in words. */
-export function describeRange(definition: PropertyDefinition): string {
-  switch (definition.type) {
-    case "boolean":
-      return "true or false";
-    case "stringList":
-      return "a list of strings";
-    case "string":
-      return definition.oneOf === undefined
-        ? "a string of at most 8192 characters"
-        : `one of ${definition.oneOf.join(", ")}`;
-    case "number": {
-      const { minimum = 0, maximum = Number.MAX_SAFE_INTEGER, unit, unset } = definition;
-      const or = unset === undefined ? "" : `, or ${unset}`;
-      if (unit === "bytes") return `a size from ${writeSize(minimum)} to ${writeSize(maximum)}${or}`;
-      return `a whole number from ${minimum} to ${maximum}${unit === undefined ? "" : ` (${unit})`}${or}`;
-    }
   }
 }

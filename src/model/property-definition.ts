@@ -12,6 +12,8 @@ export interface PropertyDefinition {
   readonly maximum?: number;
   /** A number outside the range that is allowed as well: "unset". */
   readonly unset?: number;
+  /** What people write and see for 4294967295, such as "never"; absent = "unset". */
+  readonly unsetWord?: string;
   /** Allowed strings. */
   readonly oneOf?: readonly string[];
   /** Numbers that have a name: people may write it instead. */
@@ -30,6 +32,7 @@ export interface PropertyDefinition {
    * is marked with `secret:`. In a list of NAME=VALUE, that is decided for each pair.
    */
   readonly secret?: boolean | "byName";
+  /** "ms", "s", "min" and "hours" make it a duration, which people write with a unit. */
   readonly unit?: string;
   readonly description: string;
 }

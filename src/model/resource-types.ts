@@ -1,3 +1,4 @@
+import { unitMsOf } from "./durations.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
@@ -6,7 +7,7 @@ import { networkNameProperties } from "./properties/network-name.ts";
 import { programLimitProperties } from "./properties/program-limits.ts";
 import { programPlaceProperties } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
-import type { PropertyBag } from "./property-definition.ts";
+import type { PropertyBag, PropertyTable } from "./property-definition.ts";
 import type { ProtectionClass } from "./states.ts";
 
 /**
@@ -155,3 +156,11 @@ export function uniqueValueOf({ unique }: Pick<BuiltInResourceType, "unique">, v
     .join(".")
     .toLowerCase();
 }
+
+/**
+ * The durations of the built-in types, for a resource whose type is not known where its values are read or written.
+ * Those of OCF agents have the same names and units.
+ */
+export const builtInDurations: PropertyTable = builtInResourceTypes
+  .flatMap(({ privateProperties }) => privateProperties)
+  .filter((definition) => unitMsOf(definition) !== null);

@@ -4,6 +4,7 @@ import { commands } from "./commands/index.ts";
 import type { Command } from "./commands/index.ts";
 import { witnessProperties } from "./properties/witness.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "./property-definition.ts";
+import { splitKey } from "./property-lists.ts";
 
 /**
  * Passwords and the like. The node that is asked encrypts them before they reach the log, so that they lie nowhere as
@@ -84,7 +85,7 @@ export function mapSecrets(
   };
   return Object.fromEntries(
     Object.entries(bag).map(([name, value]) => {
-      const definition = table.find((one) => one.name.toLowerCase() === name.toLowerCase());
+      const definition = table.find((one) => one.name.toLowerCase() === splitKey(name).name.toLowerCase());
       return [name, definition === undefined ? value : mapValue(definition, value)];
     }),
   );

@@ -175,7 +175,7 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
 async function play(): Promise<void> {
   const options = { hosts: nodes, diskBytes: DISK_BYTES, hasContainers: true, evidenceTo: EVIDENCE };
   await Scene.with({ ...options, profile: profile as "standard" | "fast" }, async (scene) => {
-    await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}`);
+    await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}ms`);
     tell(`ready: seed ${seed}, ${nodes} nodes, profile ${profile}`);
     const workload = scene.workload(() => randomOfClients.next());
     workload.start();

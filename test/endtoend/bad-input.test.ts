@@ -20,7 +20,7 @@ const COMMANDS: readonly (readonly [exitCode: number, code: string, field: strin
   [
     // names
     [105, "MUSTER_GROUP_NOT_FOUND", null, ["group", "online", "nothing"]],
-    [105, "MUSTER_RESOURCE_NOT_FOUND", null, ["resource", "set", "nothing", "RestartDelay=1"]],
+    [105, "MUSTER_RESOURCE_NOT_FOUND", null, ["resource", "set", "nothing", "RestartDelay=1ms"]],
     [105, "MUSTER_NODE_NOT_FOUND", null, ["node", "pause", "n7"]],
     [105, "MUSTER_NODE_NOT_FOUND", null, ["group", "move", "sleep", "n7"]],
     [105, "MUSTER_NODE_NOT_FOUND", null, ["group", "create", "y", "--preferred-owners", "n1,n7"]],
@@ -280,7 +280,7 @@ test("users' resource types: broken modules are named and do not disturb; a good
     "--type",
     "Heartbeat File",
     `Path=${file}`,
-    "Interval=100",
+    "Interval=100ms",
   );
   await launcher.json("group", "online", "beat");
   const owner = (await launcher.group("beat")).ownerNode!;

@@ -197,7 +197,7 @@ test("changing: each verb is planned by --dry-run, and then happens so", async (
     [["second role", "Online", "n2"]],
   );
   await plannedAndDone("group", "set", "second role", "FailoverThreshold=9");
-  await plannedAndDone("resource", "set", "sleeper", "RestartDelay=10", "--possible-owners", "n1,n2,n3");
+  await plannedAndDone("resource", "set", "sleeper", "RestartDelay=10ms", "--possible-owners", "n1,n2,n3");
   const move = await plannedAndDone("group", "move", "second role", "n3");
   assert.deepEqual(
     move.moves.map((one) => [one.from, one.to]),

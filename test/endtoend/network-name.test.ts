@@ -47,7 +47,7 @@ describe("a name for a role", { skip: CANNOT }, () => {
       "Network Name",
       "--dependency",
       "([ip1] or [ip2])",
-      "LooksAlivePollInterval=100",
+      "LooksAlivePollInterval=100ms",
       ...values,
     );
     const other = ["resource", "create", "other name", "--group", "web", "--type", "Network Name", ...values];

@@ -97,7 +97,7 @@ test("a type locks its role: a move is refused, or waits, or ends it all the sam
     "--type",
     "Backup Lock",
     `Path=${backup}`,
-    "LooksAlivePollInterval=100",
+    "LooksAlivePollInterval=100ms",
   );
   await run("group", "online", "ledger");
   const first = (await group()).ownerNode!;

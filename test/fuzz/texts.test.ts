@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { readYaml, writeYaml } from "../../src/cli/cluster-yaml.ts";
 import { parseHypotheses } from "../../src/cli/hypotheses.ts";
-import { lengthMs, parseTime } from "../../src/cli/times.ts";
+import { parseTime } from "../../src/cli/times.ts";
 import { parseDependency } from "../../src/core/state/dependency.ts";
 import { parseCommandLine, quoteCommandLine } from "../../src/model/command-line.ts";
-import { closest, readDuration, readProperties } from "../../src/model/commands/property-words.ts";
+import { closest, readProperties } from "../../src/model/commands/property-words.ts";
 import { NO_TYPES, readCommands } from "../../src/model/commands/words.ts";
+import { readDuration } from "../../src/model/durations.ts";
 import { MusterError } from "../../src/model/errors.ts";
 import { groupProperties } from "../../src/model/properties.ts";
 import * as fc from "../support/fast-check.ts";
@@ -36,7 +37,7 @@ const parsers: Readonly<Record<string, { readonly right: readonly string[]; read
   },
   "lengths of time": {
     right: ["5m", "90s", "2h", "1.5h", "3d"],
-    read: (text) => [readDuration(text), lengthMs(text, 1)],
+    read: (text) => readDuration(text),
   },
   times: { right: ["12h ago", "2026-05-04T02:00:30Z", "23:50"], read: (text) => parseTime(text, "--at") },
   "command lines": { right: [`/srv/web --name "a b" 'c d' \\"e`], read: parseCommandLine },

@@ -18,7 +18,7 @@ describe("the owner loses a carrier", () => {
   test("only a loss that lasts, where the clients are, moves its role", async (context) => {
     await Scene.with({ hosts: 3 }, async (scene) => {
       // A token of almost two seconds: a busy machine takes its time to put a cable back.
-      await scene.cluster.muster("n1", "cluster", "set", "SameSubnetDelay=400", "SameSubnetThreshold=10");
+      await scene.cluster.muster("n1", "cluster", "set", "SameSubnetDelay=400ms", "SameSubnetThreshold=10");
       const failures = async (): Promise<readonly string[]> =>
         (await scene.cluster.json<readonly ClusterEvent[]>("n1", "events", "--role", "web", "--level", "warning"))
           .map(({ text }) => text)

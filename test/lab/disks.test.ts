@@ -18,7 +18,7 @@ describe("a disk stands still", () => {
         await scene.untilWhole();
       });
 
-      await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}`);
+      await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}ms`);
 
       await context.test("of the owner: the role is served elsewhere, and never twice", async (inner) => {
         const { outageMs } = await scene.scenario(inner, {

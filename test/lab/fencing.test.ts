@@ -37,7 +37,7 @@ describe("what resets a node", { skip: SKIP }, () => {
         lost,
         "FenceAgent=fence_dummy",
         `FenceParameters=status_file=${power}`,
-        "FenceDelay=10",
+        "FenceDelay=10s",
       );
       await cluster.until("the others trust the agent", async () =>
         others.every((name) => logOf(name).includes("fence_dummy reports that it is on")),

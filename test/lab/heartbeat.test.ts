@@ -106,7 +106,7 @@ describe("the heartbeat properties", () => {
             name,
             "cluster",
             "set",
-            "SameSubnetDelay=2000",
+            "SameSubnetDelay=2s",
             "SameSubnetThreshold=120",
             "--dry-run",
           );
@@ -121,11 +121,11 @@ describe("the heartbeat properties", () => {
 
       // No token is so short that a busy machine loses a node by itself.
       for (const [properties, tokenMs] of [
-        [["SameSubnetDelay=500", "SameSubnetThreshold=6"], 1_363],
+        [["SameSubnetDelay=500ms", "SameSubnetThreshold=6"], 1_363],
         [["SameSubnetThreshold=12"], 2_727],
         [["SameSubnetThreshold=6"], 1_363],
-        [["SameSubnetDelay=1000", "SameSubnetThreshold=20"], 9_090],
-        [["SameSubnetDelay=500", "SameSubnetThreshold=6"], 1_363],
+        [["SameSubnetDelay=1s", "SameSubnetThreshold=20"], 9_090],
+        [["SameSubnetDelay=500ms", "SameSubnetThreshold=6"], 1_363],
       ] as const)
         await context.test(`${properties.join(" ")}: a token of ${tokenMs} ms`, (inner) =>
           change(inner, scene, properties, tokenMs),

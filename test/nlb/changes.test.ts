@@ -242,9 +242,9 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
 
   test("the pace of heartbeats changes: no connection breaks", async () => {
     const outcomes = await during(async () => {
-      cluster.muster(1, "set", "--period", "200", "--tolerance", "6");
+      cluster.muster(1, "set", "--period", "200ms", "--tolerance", "6");
       await cluster.settled();
-      cluster.muster(1, "set", "--period", "100", "--tolerance", "5");
+      cluster.muster(1, "set", "--period", "100ms", "--tolerance", "5");
       await cluster.settled();
     });
     assert.deepEqual(broken(outcomes), []);

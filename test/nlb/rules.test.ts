@@ -202,7 +202,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
   });
 
   test("a host whose application is ill gives its share away, and gets it back", async () => {
-    cluster.muster(1, "rule", "set", RULE, "--probe", "http:82/health", "--every", "1");
+    cluster.muster(1, "rule", "set", RULE, "--probe", "http:82/health", "--every", "1s");
     await cluster.settled();
     await cluster.servers[3]!.ask("well", false);
     const partsOf3 = async (): Promise<number> =>
@@ -219,7 +219,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
   });
 
   test("extended affinity: a client stays with its host when weights change", async () => {
-    await set("--affinity", "single", "--timeout", "5");
+    await set("--affinity", "single", "--timeout", "5m");
     const clients = MANY[4].slice(0, 60);
     const place = { address: FOUR, port: 80, sources: clients };
     const first = new Map((await burst(place, 60)).map(({ from, body }) => [from, body]));

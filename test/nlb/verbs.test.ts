@@ -312,7 +312,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
   });
 
   test("clients whom extended affinity keeps are listed, here and as others leave them alone", async () => {
-    cluster.muster(1, "rule", "set", RULE, "--affinity", "single", "--timeout", "5");
+    cluster.muster(1, "rule", "set", RULE, "--affinity", "single", "--timeout", "5m");
     await cluster.settled();
     const outcomes = await cluster.client.ask<Outcome[]>("burst", PLACE, 60, 10);
     assert.deepEqual(broken(outcomes), []);

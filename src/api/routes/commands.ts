@@ -1,4 +1,5 @@
 import type { TSchema } from "typebox";
+import { withStoredValues } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
@@ -82,12 +83,12 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         const { params, body } = request as { readonly params: Values; readonly body: Values };
         const query = request.query as ChangeQuery;
         const isForced = route.method === "DELETE" && "force" in declaration.fields;
-        const command = {
+        const command = withStoredValues(facade.state(), {
           verb,
           ...params,
           ...(hasBody ? body : {}),
           ...(isForced ? { force: query.force === "true" } : {}),
-        } as Command;
+        } as Command);
         return withHeartbeat(facade, command, await change(facade, request, command, query));
       },
     });

@@ -1,12 +1,11 @@
 import * as Type from "typebox";
-import { changesToSliced, fork, withoutSecrets } from "../../core/index.ts";
+import { changesToSliced, fork, shownLine, withoutUnits } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { typedLine } from "../../model/commands/words.ts";
 import { flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { setsWhatIsKept } from "../../service/admission/secret-values.ts";
@@ -47,12 +46,13 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       await beforeReading(facade, { consistent: "true" });
       const state = fork(facade.state());
       const run = runnerOf(request);
-      const { commands, others } = await run(changesToSliced(state, body, query.delete === "true"));
+      const { document, warnings } = withoutUnits(state, body);
+      const { commands, others } = await run(changesToSliced(state, document, query.delete === "true"));
       // The comparison reveals whether a guessed secret is right.
       const isKept = (command: Command): boolean =>
         isAdministrator(request) && setsWhatIsKept(state, facade.secrets, command);
       const needed = await run(flatMapSliced(commands, (command) => (isKept(command) ? [] : [command])));
-      return mutable(await run(inWords(state, { commands: needed, others })));
+      return mutable({ ...(await run(inWords(state, { commands: needed, others }))), warnings });
     },
   );
 }
@@ -62,7 +62,7 @@ export function* inWords(
   state: ClusterState,
   { commands, others }: { readonly commands: readonly Command[]; readonly others: readonly string[] },
 ): Sliced<DocumentChanges> {
-  const typed = (command: Command): string => typedLine(withoutSecrets(state, command)) ?? wordsOf(command);
+  const typed = (command: Command): string => shownLine(state, command) ?? wordsOf(command);
   return { commands: yield* flatMapSliced(commands, (command) => [{ command, words: typed(command) }]), others };
 }
 

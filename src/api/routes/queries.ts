@@ -10,6 +10,7 @@ import {
   describeAlerts,
   describeCluster,
   describeDocument,
+  withUnits,
   describeFaultDomain,
   describeFaultDomains,
   describeGroupSet,
@@ -75,7 +76,10 @@ const one = <Answer>(schema: TSchema, read: (state: ClusterState, name: string) 
 /** Who answers each query; the compiler asks for all of them. */
 const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "cluster show": { schema: ref(ClusterAnswerSchema), answer: clusterAnswer },
-  "cluster export": { schema: ref(ClusterDocumentSchema), answer: (facade) => describeDocument(facade.state()) },
+  "cluster export": {
+    schema: ref(ClusterDocumentSchema),
+    answer: (facade) => withUnits(facade.state(), describeDocument(facade.state())),
+  },
   "node list": {
     schema: Type.Array(ref(NodeAnswerSchema)),
     answer: async (facade) =>

@@ -1,3 +1,4 @@
+import { withStoredValues } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
@@ -27,8 +28,10 @@ export function whatIfRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     async (request) => {
-      const { steps } = request.body;
-      for (const step of steps) if (step.what === "command") checkStep(step.command);
+      for (const step of request.body.steps) if (step.what === "command") checkStep(step.command);
+      const steps = request.body.steps.map((step) =>
+        step.what === "command" ? { ...step, command: withStoredValues(facade.state(), step.command) } : step,
+      );
       return mutable(await facade.whatIf(steps, runnerOf(request), isAdministrator(request)));
     },
   );

@@ -3,6 +3,7 @@ import type { TSchema } from "typebox";
 import { choice, closed, component, ref, text } from "../../http/schemas.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup } from "../../model/backup.ts";
+import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
 import type { ClusterDocument } from "../../model/cluster-document.ts";
 import { DATABASE_VALUE_SCHEMA } from "../../model/commands/cluster.ts";
 import { BAG_SCHEMA } from "../../model/commands/field.ts";
@@ -56,6 +57,9 @@ export const ClusterDocumentSchema = component(
   Type.Unsafe<ClusterDocument>(
     Type.Object(
       {
+        version: Type.Optional(
+          Type.Literal(DOCUMENT_VERSION, { description: "Absent = durations may be bare numbers in Windows' units." }),
+        ),
         name: NameSchema,
         properties,
         witness: Type.Optional(Type.Object({ kind: choice(WitnessKinds), properties }, closed)),
@@ -134,4 +138,5 @@ export const DocumentChangesSchema = Type.Object({
     }),
   ),
   others: Type.Array(text("What is there and not in the document, such as 'role web'.")),
+  warnings: Type.Optional(Type.Array(text("About a value that may not mean what its author thinks."))),
 });

@@ -4,7 +4,7 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import { MusterError } from "../../model/errors.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
-import { readYaml, writeYaml } from "../cluster-yaml.ts";
+import { readYaml, withLine, writeYaml } from "../cluster-yaml.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -48,10 +48,15 @@ export interface DeleteOptions {
 type DiffOptions = CommonOptions & DeleteOptions;
 
 async function changesOf(client: ClusterClient, file: string, options: DiffOptions): Promise<DocumentChanges> {
-  return client.send<DocumentChanges>("POST", "/v1/document/changes", {
-    body: readYaml(readInput(file)),
-    query: { delete: options.delete === true ? "true" : undefined },
-  });
+  const text = readInput(file);
+  const changes = await client
+    .send<DocumentChanges>("POST", "/v1/document/changes", {
+      body: readYaml(text),
+      query: { delete: options.delete === true ? "true" : undefined },
+    })
+    .catch((error: unknown) => Promise.reject(withLine(text, error)));
+  for (const warning of changes.warnings ?? []) talk(`Warning: ${warning}`);
+  return changes;
 }
 
 /** @param file "-" is the standard input @throws MusterError MUSTER_INVALID_ARGUMENT */

@@ -1,13 +1,12 @@
 import type { Command as Program } from "commander";
 import type { ClusterAnswer } from "../../client/queries.ts";
-import { wordOf } from "../../model/commands/property-words.ts";
 import { cutText } from "../../model/heartbeat.ts";
 import { clusterProperties } from "../../model/properties.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { table } from "../output.ts";
+import { propertyTables } from "../property-tables.ts";
 import { backupCommands } from "./cluster-backup.ts";
 import { certificateCommand } from "./cluster-certificate.ts";
 import { documentCommands } from "./cluster-document.ts";
@@ -36,17 +35,7 @@ export function clusterCommands(program: Program): Program {
 }
 
 function clusterText(one: ClusterAnswer): string {
-  const properties = table(
-    ["PROPERTY", "VALUE"],
-    Object.entries(one.properties).map(([name, value]) => [
-      name,
-      wordOf(
-        value,
-        clusterProperties.find((definition) => definition.name === name),
-      ),
-    ]),
-  );
-  return [properties, ...heartbeatLines(one)].join("\n\n");
+  return [propertyTables(clusterProperties, one.properties), ...heartbeatLines(one)].join("\n\n");
 }
 
 function heartbeatLines({ heartbeat }: ClusterAnswer): string[] {

@@ -5,6 +5,7 @@ import { joinCluster } from "../../host/join.ts";
 import type { JoinOptions } from "../../host/join.ts";
 import { ownMembership, startService, stopService } from "../../host/service-control.ts";
 import { ownName } from "../../host/settings.ts";
+import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import { asking, printPlan } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -17,7 +18,6 @@ import { joinOverSsh, reaching } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
 import { directoryOf, requireRoot } from "../own-machine.ts";
 import { readSecret } from "../secrets.ts";
-import { lengthMs } from "../times.ts";
 import { planClean, planJoin } from "./host-plans.ts";
 
 const STOP_LIMIT_MS = 1_500_000;
@@ -70,9 +70,12 @@ async function issueToken(
   options: CommonOptions,
   valid = "60m",
 ): Promise<{ readonly token: string; readonly expiresAtWallMs: number }> {
-  const validMs = lengthMs(valid, 60_000);
+  const validMs = readDuration(valid);
   if (validMs === null)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "--valid", problem: "a time such as 30m or 2h" });
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "--valid",
+      problem: "a duration with a unit, such as 30m or 2h",
+    });
   return (await connect(options)).send("POST", "/v1/join-tokens", { body: { validMs } });
 }
 

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
-import { wordOf } from "../../model/commands/property-words.ts";
 import { networkProperties } from "../../model/properties.ts";
+import { writeValue } from "../../model/property-text.ts";
 import type { NetworkView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
@@ -45,7 +45,7 @@ function networkText(one: NetworkView): string {
 }
 
 function usedBy(one: NetworkView): string {
-  return wordOf(
+  return writeValue(
     one.properties["Role"]!,
     networkProperties.find(({ name }) => name === "Role"),
   );

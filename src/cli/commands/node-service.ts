@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { ownMembership, runService, startService, stopService } from "../../host/service-control.ts";
+import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import { connect } from "../connect.ts";
 import { aboutMachine, changingMachine, howOf, starting } from "../machine-options.ts";
@@ -9,7 +10,6 @@ import { json, talk } from "../output.ts";
 import { reaching, runOverSsh } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
 import { directoryOf, requireRoot } from "../own-machine.ts";
-import { lengthMs } from "../times.ts";
 import { planStart, planStop } from "./host-plans.ts";
 
 interface StartNodeOptions extends MachineChangeOptions, StartOptions, SshOptions {
@@ -107,8 +107,11 @@ async function stopOwn(options: MachineChangeOptions, limitMs: number): Promise<
 }
 
 function limitOf({ timeout }: StopNodeOptions): number {
-  const ms = lengthMs(timeout, 1_000);
+  const ms = readDuration(timeout);
   if (ms === null)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "--timeout", problem: "a time such as 90s or 25m" });
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "--timeout",
+      problem: "a duration with a unit, such as 90s or 25m",
+    });
   return ms;
 }

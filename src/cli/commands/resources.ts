@@ -2,9 +2,10 @@ import { resolve } from "node:path";
 import type { Command as Program } from "commander";
 import { parseAgentName } from "../../model/agents.ts";
 import type { ResourceTypeAnswer } from "../../model/calls.ts";
-import { wordOf } from "../../model/commands/property-words.ts";
 import { MusterError } from "../../model/errors.ts";
 import { resourceProperties } from "../../model/properties.ts";
+import type { PropertyTable } from "../../model/property-definition.ts";
+import { writeValue } from "../../model/property-text.ts";
 import type { NodeTypes, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { asking, print, printing } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -12,6 +13,7 @@ import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { duration, list, moment, table } from "../output.ts";
+import { propertyTables } from "../property-tables.ts";
 import { stateWord } from "../where.ts";
 import { runCommand } from "./resource-run.ts";
 import { testCommand } from "./resource-test.ts";
@@ -36,13 +38,15 @@ export function resourceCommands(program: Program): void {
     },
     { role: { words: "of this role only", fits: (one, name) => one.group.toLowerCase() === name.toLowerCase() } },
   );
-  showCommand(resource, "resource", "a resource, with its properties", resourceText);
+  showCommand(resource, "resource", "a resource, with its properties", async (one, client) =>
+    resourceText(one, (await client.ask("type list")).find(({ name }) => name === one.type)?.privateProperties ?? []),
+  );
   declaredCommands(resource);
   runCommand(resource);
   testCommand(resource);
 }
 
-function resourceText(one: ResourceView): string {
+function resourceText(one: ResourceView, ofType: PropertyTable): string {
   const { failures } = one;
   const process = one.processId === null || one.nodes.length > 1 ? "" : `, process ${one.processId}`;
   return [
@@ -55,19 +59,7 @@ function resourceText(one: ResourceView): string {
     ].join(" "),
     ...filesText(one),
     `Failures: ${failures.count} of ${failures.threshold} restarts in ${duration(failures.periodMs)}.`,
-    table(
-      ["PROPERTY", "VALUE"],
-      [
-        ...Object.entries(one.privateProperties).map(([name, value]) => [name, JSON.stringify(value)]),
-        ...Object.entries(one.properties).map(([name, value]) => [
-          name,
-          wordOf(
-            value,
-            resourceProperties.find((definition) => definition.name === name),
-          ),
-        ]),
-      ],
-    ),
+    propertyTables([...ofType, ...resourceProperties], { ...one.privateProperties, ...one.properties }),
     ...nextLine(one.reason),
   ].join("\n\n");
 }
@@ -183,7 +175,7 @@ function typeText(type: ResourceTypeAnswer): string {
       ["PROPERTY", "DEFAULT", "WHAT IT IS"],
       type.privateProperties.map((one) => [
         one.name,
-        one.required ? "(required)" : JSON.stringify(one.default),
+        one.required ? "(required)" : writeValue(one.default, one),
         one.description,
       ]),
     ),

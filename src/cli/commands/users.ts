@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { UserView } from "../../model/users.ts";
 import { asking } from "../common.ts";
@@ -7,7 +8,6 @@ import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { listCommand, showCommand } from "../looking.ts";
 import { data, json, list, moment, talk } from "../output.ts";
-import { lengthMs } from "../times.ts";
 
 /** Who may use the cluster without being root on a node. */
 export function userCommands(program: Program): void {
@@ -40,9 +40,12 @@ export function userCommands(program: Program): void {
 }
 
 async function makeToken(name: string, options: CommonOptions & { readonly valid: string }): Promise<void> {
-  const validMs = lengthMs(options.valid, 60_000);
+  const validMs = readDuration(options.valid);
   if (validMs === null)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "--valid", problem: "a time such as 12h or 90d" });
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "--valid",
+      problem: "a duration with a unit, such as 12h or 90d",
+    });
   const client = await connect(options);
   const made = await client.send<{ readonly token: string; readonly expiresAtWallMs: number }>(
     "POST",

@@ -1,6 +1,5 @@
 import { auditKey, auditText } from "../../model/audit.ts";
 import type { AuditEntry, AuditQuery } from "../../model/audit.ts";
-import { typedLine } from "../../model/commands/words.ts";
 import type { Command } from "../../model/inputs.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { isRevoked } from "../../model/session.ts";
@@ -9,7 +8,7 @@ import { roleOf } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { withoutSecrets } from "./kept-properties.ts";
+import { shownLine } from "./command-values.ts";
 
 /** Changes, refusals and counted batches that match, oldest first. */
 export function describeAudit({ tables }: ClusterState, query: AuditQuery): AuditEntry[] {
@@ -36,7 +35,7 @@ export function auditedAs(state: ClusterState, command: Command, isRefused = fal
       ? `muster user token ${quoteWord(command.user)}`
       : command.verb === "cluster.rotateKeys"
         ? "muster cluster rotate-keys"
-        : typedLine(withoutSecrets(state, command, isRefused));
+        : shownLine(state, command, isRefused);
   return { what: auditText(what ?? command.verb), role: roleNameOf(state, command) };
 }
 

@@ -1,8 +1,9 @@
-import type { Command } from "../../model/commands/index.ts";
+import type { Command, CommandOf } from "../../model/commands/index.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { clusterProperties, nodeProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
+import { withWholeLists } from "../../model/property-lists.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { HIDDEN, hideAllTexts, mapSecretsOf } from "../../model/secrets.ts";
 import { findNode, findResource, findType } from "../state/resolve.ts";
@@ -63,4 +64,10 @@ export function withoutSecrets(state: ClusterState, command: Command, isRefused 
   const { table } = keptProperties(state, command);
   const isUnknown = table.length === 0 && (command.verb === "resource.create" || command.verb === "resource.set");
   return isRefused || isUnknown ? hideAllTexts(command) : mapSecretsOf(command, table, () => HIDDEN);
+}
+
+/** The private properties that a resource has after the command. @throws MusterError as {@link withWholeLists} */
+export function valuesAfter(state: ClusterState, command: CommandOf<"resource.create" | "resource.set">): PropertyBag {
+  const { table, kept } = keptProperties(state, command);
+  return { ...kept, ...withWholeLists(table, kept, command.privateProperties ?? {}) };
 }

@@ -1,8 +1,8 @@
+import { writeDuration } from "../../model/durations.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
-import { UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/words.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";
@@ -237,8 +237,8 @@ function checkPeriods(properties: PropertyBag): void {
   if (retry < period) {
     throw new MusterError("MUSTER_PROPERTY_RANGE", {
       field: "RetryPeriodOnFailure",
-      value: retry,
-      range: `a whole number from RestartPeriod (${period}) to ${UNSET} (ms; ${UNSET} = never)`,
+      value: writeDuration(retry),
+      range: `a duration of at least RestartPeriod (${writeDuration(period)}), or never`,
     });
   }
 }

@@ -1,3 +1,4 @@
+import { writeDuration } from "../../model/durations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ExceededLimit } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
@@ -47,8 +48,7 @@ function isTime(limit: ExceededLimit): boolean {
 /** As it is written on the command line. */
 function inWords(value: number, limit: ExceededLimit): string {
   if (limit === "MemoryMax") return writeSize(value);
-  if (!isTime(limit)) return String(value);
-  return value % 60_000 === 0 ? `${value / 60_000}m` : value % 1_000 === 0 ? `${value / 1_000}s` : `${value}ms`;
+  return isTime(limit) ? writeDuration(value) : String(value);
 }
 
 function limitOf(

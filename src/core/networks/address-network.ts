@@ -94,6 +94,6 @@ export function oddAddressNetwork(
   if (address === null) return null;
   const network = allNetworks(state).find(({ prefixes }) => prefixes.some((prefix) => isInside(address, prefix)));
   if (network === undefined || (roleOf(network) & NetworkRole.ClientAccess) !== 0) return null;
-  const command = `muster network set ${quote(network.name)} Role=${NetworkRole.InternalAndClient}`;
+  const command = `muster network set ${quote(network.name)} Role=both`;
   return `The address is in network '${network.name}', which is not for clients. To change that: ${command}`;
 }

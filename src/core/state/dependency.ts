@@ -6,7 +6,8 @@ import type { ClusterState } from "./state.ts";
 
 /**
  * Dependency expressions (Windows: dependencies):
- * `clause { and clause }`, a clause being `[a]` or `([a] or [b])`. Every clause needs a provider online.
+ * `clause { and clause }`, a clause being `[a]` or `([a] or [b])`. A single clause needs no parentheses.
+ * Every clause needs a provider online.
  */
 export type Dependencies = readonly (readonly ResourceId[])[];
 
@@ -43,6 +44,10 @@ export function parseDependency(text: string): string[][] {
     if (accept("close") === undefined) problem("'or' or ')'");
     clauses.push(clause);
   } while (accept("and") !== undefined);
+  // Alternatives need parentheses only next to an "and", where the precedence would be a guess.
+  if (tokens.every(({ kind }) => kind === "reference" || kind === "or"))
+    while (accept("or") !== undefined) clauses[0]!.push(reference());
+  if (peek()?.kind === "or") throw syntax("write alternatives in one pair of parentheses, as in [a] and ([b] or [c])");
   if (peek() !== undefined) problem("'and'");
   return clauses;
 }

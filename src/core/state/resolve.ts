@@ -10,6 +10,7 @@ import type {
 } from "../../model/objects.ts";
 import { validateProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "../../model/property-definition.ts";
+import { withWholeLists } from "../../model/property-lists.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { NAME_LENGTH_MAX } from "./limits.ts";
 import { compareText, foldName } from "./order.ts";
@@ -129,7 +130,7 @@ export function mergeProperties(
   object: string,
 ): PropertyBag {
   if (change === undefined) return before;
-  const bag = requireBag(change, field);
+  const bag = withWholeLists(table, before, requireBag(change, field));
   validateProperties(table, bag, object);
   return sortBag(table, { ...before, ...bag });
 }

@@ -1,6 +1,10 @@
 import leven from "leven";
-import { MusterError } from "../errors.ts";
+import { readDuration, unitMsOf } from "../durations.ts";
+import { MusterError, invalid } from "../errors.ts";
+import { definitionOf } from "../properties.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../property-definition.ts";
+import { readList, refuseRepeatedItems, splitKey } from "../property-lists.ts";
+import { isFlag, writeValue } from "../property-text.ts";
 import { readSize } from "../sizes.ts";
 import { UNSET } from "../states.ts";
 
@@ -9,29 +13,14 @@ import { UNSET } from "../states.ts";
  * words.
  */
 
-const MILLISECONDS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  min: 60_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000, hours: 3_600_000 };
 const YES = ["yes", "true", "on"];
 const NO = ["no", "false", "off"];
 
-/** A length of time: 500ms, 5s, 5m, 2h, 1d. @returns milliseconds; null when it is none */
-export function readDuration(text: string): number | null {
-  const match = /^(\d{1,12})(ms|s|min|m|h|d)$/.exec(text.trim());
-  return match === null ? null : Number(match[1]) * MILLISECONDS[match[2]!]!;
-}
-
-export function splitPair(word: string): { readonly name: string; readonly text: string } {
+/** Splits NAME=VALUE, NAME+=VALUE and NAME-=VALUE. @throws MusterError if the word is none of them */
+export function splitPair(word: string): ReturnType<typeof splitKey> & { readonly text: string } {
   const at = word.indexOf("=");
-  if (at < 1)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: word, problem: "write properties as NAME=VALUE" });
-  return { name: word.slice(0, at), text: word.slice(at + 1) };
+  if (at < 1) throw invalid(word, "write properties as NAME=VALUE");
+  return { ...splitKey(word.slice(0, at)), text: word.slice(at + 1) };
 }
 
 /** The property that a name means, whatever its case. */
@@ -41,18 +30,58 @@ export function findProperty(name: string, table: PropertyTable): PropertyDefini
 }
 
 /**
+ * The items of a list that is named more than once add up.
+ *
  * @param object what the properties belong to, for the message
- * @throws MusterError MUSTER_UNKNOWN_PROPERTY, with the one that was probably meant
+ * @throws MusterError MUSTER_UNKNOWN_PROPERTY, with the one that was probably meant; MUSTER_INVALID_ARGUMENT for a
+ *   duration without a unit, or a single value that is given twice
  */
 export function readProperties(words: readonly string[], table: PropertyTable, object: string): PropertyBag {
-  return Object.fromEntries(
-    words.map((word) => {
-      const { name, text } = splitPair(word);
-      const definition = findProperty(name, table);
-      if (definition === undefined) throw unknownProperty(name, table, object);
-      return [definition.name, readValue(text, definition)];
-    }),
-  );
+  const bag = new Map<string, PropertyValue>();
+  for (const word of words) {
+    const { name, operator, text } = splitPair(word);
+    const definition = findProperty(name, table);
+    if (definition === undefined) throw unknownProperty(name, table, object);
+    const key = definition.name + operator;
+    const isList = definition.type === "stringList";
+    if (!isList && operator !== "")
+      throw invalid(definition.name, `${operator}= is for lists. Write ${definition.name}=VALUE`);
+    if (!isList && bag.has(key)) throw invalid(definition.name, "it is given twice");
+    bag.set(key, isList ? [...((bag.get(key) ?? []) as string[]), ...readList(text)] : readValue(text, definition));
+  }
+  return Object.fromEntries(bag);
+}
+
+/**
+ * A bag from a file or the API, in the types and units in which it is stored: "30s", "high" and true become numbers.
+ * Everything else stays as it is, for validation to judge.
+ *
+ * @throws MusterError MUSTER_INVALID_ARGUMENT for a text that lacks its unit, or a name that is given twice
+ */
+export function readBag(table: PropertyTable, bag: PropertyBag): PropertyBag {
+  const seen = new Set<string>();
+  const read = Object.entries(bag).map(([key, value]) => {
+    const { name, operator } = splitKey(key);
+    const definition = definitionOf(table, name) ?? findProperty(name, table);
+    if (definition === undefined) return [key, value];
+    if (seen.has(definition.name + operator)) throw invalid(definition.name, "it is given twice");
+    seen.add(definition.name + operator);
+    if (Array.isArray(value)) refuseRepeatedItems(definition, value.map(String));
+    if (typeof value === "boolean" && isFlag(definition)) return [key, Number(value)];
+    return [key, typeof value === "string" && definition.type === "number" ? readValue(value, definition) : value];
+  });
+  return Object.fromEntries(read) as PropertyBag;
+}
+
+/** Whether a number would have to be read in a unit that nobody wrote. */
+export function lacksUnit(value: number, definition: PropertyDefinition): boolean {
+  return unitMsOf(definition) !== null && value > 0 && value !== UNSET;
+}
+
+/** The refusal of a duration that is a bare number. */
+export function missingUnit(value: number, definition: PropertyDefinition, field = definition.name): MusterError {
+  const stored = writeValue(value, definition);
+  return invalid(field, `${value} needs a unit: ms, s, m, h or d. Windows reads ${value} as ${stored}`);
 }
 
 export function unknownProperty(name: string, table: PropertyTable, object: string): MusterError {
@@ -86,7 +115,7 @@ function readValue(text: string, definition: PropertyDefinition): PropertyValue 
     case "boolean":
       return YES.includes(text.toLowerCase()) ? true : NO.includes(text.toLowerCase()) ? false : text;
     case "stringList":
-      return text === "" ? [] : text.split(",").map((item) => item.trim());
+      return readList(text);
     case "string":
       return readChoice(text, definition.oneOf ?? []) ?? text;
   }
@@ -101,24 +130,19 @@ function readChoice(text: string, choices: readonly string[]): string | undefine
   return choices.find((one) => meaning.includes(one.toLowerCase()));
 }
 
-function readNumber(text: string, { words = {}, unit, minimum, maximum, unset }: PropertyDefinition): number | null {
-  if (/^-?\d+$/.test(text)) return Number(text);
+function readNumber(text: string, definition: PropertyDefinition): number | null {
+  const { words = {}, unit, maximum, unset, unsetWord } = definition;
+  if (/^-?\d+$/.test(text)) {
+    if (lacksUnit(Number(text), definition)) throw missingUnit(Number(text), definition);
+    return Number(text);
+  }
   const word = text.toLowerCase();
   const known = Object.entries(words).find(([name]) => name.toLowerCase() === word);
   if (known !== undefined) return known[1];
-  if ((minimum ?? 0) === 0 && maximum === 1) return YES.includes(word) ? 1 : NO.includes(word) ? 0 : null;
-  if (word === "unset" && (maximum === UNSET || unset !== undefined)) return unset ?? UNSET;
+  if (isFlag(definition)) return YES.includes(word) ? 1 : NO.includes(word) ? 0 : null;
+  if ((word === "unset" || word === unsetWord) && (maximum === UNSET || unset !== undefined)) return unset ?? UNSET;
   if (unit === "bytes") return readSize(text);
   if (unit === "%" && /^\d+%$/.test(text)) return Number(text.slice(0, -1));
-  const ms = unit === undefined || !(unit in UNIT_MS) ? null : readDuration(text);
-  const value = ms === null ? Number.NaN : ms / UNIT_MS[unit!]!;
+  const value = (readDuration(text) ?? Number.NaN) / (unitMsOf(definition) ?? Number.NaN);
   return Number.isInteger(value) ? value : null;
-}
-
-/** The inverse, for people: a number that has a word is shown with it. */
-export function wordOf(value: PropertyValue, definition: PropertyDefinition | undefined): string {
-  if (Array.isArray(value)) return value.join(",");
-  const [word] = Object.entries(definition?.words ?? {}).find(([, number]) => number === value) ?? [];
-  if (word !== undefined) return `${String(value)} (${word})`;
-  return value === UNSET ? "unset" : String(value);
 }

@@ -1,14 +1,19 @@
 import { quoteCommandLine } from "../command-line.ts";
+import { readDuration, writeDuration } from "../durations.ts";
 import { MusterError } from "../errors.ts";
-import { commonProperties } from "../properties.ts";
+import { commonProperties, definitionOf } from "../properties.ts";
+import { witnessProperties } from "../properties/witness.ts";
 import type { PropertyBag, PropertyTable } from "../property-definition.ts";
+import { readList, splitKey, writeList } from "../property-lists.ts";
+import { writeValue } from "../property-text.ts";
+import { builtInDurations } from "../resource-types.ts";
 import { pathFields } from "./declaration.ts";
 import type { CommandName, Declaration } from "./declaration.ts";
 import { kebabCase } from "./field.ts";
 import type { BagOwner, Field } from "./field.ts";
 import { commands } from "./index.ts";
 import type { Command, Verb } from "./index.ts";
-import { closest, findProperty, readDuration, readProperties, splitPair, unknownProperty } from "./property-words.ts";
+import { closest, findProperty, readProperties, splitPair, unknownProperty } from "./property-words.ts";
 
 /**
  * Commands as people write them: `role move web shop --to n2`, `role set web Priority=high`. What-if, the stories of
@@ -85,7 +90,7 @@ export function readField(text: string, field: Field, option: string): unknown {
   switch (written) {
     case "list":
       if (mayBeNone && text === "all") return null;
-      return text === "" || text === "none" ? [] : text.split(",").map((item) => item.trim());
+      return text === "none" ? [] : readList(text);
     case "dependency":
       return readDependency(text);
     case "count":
@@ -107,7 +112,8 @@ const DAY_MS = 86_400_000;
 function readLength(text: string, field: string, longestMs: number): number {
   const ms = readDuration(text);
   if (ms !== null && ms <= longestMs) return ms;
-  const problem = ms === null ? `'${text}' is not a length of time such as 2h` : `at most ${longestMs / DAY_MS}d`;
+  const problem =
+    ms === null ? `'${text}' is not a duration with a unit, such as 2h` : `at most ${longestMs / DAY_MS}d`;
   throw new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem });
 }
 
@@ -238,7 +244,7 @@ function unknownOption(option: string, fields: readonly (readonly [string, Field
 
 /** A word such as Priority=high; names that look so are written by their ids. */
 export function isPair(word: string): boolean {
-  return /^[A-Za-z][A-Za-z0-9_]*=/.test(word);
+  return /^[A-Za-z][A-Za-z0-9_]*[+-]?=/.test(word);
 }
 
 /** One command for each name. @throws MusterError for what is missing or too much */
@@ -259,6 +265,11 @@ export function commandsOf(
   for (const [name, field] of optionFields({ verb, declaration, named })) {
     const option = optionOf(name, field);
     const text = options.get(option);
+    if (text !== undefined && field.opposite !== undefined && options.has(field.opposite))
+      throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+        field: `--${option}`,
+        problem: `it contradicts --${field.opposite}`,
+      });
     if (typeof text === "string") values[name] = readField(text, field, option);
     else if (text === true) values[name] = true;
     else if (field.opposite !== undefined && options.has(field.opposite)) values[name] = false;
@@ -284,9 +295,10 @@ export function commandsOf(
 /**
  * The line that a command is typed as, without "muster".
  *
+ * @param privateTable of the type of the resource that it is about
  * @returns null for what people have no words for
  */
-export function writeCommand(command: Command): string[] | null {
+export function writeCommand(command: Command, privateTable: PropertyTable = builtInDurations): string[] | null {
   if (command.verb === "quorum.set") return writeWitness(command.witness);
   const values = command as unknown as Readonly<Record<string, unknown>>;
   const found = [...namedCommands.values()].find(
@@ -297,7 +309,9 @@ export function writeCommand(command: Command): string[] | null {
   if (found === undefined) return null;
   const { declaration, named } = found;
   const subject = subjectOf(declaration);
-  const bags = bagsOf(declaration).flatMap(([name]) => writeBag((values[name] ?? {}) as PropertyBag));
+  const bags = bagsOf(declaration).flatMap(([name, owner]) =>
+    writeBag((values[name] ?? {}) as PropertyBag, owner === "private" ? privateTable : commonProperties[owner]),
+  );
   return [
     ...named.name.split(" "),
     ...(subject === null ? [] : [String(values[subject])]),
@@ -306,15 +320,17 @@ export function writeCommand(command: Command): string[] | null {
   ];
 }
 
-function writeBag(bag: PropertyBag): string[] {
+function writeBag(bag: PropertyBag, table: PropertyTable): string[] {
   return Object.entries(bag).map(
-    ([name, value]) => `${name}=${Array.isArray(value) ? value.join(",") : String(value)}`,
+    ([key, value]) => `${key}=${writeValue(value, definitionOf(table, splitKey(key).name))}`,
   );
 }
 
 /** The command line has words of its own for it, because its properties depend on the kind. */
 function writeWitness(witness: Extract<Command, { verb: "quorum.set" }>["witness"]): string[] {
-  return witness === null ? ["witness", "remove"] : ["witness", "set", witness.kind, ...writeBag(witness.properties)];
+  return witness === null
+    ? ["witness", "remove"]
+    : ["witness", "set", witness.kind, ...writeBag(witness.properties, witnessProperties[witness.kind] ?? [])];
 }
 
 function writeField(value: unknown, { written, opposite }: Field, option: string): string[] {
@@ -322,8 +338,8 @@ function writeField(value: unknown, { written, opposite }: Field, option: string
   if (value === true && written === "flag") return [`--${option}`];
   if (value === false && written === "flag") return opposite === undefined ? [] : [`--${opposite}`];
   if (value === null) return [`--${option}`, written === "list" ? "all" : "none"];
-  if (Array.isArray(value)) return [`--${option}`, value.length === 0 ? "none" : value.join(",")];
-  if (written === "length") return [`--${option}`, `${value as number}ms`];
+  if (Array.isArray(value)) return [`--${option}`, value.length === 0 ? "none" : writeList(value.map(String))];
+  if (written === "length") return [`--${option}`, writeDuration(value as number)];
   const words =
     typeof written === "object" && "words" in written
       ? [...Object.entries(written.words), ...Object.entries(written.same ?? {})]
@@ -333,7 +349,7 @@ function writeField(value: unknown, { written, opposite }: Field, option: string
 }
 
 /** The whole line, as a shell reads it back. @returns null for what people have no words for */
-export function typedLine(command: Command): string | null {
-  const words = writeCommand(command);
+export function typedLine(command: Command, privateTable?: PropertyTable): string | null {
+  const words = writeCommand(command, privateTable);
   return words === null ? null : `muster ${quoteCommandLine(words)}`;
 }

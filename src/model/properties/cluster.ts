@@ -1,5 +1,6 @@
 import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
+import { PRIORITIES } from "./group.ts";
 
 export const API_CERTIFICATE = "ApiCertificate";
 
@@ -62,6 +63,7 @@ export const clusterProperties = propertyTable([
     default: 3000,
     minimum: 0,
     maximum: 4999,
+    words: PRIORITIES,
     description: "Roles of this priority or higher are never pushed out.",
   },
   {
@@ -70,6 +72,7 @@ export const clusterProperties = propertyTable([
     default: 1,
     minimum: 0,
     maximum: 4999,
+    words: PRIORITIES,
     description: "Roles of this priority or higher may push out lower ones.",
   },
   {
@@ -101,8 +104,9 @@ export const clusterProperties = propertyTable([
     default: 7200,
     minimum: 0,
     maximum: UNSET,
+    unsetWord: "forever",
     unit: "s",
-    description: "How long a node that left too often is kept out; 4294967295 = until it is cleared.",
+    description: "How long a node that left too often is kept out; forever (4294967295) = until it is cleared.",
   },
   {
     name: "QuarantineThreshold",

@@ -21,7 +21,8 @@ export const groupSetProperties = propertyTable([
     default: UNSET,
     minimum: 0,
     maximum: UNSET,
-    description: "Roles of it that must be ready; 4294967295 = all.",
+    unsetWord: "all",
+    description: "Roles of it that must be ready; all (4294967295) = all.",
   },
   {
     name: "StartupDelay",

@@ -1,6 +1,8 @@
 import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
 
+export const PRIORITIES = { none: 0, low: 1_000, medium: 2_000, high: 3_000 };
+
 /** Common properties of a group (Windows: group properties). */
 export const groupProperties = propertyTable([
   {
@@ -103,7 +105,8 @@ export const groupProperties = propertyTable([
     default: UNSET,
     minimum: 0,
     maximum: UNSET,
-    description: "Failovers allowed inside FailoverPeriod; 4294967295 stands for number of nodes - 1.",
+    unsetWord: "default",
+    description: "Failovers allowed inside FailoverPeriod; default (4294967295) stands for number of nodes - 1.",
   },
   {
     name: "FaultDomain",
@@ -190,7 +193,7 @@ export const groupProperties = propertyTable([
     default: 2000,
     minimum: 0,
     maximum: 4999,
-    words: { none: 0, low: 1_000, medium: 2_000, high: 3_000 },
+    words: PRIORITIES,
     description:
       "Order of starts and who may push out whom: 3000 high, 2000 medium, 1000 low, 0 is not started by itself.",
   },

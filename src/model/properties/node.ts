@@ -59,8 +59,9 @@ export const nodeProperties = propertyTable([
     default: 60,
     minimum: 10,
     maximum: UNSET,
+    unsetWord: "never",
     unit: "s",
-    description: "Muster's own: a node not reached for so long is reset by its FenceAgent; 4294967295 = never.",
+    description: "Muster's own: a node not reached for so long is reset by its FenceAgent; never (4294967295) = never.",
   },
   {
     name: "FenceParameters",
@@ -75,7 +76,8 @@ export const nodeProperties = propertyTable([
     default: UNSET,
     minimum: 0,
     maximum: UNSET,
-    description: "Muster's own: the sum of the GroupWeights of the roles it takes; 4294967295 = any.",
+    unsetWord: "unlimited",
+    description: "Muster's own: the sum of the GroupWeights of the roles it takes; unlimited (4294967295) = any.",
   },
   {
     name: "NodeDrainStatus",

@@ -42,8 +42,9 @@ export const resourceProperties = propertyTable([
     default: UNSET,
     minimum: 10,
     maximum: UNSET,
+    unsetWord: "default",
     unit: "ms",
-    description: "Thorough health check; 4294967295 = the type's value.",
+    description: "Thorough health check; default (4294967295) = the type's value.",
   },
   {
     name: "LooksAlivePollInterval",
@@ -51,8 +52,9 @@ export const resourceProperties = propertyTable([
     default: UNSET,
     minimum: 10,
     maximum: UNSET,
+    unsetWord: "default",
     unit: "ms",
-    description: "Cheap health check; 4294967295 = the type's value.",
+    description: "Cheap health check; default (4294967295) = the type's value.",
   },
   {
     name: "PendingTimeout",
@@ -147,8 +149,10 @@ export const resourceProperties = propertyTable([
     default: 3_600_000,
     minimum: 0,
     maximum: UNSET,
+    unsetWord: "never",
     unit: "ms",
-    description: "A failed resource is tried once more after this time; 4294967295 = never; at least RestartPeriod.",
+    description:
+      "A failed resource is tried once more after this time; never (4294967295) = never; at least RestartPeriod.",
   },
   {
     name: "SeparateMonitor",

@@ -10,9 +10,10 @@ import { wholeTypeName } from "../../model/agents.ts";
 import { checkTarget } from "../../model/alerts.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
-import { requireProperties, validateProperties } from "../../model/properties.ts";
+import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { withWholeLists } from "../../model/property-lists.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
@@ -103,10 +104,24 @@ function checkChange(state: ClusterState, command: CommandOf<"resource.set">, su
 
 /** What is changed together with what stays. */
 function checkFencing(state: ClusterState, node: string, change: PropertyBag): void {
-  if (change["FenceAgent"] === undefined && change["FenceParameters"] === undefined) return;
+  if (!Object.keys(change).some((key) => /^Fence(Agent|Parameters)/.test(key))) return;
   const before = describeNodes(state).find(({ name }) => name.toLowerCase() === String(node).toLowerCase())?.properties;
-  const { FenceAgent: name, FenceParameters: parameters } = { ...before, ...change };
+  const { FenceAgent: name, FenceParameters: parameters } = {
+    ...before,
+    ...withWholeLists(nodeProperties, before ?? {}, withNamesRemoved(change)),
+  };
   checkFenceAgent({ name: String(name ?? ""), parameters: Array.isArray(parameters) ? parameters.map(String) : [] });
+}
+
+/** Stored secrets are hidden here, so an item to remove is found by its name. The core compares the value. */
+function withNamesRemoved(change: PropertyBag): PropertyBag {
+  const names = (items: readonly string[]): string[] => items.map((item) => String(item).split("=", 1)[0]!);
+  return Object.fromEntries(
+    Object.entries(change).map(([key, value]) => [
+      key,
+      key.endsWith("-") && Array.isArray(value) ? names(value) : value,
+    ]),
+  );
 }
 
 interface MayInsist {
@@ -184,7 +199,7 @@ function checkValues(
   state: ClusterState,
   typeName: string,
   before: PropertyBag,
-  change: PropertyBag,
+  given: PropertyBag,
   surroundings: Surroundings,
   self: string | null,
 ): void {
@@ -193,7 +208,9 @@ function checkValues(
   const type =
     known?.builtIn === true ? builtInTypes.find(({ name }) => name === known.name) : known && agentType(known);
   if (type?.validate === undefined) return;
+  let change: PropertyBag;
   try {
+    change = withWholeLists(type.privateProperties, before, withNamesRemoved(given));
     // What is there already may be of properties that nobody may write.
     validateProperties(type.privateProperties, change, type.name);
     requireProperties(type.privateProperties, { ...before, ...change }, type.name);

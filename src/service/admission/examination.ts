@@ -4,6 +4,7 @@ import {
   describeResources,
   describeResourceTypes,
   keptProperties,
+  valuesAfter,
   whyNowhere,
 } from "../../core/index.ts";
 import type { ClusterState, ExaminationResult } from "../../core/index.ts";
@@ -77,7 +78,7 @@ export function proposedBy(state: ClusterState, command: Command): Proposed | nu
       nodes: nodesOf(state, command.possibleOwners ?? null),
       excluded: excludedBy(state, command.group, null),
       before: null,
-      after: command.privateProperties ?? {},
+      after: valuesAfter(state, command),
     };
   }
   if (command.verb !== "resource.set" || command.force === true) return null;
@@ -96,7 +97,7 @@ export function proposedBy(state: ClusterState, command: Command): Proposed | nu
     excluded: excludedBy(state, group, id),
     // With other nodes it is another question, whatever was so before.
     before: hasNewOwners ? null : kept,
-    after: { ...kept, ...command.privateProperties },
+    after: valuesAfter(state, command),
   };
 }
 

@@ -47,5 +47,5 @@ function detectLater(tokenMs: number, nodes: number): string | null {
   const threshold = Math.ceil((2 * detectionTimeMs(tokenMs, nodes)) / DELAY_MS);
   return threshold > maximum
     ? "muster cluster show"
-    : `muster cluster set SameSubnetDelay=${DELAY_MS} SameSubnetThreshold=${threshold} --dry-run`;
+    : `muster cluster set SameSubnetDelay=${DELAY_MS}ms SameSubnetThreshold=${threshold} --dry-run`;
 }

@@ -49,7 +49,7 @@ async function play(cluster: Launcher, { type, prepare, values = [], serves, bre
 
   await done("role", "create", name);
   const given = values.map((value) => value.replaceAll("$PLACE", place));
-  const polls = ["LooksAlivePollInterval=500", "IsAlivePollInterval=3000", "RestartThreshold=5"];
+  const polls = ["LooksAlivePollInterval=500ms", "IsAlivePollInterval=3s", "RestartThreshold=5"];
   await done("resource", "create", name, "--role", name, "--type", type, ...given, ...polls);
   await done("role", "start", name);
   await reaches("Online");

@@ -33,10 +33,10 @@ describe("words of `muster nlb`", () => {
       assert.throws(() => yesOrNo(text, "--filter-icmp"), /--filter-icmp.*yes, no/, `'${text}'`);
   });
 
-  test("a time has a unit; a number alone keeps its old one", () => {
+  test("a duration needs a unit, except 0", () => {
     const minutes = (text: string): number => timeIn(60_000, text, "--valid", 0, 240);
-    assert.deepEqual(["5", "5m", "300s", "2h", "0"].map(minutes), [5, 5, 5, 120, 0]);
-    for (const text of ["", "30s", "5h", "-1", "5 m", "1h30m"])
+    assert.deepEqual(["5m", "300s", "2h", "0"].map(minutes), [5, 5, 120, 0]);
+    for (const text of ["", "5", "30s", "5h", "-1", "5 m", "1h30m"])
       assert.throws(() => minutes(text), /--valid.*from 0 to 4h/, `'${text}'`);
   });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lengthMs, parseTime } from "../../../src/cli/times.ts";
+import { parseTime } from "../../../src/cli/times.ts";
 
 const NOON = new Date(2026, 4, 4, 12, 0, 0).getTime();
 
@@ -32,11 +32,4 @@ test("what is no time is refused with its field", () => {
     "2026-05-045",
   ])
     assert.throws(() => parseTime(text, "--at", NOON), /--at/, text);
-});
-
-test("a length of time has a unit, or the one that its option counts", () => {
-  assert.equal(lengthMs("5m", 1_000), 300_000);
-  assert.equal(lengthMs("90", 1_000), 90_000);
-  assert.equal(lengthMs("90", 60_000), 5_400_000);
-  for (const text of ["", "soon", "-5", "5w"]) assert.equal(lengthMs(text, 1_000), null, text);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { parseDependency } from "../../../src/core/state/dependency.ts";
 import { failsWith } from "../../support/errors.ts";
 import { Driver } from "./driver.ts";
 
@@ -32,7 +33,8 @@ test("expressions that are not: each says where", () => {
     ["a", /'a' .*\b1\b/],
     ["[a] [b]", /'and' .*\b5\b.*'\[b\]'/],
     ["[a] and", /./],
-    ["[a] or [b]", /'and' .*\b5\b.*'or'/],
+    ["[a] or [b] and [c]", /parentheses/],
+    ["[a] [b]", /'and' .*\b5\b/],
     ["([a] or [b]", /'or'.*'\)'/],
     ["([a] and [b])", /'or'.*'\)' .*\b6\b.*'and'/],
     ["(([a]))", /\b2\b/],
@@ -76,4 +78,8 @@ test("cycles, other groups and unknown names are refused and change nothing", ()
   driver.refused({ verb: "resource.depend", resource: "a", dependency: "[far]" }, "MUSTER_DEPENDENCY_OUTSIDE_GROUP");
   driver.refused({ verb: "resource.depend", resource: "a", dependency: "[nobody]" }, "MUSTER_RESOURCE_NOT_FOUND");
   assert.equal(driver.everything(), before);
+});
+
+test("alternatives alone need no parentheses", () => {
+  assert.deepEqual(parseDependency("[a] or [b] OR [c]"), [["a", "b", "c"]]);
 });

@@ -31,7 +31,7 @@ test("a lease that is renewed late has a command that gives it more time", () =>
       "The lease of n3 is renewed late again and again, and has nearly run out. While it has run out, clients do not " +
       "reach the roles of n3. The machine or its network is overloaded. If that cannot be changed, have failures " +
       "detected later.",
-    command: "muster cluster set SameSubnetDelay=250 SameSubnetThreshold=10 --dry-run",
+    command: "muster cluster set SameSubnetDelay=250ms SameSubnetThreshold=10 --dry-run",
   });
   assert.equal(more, undefined);
   const [ranOut] = leaseFindings("n3", { late: lateBy(-40), realTimeProblem: null }, true, 3, 2 * MINUTE_MS);

@@ -1,6 +1,6 @@
 import { closest } from "../../../model/commands/property-words.ts";
+import { readDuration, writeDuration } from "../../../model/durations.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { lengthMs } from "../../times.ts";
 
 /** Values of options as people write them. All throw a MusterError that names the field. */
 
@@ -28,24 +28,17 @@ export function yesOrNo(text: string, field: string): boolean {
 /**
  * A length of time, 500ms, 5s, 5m or 2h, in whole units.
  *
- * @param unitMs what is counted, and what a number without a unit means
+ * @param unitMs the unit of the result and of the limits
  */
 export function timeIn(unitMs: number, text: string, field: string, minimum: number, maximum: number): number {
-  const value = (lengthMs(text, unitMs) ?? Number.NaN) / unitMs;
+  const value = (readDuration(text) ?? Number.NaN) / unitMs;
   if (!Number.isSafeInteger(value) || value < minimum || value > maximum)
-    throw notAllowed(field, text, `a time from ${timeText(minimum * unitMs)} to ${timeText(maximum * unitMs)}`);
+    throw notAllowed(
+      field,
+      text,
+      `a duration with a unit, from ${writeDuration(minimum * unitMs)} to ${writeDuration(maximum * unitMs)}`,
+    );
   return value;
-}
-
-function timeText(ms: number): string {
-  const units = [
-    ["d", 86_400_000],
-    ["h", 3_600_000],
-    ["m", 60_000],
-    ["s", 1_000],
-  ] as const;
-  const [unit, length] = units.find(([, one]) => ms >= one && ms % one === 0) ?? ["ms", 1];
-  return ms === 0 ? "0" : `${ms / length}${unit}`;
 }
 
 /** Names with commas, or as several words. */
