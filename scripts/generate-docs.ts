@@ -17,6 +17,7 @@ import { commonProperties } from "../src/model/properties.ts";
 import type { PropertyDefinition, PropertyTable } from "../src/model/property-definition.ts";
 import { describeRange, writeValue } from "../src/model/property-text.ts";
 import { builtInResourceTypes } from "../src/model/resource-types.ts";
+import { UNSET } from "../src/model/states.ts";
 import { loadBalancing } from "../src/nlb/api/provider/index.ts";
 import { createNlbApi } from "../src/nlb/api/server.ts";
 import type { NlbFacade } from "../src/nlb/host/facade.ts";
