@@ -222,6 +222,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "quorum",
       "core",
       "engine",
+      "monitor",
       "monitor/processes",
       "lease/thread",
       "resources",

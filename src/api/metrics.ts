@@ -32,6 +32,8 @@ export interface ClusterFigures {
   readonly events: ReadonlyMap<EventLevel, number>;
   /** What it finds wrong with itself. */
   readonly findings: readonly FindingCode[];
+  /** Age of its oldest readiness check; null = it has no result yet. */
+  readonly readinessAgeMs: number | null;
   /** Of its service. */
   readonly process: { readonly memoryBytes: number; readonly processorS: number; readonly startedAtS: number };
   /** Where its files lie; null = not known. */
@@ -78,7 +80,7 @@ export function clusterMetricsText(figures: ClusterFigures): string {
   ].join("");
 }
 
-function ownFamilies({ events, findings, process, disk }: ClusterFigures, own: Labels): string[] {
+function ownFamilies({ events, findings, readinessAgeMs, process, disk }: ClusterFigures, own: Labels): string[] {
   return [
     family(
       "muster_events_total",
@@ -91,6 +93,12 @@ function ownFamilies({ events, findings, process, disk }: ClusterFigures, own: L
       "gauge",
       "1 = the node finds this wrong with itself; muster status says it in words.",
       FINDING_CODES.map((problem): Sample => [{ ...own, problem }, Number(findings.includes(problem))]),
+    ),
+    family(
+      "muster_readiness_age_seconds",
+      "gauge",
+      "Age of the oldest check whether the node could start a resource.",
+      readinessAgeMs === null ? [] : [[own, readinessAgeMs / 1_000]],
     ),
     family(
       "muster_disk_free_bytes",

@@ -35,6 +35,7 @@ import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
 import { queryRoutes } from "./routes/queries.ts";
+import { readinessRoutes } from "./routes/readiness.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
 import { userRoutes } from "./routes/users.ts";
@@ -94,6 +95,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       commandRoutes(routes as ApiServer, facade);
       queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
+      readinessRoutes(routes as ApiServer, facade);
       unitRoutes(routes as ApiServer, facade);
       crashRoutes(routes as ApiServer, facade);
       whatIfRoutes(routes as ApiServer, facade);

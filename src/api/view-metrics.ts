@@ -1,5 +1,6 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
+import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
 import type {
   GroupView,
@@ -20,6 +21,7 @@ export interface ViewFigures {
   readonly interfaces: readonly NetworkInterfaceView[];
   readonly quorum: QuorumView;
   readonly isOnHold: boolean;
+  readonly readiness: readonly Omit<ReadinessView, "ageMs">[];
   readonly outagesOf: (role: string) => Outages;
 }
 
@@ -28,6 +30,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
   return [
     ...nodeFamilies(view, own),
     ...roleFamilies(view, own),
+    ...readinessFamilies(view, own),
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];
@@ -60,6 +63,25 @@ function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {
     family("muster_on_hold", "gauge", "1 = the cluster is on hold and repairs nothing by itself.", [
       [own, Number(isOnHold)],
     ]),
+  ];
+}
+
+function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels): string[] {
+  return [
+    family(
+      "muster_node_readiness_checked",
+      "gauge",
+      "1 = the member has checked whether it could start the roles as they are configured now.",
+      readiness.map(({ node, isChecked }): Sample => [{ cluster, member: node }, Number(isChecked)]),
+    ),
+    family(
+      "muster_group_not_ready",
+      "gauge",
+      "1 for each member that could not start the role, or could not check that.",
+      readiness.flatMap(({ node, problems }) =>
+        [...new Set(problems.map(({ role }) => role))].map((group): Sample => [{ cluster, group, member: node }, 1]),
+      ),
+    ),
   ];
 }
 

@@ -125,6 +125,8 @@ export function planText(plan: Plan): string {
   if (plan.events.length > 0) parts.push(`Events:\n${plan.events.map((event) => `  ${event.text}`).join("\n")}`);
   if (plan.durationMs > 0) parts.push(`Waiting times in it: ${duration(plan.durationMs)}.`);
   if (!plan.quiet) parts.push("The plan was cut off here. More would happen.");
+  if (plan.unchecked !== undefined)
+    parts.push(`Not checked: whether ${list(plan.unchecked)} can start these roles. Next: muster node check`);
   if (plan.notes.length > 0) parts.push(list(plan.notes));
   return parts.join("\n\n");
 }

@@ -148,11 +148,12 @@ export function nodeOutcome(
     return failbackStatus === "Failed" ? instead(still("hosts roles again, but not all came back")) : done("");
   }
   if (state === "Down") return done(`${name} is down, and takes no roles when it is back`);
-  if (drainStatus === "InProgress") return pending(still(`still has ${list(groups)}`));
+  if (drainStatus === "InProgress")
+    return pending(still(groups.length === 0 ? "waits for its roles to come online" : `still has ${list(groups)}`));
   if (state === "Up") return instead(`${name} hosts roles again: ${node.reason.text}`);
-  return drainStatus === "Failed"
-    ? instead(still(`is paused, but not drained: it still has ${list(groups)}`))
-    : done("");
+  if (drainStatus !== "Failed") return done("");
+  if (groups.length === 0) return instead(node.reason.text);
+  return instead(still(`is paused, but not drained: it still has ${list(groups)}`));
 }
 
 export function holdOutcome({ hold }: Pick<ClusterView, "hold">): Outcome {

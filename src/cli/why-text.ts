@@ -14,7 +14,7 @@ export function whyText(why: Explanation): string {
       ["NODE", "CAN HOST", "WHY"],
       why.nodes.map((node) => [
         node.isOwner ? `${node.node} (owner)` : node.node,
-        node.canHost ? "yes" : "no",
+        node.canHost ? (node.isChecked ? "yes" : "not checked") : "no",
         node.reason,
       ]),
     ),

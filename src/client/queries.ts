@@ -2,6 +2,7 @@ import type { AlertView } from "../model/alerts.ts";
 import type { ResourceTypeAnswer } from "../model/calls.ts";
 import type { ClusterDocument } from "../model/cluster-document.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
+import type { ReadinessView } from "../model/readiness.ts";
 import type { UserView } from "../model/users.ts";
 import type {
   AffinityRuleView,
@@ -52,6 +53,7 @@ export const queries = {
   "node list": query<readonly NodeAnswer[]>("/nodes", "All nodes"),
   "node show": query<NodeAnswer>("/nodes/:node", "One node, with the process ids of its service and monitors"),
   "node why": query<NodeExplanation>("/nodes/:node/why", "Why a node is as it is, and what would change it"),
+  "readiness list": query<readonly ReadinessView[]>("/readiness", "Which roles each node could not start, and why"),
   "role list": query<readonly GroupView[]>("/groups", "All roles"),
   "role show": query<GroupView>("/groups/:group", "One role"),
   "role why": query<Explanation>("/groups/:group/why", "Why a role is where and how it is"),

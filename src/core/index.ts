@@ -90,8 +90,11 @@ export {
   steppedEpoch,
   steppedMembers,
 } from "./state/cluster-properties.ts";
-export { clusterHold, heldResourcesOn, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
+export { clusterHold, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
 export { copiesOnNode, isExclusiveService, newestCopyCheck } from "./state/unmanaged-copies.ts";
+export { describeReadiness, isCheckedOn, pathsThatFollow } from "./answers/readiness.ts";
+export { readinessDigestOf } from "./state/readiness-digest.ts";
+export { nodesStillChecking } from "./state/readiness.ts";
 export { recordedFailure } from "./state/recorded.ts";
 export { providersOf } from "./state/providers.ts";
 export { parseDependency } from "./state/dependency.ts";

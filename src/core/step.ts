@@ -14,11 +14,12 @@ import { reactToDue } from "./inputs/due.ts";
 import { reactToFindings } from "./inputs/findings.ts";
 import { reactToInventory } from "./inputs/inventory.ts";
 import { configureWeights, reactToWeights, reactToWitness } from "./inputs/quorum.ts";
+import { reactToReadiness } from "./inputs/readiness.ts";
 import { reactToReleased } from "./inputs/released.ts";
 import { reactToReport } from "./inputs/report.ts";
 import { reactToCopies } from "./inputs/unmanaged-copies.ts";
 import { reactToView } from "./inputs/view.ts";
-import { settleDrain, settleFailback } from "./nodes/drain.ts";
+import { settleDrains, settleFailback } from "./nodes/drain.ts";
 import { touchFreed } from "./roles/placing.ts";
 import { serveTouched } from "./roles/serve.ts";
 import { REQUEST_FAILURES_KEPT, SERVE_ROUNDS_MAX } from "./state/limits.ts";
@@ -92,6 +93,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "findings":
           reactToFindings(context, input);
+          return null;
+        case "readiness":
+          reactToReadiness(context, input);
           return null;
         case "copies":
           reactToCopies(context, input);
@@ -186,7 +190,7 @@ function react(
   const context = new StepContext(state, stamp);
   const note = reaction(context);
   serveAll(context);
-  for (const id of [...context.relieved].sort((left, right) => left - right)) settleDrain(context, id);
+  settleDrains(context);
   for (const id of [...context.returning].sort((left, right) => left - right)) settleFailback(context, id);
   finish(state, stamp);
   return {

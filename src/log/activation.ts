@@ -59,9 +59,13 @@ export function sendActiveIfAccepted(state: LogState): void {
 function remarksOf(state: LogState, { install, waits }: Installing): Partial<ViewInput> {
   const { takeoverWaitMs, permitWaitMs } = timesOf(state);
   const { build } = state.options;
+  const departures = [...state.departures.values()]
+    .filter(({ member }) => !includes(install.members, member))
+    .map(({ member, reason }) => ({ node: member.node, reason }));
   return {
     ...(build === undefined ? {} : { ordererBuild: build }),
     ...(state.diverged.size === 0 ? {} : { diverged: [...state.diverged.values()] }),
+    ...(departures.length === 0 ? {} : { departures }),
     ...(install.claim === null ? {} : { claimed: true }),
     ...(install.forced ? { forced: true } : {}),
     ...(install.discarded.length === 0 ? {} : { discarded: install.discarded }),
@@ -88,6 +92,8 @@ export function tryActivate(state: LogState): void {
   state.proposeAtMs = null;
   state.suspects = [];
   state.diverged.clear();
+  for (const [node, { member }] of state.departures)
+    if (!includes(install.members, member)) state.departures.delete(node);
   state.start = "normal";
   noteGone(state, install);
   const committedBefore = state.committed;

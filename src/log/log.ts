@@ -236,6 +236,8 @@ function onMessage(state: LogState, from: Member, message: LogMessage): void {
       return onReadAt(state, message);
     case "diverged":
       return void state.diverged.set(from.node, message.divergence);
+    case "leaving":
+      return void state.departures.set(from.node, { member: from, reason: message.reason });
   }
 }
 

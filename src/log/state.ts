@@ -58,6 +58,8 @@ export interface LogState {
   suspects: Member[];
   /** Members of the last view that reported a divergence before they left. */
   readonly diverged: Map<NodeId, Divergence>;
+  /** Members that said why they leave, until a view has reported it. */
+  readonly departures: Map<NodeId, { readonly member: Member; readonly reason: string }>;
 
   status: LogStatus;
   /** Highest epoch heard of in a refusal. */
@@ -213,6 +215,7 @@ export function createLogState(options: LogOptions, recovery: LogRecovery): LogS
     excluded: [],
     suspects: [],
     diverged: new Map(),
+    departures: new Map(),
     lastMembers: [],
     early: [],
     status: { phase: "forming", reason: "the node starts" },

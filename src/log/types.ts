@@ -133,6 +133,8 @@ export type LogMessage =
     }
   /** The last message of a node that leaves under rule 12, so that the next view can report the reason. */
   | { readonly kind: "diverged"; readonly divergence: Divergence }
+  /** The last message of a node that leaves because of a fault of its own, with the reason as a clause. */
+  | { readonly kind: "leaving"; readonly reason: string }
   | { readonly kind: "read"; readonly epoch: number; readonly id: number }
   | {
       readonly kind: "readAt";

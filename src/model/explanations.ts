@@ -66,6 +66,8 @@ export interface ResourceExplanation extends PartExplanation {
 export interface ExplainedNode {
   readonly node: string;
   readonly canHost: boolean;
+  /** Whether it has checked, within the last minute, that it could start the role as it is configured now. */
+  readonly isChecked: boolean;
   readonly isOwner: boolean;
   /** What keeps the role from it; null = nothing. */
   readonly obstacle: ObstacleCode | null;
@@ -109,7 +111,7 @@ export interface PlannedState {
   readonly isAnyway?: boolean;
 }
 
-/** What would happen if all resources do as they are told. */
+/** What would happen if every resource starts and stops as ordered, except where its node is known not to be ready. */
 export interface Plan {
   /** Every change of owner, in order. */
   readonly moves: readonly PlannedMove[];
@@ -123,6 +125,8 @@ export interface Plan {
   /** False when the plan was cut off at its limits. */
   readonly quiet: boolean;
   readonly notes: readonly string[];
+  /** Nodes that would start something whose readiness they have not checked; absent = there are none. */
+  readonly unchecked?: readonly string[];
   /** For a change of heartbeat properties: what they would come to. */
   readonly heartbeat?: HeartbeatView;
 }

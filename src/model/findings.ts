@@ -12,6 +12,7 @@ export const FINDING_CODES = [
   "configuration",
   "heartbeats",
   "datagrams",
+  "transfers",
   "clock",
   "types",
   "alerts",

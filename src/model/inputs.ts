@@ -3,6 +3,7 @@ import type { Command, CommandOf } from "./commands/index.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
+import type { ReadinessReport } from "./readiness.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
 import type { Divergence } from "./version.ts";
 import type { TakeoverWait, Weights } from "./votes.ts";
@@ -32,6 +33,7 @@ export type CoreInput =
   | ReleasedInput
   | ConnectivityInput
   | FindingsInput
+  | ReadinessInput
   | CopiesInput;
 
 /** Entry 0 of an epoch: who is in the view. */
@@ -53,6 +55,8 @@ export interface ViewInput {
   readonly ordererBuild?: string;
   /** Nodes that left the previous view because their state differed. */
   readonly diverged?: readonly Divergence[];
+  /** Nodes that said why they left, each with a clause. */
+  readonly departures?: readonly { readonly node: NodeId; readonly reason: string }[];
   /** Nodes that were left out and may still be serving. */
   readonly holds?: readonly TakeoverWait[];
   /** Nobody knows what ran before: every configured node that is not here may be serving for that long. */
@@ -113,6 +117,12 @@ export interface FindingsInput {
   readonly findings: readonly NodeFinding[];
 }
 
+/** A level: which resources a node could not start. */
+export interface ReadinessInput extends ReadinessReport {
+  readonly kind: "readiness";
+  readonly from: Member;
+}
+
 /** A level: which services of roles run on a node without the cluster. */
 export interface CopiesInput {
   readonly kind: "copies";
@@ -166,8 +176,6 @@ export interface ReportInput {
   readonly waits?: string;
   /** It was ended because it took longer than this property of it allows; the reason says what did. */
   readonly exceeded?: ExceededLimit;
-  /** Why its orderly stop failed, other than by a limit. Its processes were then stopped by signals. */
-  readonly stopProblem?: string;
   /** It failed because this copy of its program runs on the node. */
   readonly copy?: ProcessCopy;
 }
@@ -188,20 +196,6 @@ export interface ReportedStatus {
   readonly applicationReady?: boolean;
   /** Work is under way that ends by itself; an end before that is told. */
   readonly busy?: boolean;
-  /** It still runs, and its last health check failed. */
-  readonly checkFailed?: boolean;
-  /** The newest warning since it was started. */
-  readonly warning?: ResourceWarning;
-}
-
-/** Something went wrong, and the resource keeps running. */
-export interface ResourceWarning {
-  /** Rises with each warning, so that a repeated report raises no second event. */
-  readonly number: number;
-  /** "check" = a health check failed; "type" = its type called `warn`. */
-  readonly source: "check" | "type";
-  /** A clause. */
-  readonly text: string;
 }
 
 export type ReportedState = "online" | "offline" | "failed" | "onlinePending" | "offlinePending";

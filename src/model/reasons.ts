@@ -99,6 +99,7 @@ export const obstacleCodes = [
   "noMajority",
   "affinity",
   "room",
+  "notReady",
 ] as const;
 export type ObstacleCode = (typeof obstacleCodes)[number];
 

@@ -343,6 +343,8 @@ export interface NodeInformation {
   readonly permitLeftMs: number;
   /** How long its disk has not answered; a moment is usual. */
   readonly diskWaitsMs: number;
+  /** Age of its oldest readiness check; null = it has no result yet. */
+  readonly readinessAgeMs: number | null;
   /** null = it has none. */
   readonly watchdog: WatchdogView | null;
   /** What the system refused real-time priority, as a sentence; null = nothing, or it is not needed. */

@@ -4,7 +4,7 @@ import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Call } from "./call-journal.ts";
-import type { Proposal } from "./examine.ts";
+import type { Examined, Proposal } from "./examine.ts";
 
 /** What a program of a role on several nodes is told of itself. */
 export interface InstanceInfo {
@@ -57,8 +57,6 @@ export type MonitorOrder =
    * longest counts, but one that replaces the others.
    */
   | { readonly kind: "permit"; readonly untilMs: number; readonly replaces?: true }
-  /** What is on hold now: everything, or these resources. A failed check does not stop them. */
-  | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
   /** New poll intervals and the like, for a resource that runs. */
   | { readonly kind: "update"; readonly resource: ResourceRecord }
   /** What a resource that runs depends on is not as it was. */
@@ -91,15 +89,12 @@ export type MonitorReport =
       readonly waits?: string;
       /** The limit that ended it. */
       readonly exceeded?: ExceededLimit;
-      /** Why its orderly stop failed, other than by a limit. */
-      readonly stopProblem?: string;
       /** It failed because this copy of its program runs on the node. */
       readonly copy?: ProcessCopy;
     }
   /** All addresses that resources of this monitor own now; answered with `addressesOwned`. */
   | { readonly kind: "addresses"; readonly number: number; readonly owned: readonly string[] }
-  /** Why it could not; null = nothing is known against it. */
-  | { readonly kind: "examined"; readonly number: number; readonly problem: string | null }
+  | { readonly kind: "examined"; readonly number: number; readonly problem: Examined }
   /** How often each entry point of each type was called since this monitor was started, and how that went. */
   | { readonly kind: "calls"; readonly figures: readonly CallFigures[] }
   | { readonly kind: "ended" }
@@ -124,8 +119,8 @@ export interface MonitorHost {
   processIds(): readonly number[];
   /** How often each entry point of each type was called in this life, and how that went. */
   callFigures(): readonly CallFigures[];
-  /** Why a resource could not run here; null = nothing is known against it. */
-  examine(proposal: Proposal): Promise<string | null>;
+  /** Why a resource could not run here. */
+  examine(proposal: Proposal): Promise<Examined>;
   /** Another life of the service takes it over, with all that runs (docs/safety.md, "On hold"). */
   continueFor(listener: MonitorListener, addresses: AddressOwner | null): void;
   /** Ends all resources, then the monitor. Resolves when both are gone. */

@@ -1,28 +1,42 @@
 import type { ResourceTypeRecord } from "../model/objects.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { withinMs } from "../platform/clock.ts";
+import { FileSystemHangs } from "../platform/file-probe.ts";
+import { Probe } from "../platform/probe.ts";
 import type { Place } from "./resource-type.ts";
 import { privateValuesOf } from "./resource-type.ts";
 import { typeNamed } from "./type-loader.ts";
 import type { LoadedTypes } from "./type-loader.ts";
 
-/** A resource that may be made or changed. */
+/** A resource that is to be created or changed, or whose readiness is checked. */
 export interface Proposal {
   readonly type: string;
   /** The description of a type that is made from it: an OCF agent's. */
   readonly record?: ResourceTypeRecord;
   readonly privateProperties: PropertyBag;
+  /** Present for the readiness check of a resource that exists. */
+  readonly readiness?: {
+    /** Checks with the same number share what they find out about the machine. */
+    readonly round: number;
+    readonly mayRunHere: boolean;
+    /** Paths that may exist only where the role runs. */
+    readonly following: readonly string[];
+  };
 }
 
-/** A type that takes longer has found nothing. */
-const LIMIT_MS = 1_500;
+/** A clause; null = no problem was found; undefined = the check did not finish. */
+export type Examined = string | null | undefined;
 
-/** Why a resource cannot run on this node, as far as that can be seen before it is started; null = it may. */
-export async function examine(
-  loaded: LoadedTypes,
-  { type: name, record, privateProperties }: Proposal,
-  place: Place,
-): Promise<string | null> {
+/** How long a type may take, ms. A command waits for the answer to a proposal. */
+export function examineLimitMs({ readiness }: Proposal): number {
+  return readiness === undefined ? 1_500 : 10_000;
+}
+
+let shared = { round: Number.NaN, answers: new Map<string, Promise<unknown>>() };
+
+/** Why a resource cannot run on this node, as far as that can be seen before it is started. */
+export async function examine(loaded: LoadedTypes, proposal: Proposal, place: Place): Promise<Examined> {
+  const { type: name, record, privateProperties, readiness } = proposal;
   const type = typeNamed(loaded, name, record);
   if (type === undefined) {
     const notLoaded = loaded.problems
@@ -32,8 +46,18 @@ export async function examine(
   }
   try {
     const values = privateValuesOf(type, privateProperties, place);
-    return await withinMs(Promise.resolve(type.whyNotHere?.(values, place) ?? null), LIMIT_MS, null);
+    if (readiness !== undefined && readiness.round !== shared.round)
+      shared = { round: readiness.round, answers: new Map() };
+    const answer = type.whyNotHere?.(values, {
+      ...place,
+      isReadinessCheck: readiness !== undefined,
+      mayRunHere: readiness?.mayRunHere ?? true,
+      probe: readiness === undefined ? new Probe() : new Probe(shared.answers, readiness.following),
+    });
+    const problem = Promise.resolve(answer).then((found) => found ?? null);
+    return await withinMs(problem, examineLimitMs(proposal), undefined);
   } catch (error) {
+    if (error instanceof FileSystemHangs && !error.isOwn) return undefined;
     return error instanceof Error ? error.message : String(error);
   }
 }

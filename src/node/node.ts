@@ -8,6 +8,7 @@ import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
+import type { ReadinessReport } from "../model/readiness.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import type { Witness } from "../quorum/witness.ts";
@@ -307,6 +308,12 @@ export class ClusterNode {
     this.#replica.flush();
   }
 
+  /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
+  reportReadiness(report: ReadinessReport): void {
+    this.#submitVolatile({ kind: "readiness", from: this.#self, ...report });
+    this.#replica.flush();
+  }
+
   /** A monitor died, and with it what it had: all is told again, as it is now. */
   onMonitorDied(reason: string, lost: readonly InventoryItem[]): void {
     this.#levels.monitorDied(reason, lost);
@@ -356,7 +363,6 @@ export class ClusterNode {
     if (!replayed)
       for (const effect of result.effects) if (effect.node === this.#self.node) this.#orders.carryOut(effect);
     if (!replayed) this.#orders.followConfiguration(result);
-    if (!replayed) this.#orders.followHolds(input, result);
     if (!replayed) this.#orders.followProviders(input);
     if (result.events.length > 0) this.#environment.onEvents(result.events);
     if (!replayed && this.#replica.isOrderer) for (const request of result.requests) this.#askFor(request);

@@ -32,6 +32,7 @@ import {
 import type { Row, StateMachine } from "./state-machine.ts";
 
 const FETCHED_STATES_MAX = 3;
+const REASON_LENGTH_MAX = 500;
 const DUE_AGAIN_MS = 1_000;
 
 /** One node's copy of the cluster: log, state machine, durable store. Carries out what the log asks for, in order. */
@@ -146,6 +147,11 @@ export class Replica<Result> {
 
   read(id: number): void {
     this.#step({ kind: "read", id });
+  }
+
+  /** The last message before this node leaves for a fault of its own. @param reason a clause */
+  sayLeaving(reason: string): void {
+    this.#carryOut({ kind: "send", message: { kind: "leaving", reason: reason.slice(0, REASON_LENGTH_MAX) } });
   }
 
   /** This incarnation ends; nothing is done any more. */

@@ -1,8 +1,7 @@
-import { statSync } from "node:fs";
+import { basename, resolve } from "node:path";
 import { parseCommandLine } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
-import type { Place, PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
-import { findExecutable } from "../platform/executables.ts";
+import type { Examining, PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { findUser } from "../platform/users.ts";
 
@@ -40,18 +39,53 @@ export function environmentOf(values: PrivateValues): Record<string, string> {
 }
 
 /** What is missing here, as a clause; null = all is there. What a StopCommand lacks, StopSignal does. */
-export async function whyNotHere(values: PrivateValues, { workingDirectory }: Place): Promise<string | null> {
-  const directory = directoryOf(values, workingDirectory);
-  if (!(statSync(directory, { throwIfNoEntry: false })?.isDirectory() ?? false))
-    return `CurrentDirectory: there is no directory ${directory}`;
+export async function whyNotHere(values: PrivateValues, place: Examining): Promise<string | null> {
+  const { probe } = place;
+  const directory = directoryOf(values, place.workingDirectory);
   const path = environmentOf(values)["PATH"] ?? process.env["PATH"];
-  for (const property of ["CommandLine", "HealthCheckCommand"]) {
-    const [program] = parseCommandLine(text(values, property), property);
-    if (program !== undefined && findExecutable(program, directory, path) === null)
-      return `${property}: there is no program '${program}'`;
-  }
   const user = text(values, "User");
-  return user === "" || (await findUser(user)) !== null ? null : `User: there is no user '${user}'`;
+  return (
+    about("CurrentDirectory", await probe.whyNoDirectory(directory)) ??
+    (await whyNoCommand(values, "CommandLine", place, directory, path)) ??
+    (await whyNoCommand(values, "HealthCheckCommand", place, directory, path)) ??
+    about("User", user === "" ? null : await probe.whyNoUser(user)) ??
+    about("CurrentDirectory", place.isReadinessCheck ? await probe.whyNoSpace(directory) : null)
+  );
+}
+
+/** Programs whose first argument, unless it is an option, is a script that must exist. */
+const INTERPRETERS = /^(python[\d.]*|node|nodejs|sh|bash|dash|perl|ruby|php[\d.]*)$/;
+
+/** What a property with a command line lacks here, as a clause; null = nothing. @param path the variable PATH */
+export async function whyNoCommand(
+  values: PrivateValues,
+  property: string,
+  place: Examining,
+  directory: string,
+  path: string | undefined,
+): Promise<string | null> {
+  return about(property, await whyNoWords(parseCommandLine(text(values, property), property), place, directory, path));
+}
+
+/** The same for a program and its arguments. */
+export async function whyNoWords(
+  [program, first = "", second = ""]: readonly string[],
+  { probe, isReadinessCheck }: Examining,
+  directory: string,
+  path: string | undefined,
+): Promise<string | null> {
+  if (program === undefined) return null;
+  const name = basename(program);
+  const script = name === "java" && first === "-jar" ? second : INTERPRETERS.test(name) ? first : "";
+  // Some interpreters add an extension, and systemd expands variables.
+  const isFile = isReadinessCheck && /^[^-$][^$]*\.\w+$/.test(script);
+  const problem = await probe.whyNoProgram(program, directory, path);
+  return problem ?? (isFile ? probe.whyNoFile(resolve(directory, script)) : null);
+}
+
+/** A problem, with the property that it is about in front. */
+export function about(property: string, problem: string | null): string | null {
+  return problem === null ? null : `${property}: ${problem}`;
 }
 
 function directoryOf(values: PrivateValues, workingDirectory: string): string {

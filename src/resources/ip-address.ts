@@ -48,7 +48,9 @@ export const ipAddress = defineResourceType<AddressState>({
       });
   },
 
-  async whyNotHere(values) {
+  async whyNotHere(values, { isReadinessCheck }) {
+    // Once the address exists, the core decides from the state of the adapters.
+    if (isReadinessCheck) return null;
     const wish = wishOf(values);
     return isLoopback(wish.address) ? null : (await networkClaims()).whyNotHere(wish);
   },

@@ -28,7 +28,9 @@ export const ipv6Address = defineResourceType<AddressState>({
       });
   },
 
-  whyNotHere: async (values) => (await networkClaims()).whyNotHere(wishOf(values)),
+  // Once the address exists, the core decides from the state of the adapters.
+  whyNotHere: async (values, { isReadinessCheck }) =>
+    isReadinessCheck ? null : (await networkClaims()).whyNotHere(wishOf(values)),
 
   open: () => ({ taking: null, claim: null }),
   online: (context, state) => takeClaim(state, take(context)),

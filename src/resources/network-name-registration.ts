@@ -80,29 +80,19 @@ export class NameRegistration {
     return true;
   }
 
-  /** Asks the server, and puts back what is missing there. Only a name that is required can fail. */
+  /** Asks the server, where the name is required; what is missing there is put back first. */
   async check(): Promise<Health> {
-    if (this.#configuration.isRequired) return this.#verify();
-    // One that is not registered is being retried, with growing pauses.
-    if (this.#isRegistered) await this.#verify();
-    return this.look();
-  }
-
-  async #verify(): Promise<Health> {
+    if (!this.#configuration.isRequired) return this.look();
     await this.#running;
     try {
-      const missing = await this.#problemNow();
-      if (missing === null) {
+      if ((await this.#problemNow()) === null) {
         if (!this.#isRegistered) await this.#again();
         return this.look();
       }
-      if (this.#context.isOnHold) return { reason: reasonOf(missing) };
       const error = await this.#again();
       if (error !== null) throw error;
       const problem = await this.#problemNow();
-      if (problem !== null) return { reason: reasonOf(problem) };
-      this.#context.warn(`the records of ${this.#configuration.name} were missing or wrong, and were registered again`);
-      return true;
+      return problem === null ? true : { reason: reasonOf(problem) };
     } catch (error) {
       this.#failed(error);
       // That a server does not answer says nothing of the name; the records stand, and another node would not help it.

@@ -1,5 +1,5 @@
-import { existsSync } from "node:fs";
 import { defineResourceType } from "../monitor/resource-type.ts";
+import { about } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 import { NameRegistration } from "./network-name-registration.ts";
 import { checkNameValues } from "./network-name-values.ts";
@@ -17,9 +17,7 @@ export const networkName = defineResourceType<NameRegistration>({
   lockHolder: "monitor",
 
   validate: checkNameValues,
-  whyNotHere({ TsigKeyFile: file }) {
-    return existsSync(String(file)) ? null : `TsigKeyFile: there is no file ${String(file)}`;
-  },
+  whyNotHere: async ({ TsigKeyFile: file }, { probe }) => about("TsigKeyFile", await probe.whyNoFile(String(file))),
   isAliveLimitMs: () => CHECK_LIMIT_MS,
 
   open: (context) => new NameRegistration(context),

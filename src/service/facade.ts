@@ -87,6 +87,10 @@ export interface ServiceFacade {
   whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan>;
   /** Facts of a node of the cluster; null when it does not answer. */
   information(nodeName: string): Promise<NodeInformation | null>;
+  /** Age of the oldest readiness check of this node; null = it has no result yet. */
+  readinessAgeMs(): number | null;
+  /** Has these nodes check their readiness now. Resolves when they have reported, or after `limitMs`. */
+  checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
   loadTypes(nodeName: string): Promise<NodeTypes | null>;
   /** Kills the service of a node, to see what comes of it; null when it does not answer. */

@@ -19,14 +19,17 @@ import { ClusterNode } from "../node/node.ts";
 import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { openOrder } from "./admission/secret-values.ts";
+import { CatchUpFailures } from "./catch-up-failures.ts";
 import { MonitorWithFiles } from "./checkpoints/monitor-with-files.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { createResourceFiles, incarnationFiles } from "./checkpoints/setup.ts";
 import { GREETING_MARK } from "./checks/peer-watch.ts";
+import { whyNoTransfer } from "./checks/transfer-watch.ts";
 import { clusterPaths, initialWeights } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { lastIncarnation, openStore } from "./directory/store.ts";
 import type { OpenedStore } from "./directory/store.ts";
+import type { EngineSource } from "./engines/engines.ts";
 import { addressesOf } from "./engines/gated-addresses.ts";
 import { SilenceWatch } from "./events/silence-watch.ts";
 import { ServiceLoop } from "./loop.ts";
@@ -44,6 +47,7 @@ export interface Incarnation {
   readonly lease: LeaseHost | null;
   readonly connections: ConnectionWatch;
   readonly silence: SilenceWatch;
+  readonly catchUp: CatchUpFailures;
   readonly subsystems: Subsystems;
   readonly loop: ServiceLoop;
   /** The nodes that the engine hears, this one included. */
@@ -138,6 +142,7 @@ async function runIncarnation(
   incarnation.connections = new ConnectionWatch({ log, send: (datagram) => incarnation.engine.datagram?.(datagram) });
   incarnation.node = createNode(options, listener, incarnation, opened);
   incarnation.silence = new SilenceWatch(member.node, monotonicMs);
+  incarnation.catchUp = new CatchUpFailures();
   incarnation.subsystems = createSubsystems(options, incarnation, (reason) =>
     listener.onLeave(incarnation, "disk", reason),
   );
@@ -250,7 +255,15 @@ function environmentOf(
     multicast: (payload) => engine.multicast(payload),
     ...(engine.datagram === undefined ? {} : { datagram: engine.datagram.bind(engine) }),
     fetch: (from, request, done) => {
-      engine.fetch(from, request, FETCH_TIMEOUT_MS).then(done, () => done(null));
+      const fetched = (reply: Uint8Array): void => {
+        incarnation.catchUp.reset();
+        done(reply);
+      };
+      engine.fetch(from, request, FETCH_TIMEOUT_MS).then(fetched, (error: unknown) => {
+        const isActive = incarnation.node.replica.status.phase === "active";
+        if (isActive || !incarnation.catchUp.failed(from.node, monotonicMs())) return done(null);
+        listener.onLeave(incarnation, "fetch", whyNotCaughtUp(incarnation, engines, from, error));
+      });
     },
     write: (write, done) => database.write(write, done),
     writeLazily: (write) => database.writeLazily(write),
@@ -272,15 +285,28 @@ function environmentOf(
     onEvents: (happened) => listener.onEvents(happened),
     onStatus: (status) => {
       incarnation.loop.stir();
+      if (status.phase === "active") {
+        incarnation.catchUp.reset();
+        // Before the inventory, so that no role fails back to this node until it has checked that role.
+        incarnation.subsystems.readiness.report();
+      }
       listener.onStatus(incarnation, status);
     },
     onLeave: (cause, reason) => listener.onLeave(incarnation, cause, reason),
     onEntry: (entry, handled, replayed) => {
       incarnation.loop.stir();
       if (!replayed) incarnation.subsystems.units.wake();
+      if (!replayed) incarnation.subsystems.readiness.wake();
       listener.onEntry(incarnation, entry, handled, replayed);
     },
   };
+}
+
+/** As a clause. */
+function whyNotCaughtUp({ node }: Beginning, { ports }: EngineSource, from: Member, error: unknown): string {
+  const peer = node.machine.state.tables.nodes.get(String(from.node))?.name ?? `node ${from.node}`;
+  const advice = ports === undefined ? "" : `. Check that TCP port ${ports.datagrams} is open between them`;
+  return `it cannot join, because it cannot fetch the cluster's state from ${peer} (${whyNoTransfer(error)})${advice}`;
 }
 
 /** The engine last: with its first message the node is in the world. */
@@ -329,6 +355,8 @@ function monitorListener(
 ): MonitorListener {
   return {
     onReport: (report) => {
+      if (report.kind === "state" && report.state === "failed")
+        incarnation.subsystems.readiness.recheck(report.resource);
       if (!incarnation.over && !listener.isStopping()) listener.guarded(() => incarnation.node.onReport(report));
     },
     onDied: (reason, loss) => {

@@ -1,10 +1,17 @@
 import type { LeaveCause } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
-import { monotonicMs } from "../platform/clock.ts";
+import type { NodeId } from "../model/identifiers.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { isPortOpen } from "./catch-up-failures.ts";
 import { isEmpty } from "./fencing/watchdog.ts";
 import { startIncarnation } from "./incarnation.ts";
 import type { KeptRoles, Incarnation, IncarnationListener, IncarnationOptions } from "./incarnation.ts";
 import { Rejoin, RETRY_DELAY_MS } from "./rejoin.ts";
+
+/** Longest waits of a node that could not catch up, and how often it checks meanwhile. */
+const CLOSED_PORT_WAIT_MS = 1_800_000;
+const OTHER_CAUSE_WAIT_MS = 60_000;
+const PROBE_MS = 1_000;
 
 export interface IncarnationsOptions extends Omit<IncarnationOptions, "node" | "nextIncarnation" | "kept"> {
   /** @throws MusterError MUSTER_NODE_NOT_FOUND */
@@ -102,14 +109,31 @@ export class Incarnations {
     this.#options.log(`left the cluster (${cause}): ${reason}`);
     const livedMs = this.#current === incarnation ? monotonicMs() - this.#begunAtMs : 0;
     const pauseMs = this.#rejoin.after(cause, livedMs, monotonicMs());
+    if (cause === "disk" || cause === "fetch") incarnation.node.replica.sayLeaving(reason);
     this.#listener.onLeft(reason);
     await this.#end(incarnation, false, reason);
+    if (incarnation.catchUp.gaveUpOn !== null) await this.#untilReachable(incarnation, incarnation.catchUp.gaveUpOn);
     if (this.#stopping) return;
     if (pauseMs !== null) this.#planRestart(pauseMs);
     else
       this.#listener.onLeft(
         `${reason}. This happened twice in ten minutes, so the node stays out until it is restarted`,
       );
+  }
+
+  /** Waits until the peer accepts connections, or is gone so that another node would be the source. */
+  async #untilReachable({ node }: Incarnation, peer: NodeId): Promise<void> {
+    const { engines } = this.#options;
+    const addresses = node.machine.state.tables.nodes.get(String(peer))?.addresses ?? [];
+    if (engines.ports === undefined || addresses.length === 0) return;
+    const isOpen = (): Promise<boolean> => isPortOpen(addresses, engines.ports!.datagrams);
+    // If the port is open now, the cause is another one, which only a new attempt can rule out.
+    const isPort = !(await isOpen());
+    const untilMs = monotonicMs() + (isPort ? CLOSED_PORT_WAIT_MS : OTHER_CAUSE_WAIT_MS);
+    while (!this.#stopping && monotonicMs() < untilMs && engines.hears?.(peer) === true) {
+      if (isPort && (await isOpen())) return;
+      await sleepMs(PROBE_MS);
+    }
   }
 
   #planRestart(delayMs: number): void {

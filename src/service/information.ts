@@ -30,6 +30,7 @@ export function informationOf(
     isOrderer: replica.isOrderer,
     permitLeftMs: Math.max(0, Math.round(permitUntilMs - monotonicMs())),
     diskWaitsMs: Math.round(subsystems.disk?.waitsMs(monotonicMs()) ?? 0),
+    readinessAgeMs: subsystems.readiness.ageMs,
     watchdog: lease?.watchdog ?? null,
     realTimeProblem: subsystems.findings().find(({ code }) => code === "realTime")?.text ?? null,
     outdated: outdatedRoles(clusterId, machine.state),

@@ -65,6 +65,9 @@ export class RpcHandlers implements Rpc {
           incarnation.monitor,
           openExamination(incarnation.node.machine.state, secrets, about as Examination),
         ),
+      ping: () => true,
+      checkReadiness: (incarnation, limitMs) =>
+        incarnation.subsystems.readiness.checkNow(limitMs as number).then(() => true),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),
       events: (_life, about) => history().events.known(about as EventQuery),

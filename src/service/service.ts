@@ -1,4 +1,4 @@
-import { dryRunSliced, refusalOf, whatIfSliced } from "../core/index.ts";
+import { describeNodes, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -15,6 +15,7 @@ import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
+import { withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
@@ -48,6 +49,9 @@ import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UserTypes } from "./user-types.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
+
+/** A drain waits no longer for fresh readiness checks. */
+const DRAIN_CHECK_MS = 3_000;
 
 export interface ServiceOptions {
   readonly directory: string;
@@ -314,7 +318,31 @@ export class ClusterService implements ServiceFacade {
   }
 
   risks(): Risks | null {
-    return this.#incarnations.current?.subsystems.losses.risks ?? null;
+    const incarnation = this.#incarnations.current;
+    // The forecast counts on every node being able to start what it would get.
+    if (incarnation === null || nodesStillChecking(incarnation.node.machine.state).length > 0) return null;
+    return incarnation.subsystems.losses.risks;
+  }
+
+  readinessAgeMs(): number | null {
+    return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;
+  }
+
+  async checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void> {
+    const answers = nodeNames.map((name) => this.#rpc.ask(name, "checkReadiness", limitMs));
+    await withinMs(Promise.all(answers), limitMs, null);
+  }
+
+  /** Commands that place roles are decided on what the nodes know of the latest change; a drain, of this moment. */
+  async #awaitReadiness(command: Command): Promise<void> {
+    const { verb } = command;
+    if (verb === "node.pause" && command.drain === true)
+      await this.checkReadiness(
+        describeNodes(this.state()).map(({ name }) => name),
+        DRAIN_CHECK_MS,
+      );
+    if (verb === "group.online" || verb === "group.move" || verb === "resource.online")
+      await this.#current().subsystems.readiness.untilAllChecked();
   }
 
   state(): ClusterState {
@@ -356,6 +384,7 @@ export class ClusterService implements ServiceFacade {
     const refusal = mayHoldSecrets || proposed !== null ? refusalOf(this.state(), command) : null;
     if (refusal !== null && mayHoldSecrets) throw MusterError.fromBody(refusal);
     await (proofOf(meant, this.configuration.clusterId) ?? (refusal === null && this.#refuseNowhere(command)));
+    await this.#awaitReadiness(command);
     return command;
   }
 

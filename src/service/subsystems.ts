@@ -1,4 +1,5 @@
 import { clusterNumber } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
 import type { Engine } from "../engine/contract.ts";
 import type { LeaseHost } from "../lease/thread/host.ts";
 import { finding } from "../model/findings.ts";
@@ -9,6 +10,7 @@ import type { MonitorHost } from "../monitor/contract.ts";
 import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { Secrets } from "../security/secrets.ts";
+import { openResource } from "./admission/secret-values.ts";
 import type { AlertSender } from "./alerts/sender.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { CertificateWatch } from "./checks/certificate-watch.ts";
@@ -16,7 +18,9 @@ import { DiskWatch } from "./checks/disk-watch.ts";
 import { leaseFindings } from "./checks/lease-findings.ts";
 import { LossWatch } from "./checks/loss-watch.ts";
 import { watchPeers } from "./checks/peer-watch.ts";
+import { ReadinessWatch } from "./checks/readiness-watch.ts";
 import { engineFindings, typeFindings } from "./checks/self-check.ts";
+import { TransferWatch } from "./checks/transfer-watch.ts";
 import { UnitWatch } from "./checks/unit-watch.ts";
 import { watchWitness } from "./checks/witness-watch.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
@@ -24,7 +28,7 @@ import type { EngineSource } from "./engines/engines.ts";
 import { Fencing } from "./fencing/fencing.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
 import { Housekeeping } from "./housekeeping.ts";
-import { askNode } from "./peers/rpc.ts";
+import { askNode, callNode } from "./peers/rpc.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
 
@@ -84,6 +88,8 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     sharesMachine: lease === null,
     report: (copies) => incarnation.over || node.reportCopies(copies),
   });
+  const readiness = watchReadiness(options, incarnation);
+  const transfers = engines.ports && watchTransfers(options, incarnation, engines.ports.datagrams);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const certificate = new CertificateWatch();
   const list: readonly (Subsystem | null)[] = [
@@ -93,6 +99,8 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     lease && watchLease(options, incarnation, lease),
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
+    readiness,
+    transfers ?? null,
     // All nodes have the same certificate, so only the orderer reports it.
     { findings: () => (node.replica.isOrderer ? certificate.findings(node.machine.state, secrets, Date.now()) : []) },
     { findings: () => finding("alerts", alerts.problem, alerts.next) },
@@ -109,11 +117,37 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     peers,
     losses,
     units,
+    readiness,
     separate,
     tick: (): void => list.forEach((one) => one?.tick?.(monotonicMs())),
     findings: (): readonly NodeFinding[] => list.flatMap((one) => one?.findings?.(monotonicMs()) ?? []),
     close: async (): Promise<void> => void (await Promise.all(list.map(async (one) => one?.close?.()))),
   };
+}
+
+function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): ReadinessWatch {
+  const { member, node, monitor, lease } = incarnation;
+  const state = (): ClusterState => node.machine.state;
+  return new ReadinessWatch({
+    self: member,
+    state,
+    examine: (proposal) => monitor.examine(proposal),
+    // Without a lease all nodes share one machine.
+    mayRunHere: (id) =>
+      lease === null || monitor.inventory().some((one) => one.resource === id && one.state !== "failed"),
+    valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
+    report: (report) => incarnation.over || node.reportReadiness(report),
+  });
+}
+
+function watchTransfers({ node: self }: SubsystemOptions, { node, engine }: Parts, port: number): TransferWatch {
+  return new TransferWatch({
+    self: self.id,
+    members: () => (node.replica.status.phase === "active" ? node.replica.status.members : []),
+    nameOf: (id) => node.machine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
+    ping: (member) => callNode(engine, member, "ping"),
+    port,
+  });
 }
 
 function watchLease(

@@ -1,26 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { checkSafety } from "../support/safety.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { UnitCopies, inHost, installUnit } from "./support/units.ts";
+import { UnitCopies, installUnit, sh, writeUnit } from "./support/units.ts";
 import { withLab } from "./support/with-lab.ts";
 
 const LOGS = ["/var/lib/muster/nodes/*/service.log", "/var/lib/muster/output/*.log"];
-
-async function sh(host: LabHost, command: string): Promise<string> {
-  const { code, stdout, stderr } = await host.run(["sh", "-c", command], { timeoutMs: 60_000 });
-  assert.equal(code, 0, `${host.name}$ ${command}\n${stdout}${stderr}`);
-  return stdout.trim();
-}
-
-function writeUnit(host: LabHost, name: string, ...lines: readonly string[]): void {
-  const path = inHost(host, `/etc/systemd/system/${name}`);
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, `[Service]\n${lines.join("\n")}\n`);
-}
 
 const mainProcess = (host: LabHost, unit: string): Promise<string> =>
   sh(host, `systemctl show --property=MainPID --value ${unit}`);

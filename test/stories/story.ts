@@ -17,6 +17,7 @@ import type {
   ViewInput,
 } from "../../src/model/inputs.ts";
 import type { PropertyValue } from "../../src/model/property-definition.ts";
+import type { ReadinessProblem } from "../../src/model/readiness.ts";
 import { parseCommand } from "./commands.ts";
 
 /**
@@ -46,6 +47,7 @@ interface PlayedNode {
   incarnation: number;
   up: boolean;
   readonly runs: Map<string, InventoryItem>;
+  readonly problems: Map<string, ReadinessProblem>;
 }
 
 interface Answer {
@@ -222,6 +224,10 @@ class Story {
     networks: () => this.#sayNetworks(),
     plant: (first, rest) => this.#plant(first, rest[0] ?? "", rest[1]),
     unmanaged: (first, [name = "", what = ""]) => this.#unmanagedCopy(this.#node(first), name, what),
+    unready: (first, [name = "", ...why]) => this.#readiness(this.#node(first), name, why.join(" ")),
+    ready: (first, [name = ""]) => this.#readiness(this.#node(first), name, null),
+    checking: (first) => this.#reportReadiness(this.#node(first), null),
+    risks: () => this.#sayRisks(),
     checks: (first) => {
       this.#checksManual = first === "manual";
     },
@@ -245,7 +251,7 @@ class Story {
 
   #begin(names: readonly string[]): void {
     for (const [position, name] of names.entries())
-      this.#nodes.push({ id: position + 1, name, incarnation: 1, up: true, runs: new Map() });
+      this.#nodes.push({ id: position + 1, name, incarnation: 1, up: true, runs: new Map(), problems: new Map() });
     this.#state = core.createState({
       clusterId: "story",
       clusterName: "story",
@@ -416,6 +422,36 @@ class Story {
     );
     const checked = core.newestCopyCheck(this.#cluster);
     this.#step({ kind: "copies", from: this.#memberOf(node), checked, units, exited });
+  }
+
+  /** The resource cannot come online on the node, or can again, and the node reports that. */
+  #readiness(node: PlayedNode, name: string, text: string | null): void {
+    if (name !== "") {
+      const record = this.#cluster.tables.resources.get(this.#id(name))!;
+      const broken = this.#broken.get(name) ?? new Set();
+      this.#broken.set(name, broken);
+      node.problems.delete(record.id);
+      broken.delete(node.name);
+      if (text !== null) {
+        node.problems.set(record.id, { resource: record.id, digest: core.readinessDigestOf(record), text });
+        broken.add(node.name);
+      }
+    }
+    this.#reportReadiness(node, this.#cluster.readinessDigest);
+  }
+
+  #reportReadiness(node: PlayedNode, checked: string | null): void {
+    this.#step({ kind: "readiness", from: this.#memberOf(node), checked, problems: [...node.problems.values()] });
+  }
+
+  #sayRisks(): void {
+    const state = this.#cluster;
+    const { risks } = core.risksOf(
+      state,
+      core.lossesOf(state).map((loss) => core.checkLoss(state, loss)),
+    );
+    for (const { text, command } of risks) this.#say("risk", `${text} Next: ${command}`);
+    if (risks.length === 0) this.#say("risk", "none");
   }
 
   #answerChecks(): void {
@@ -828,7 +864,10 @@ class Story {
     for (const node of core.describeNodes(this.#cluster)) {
       const drain = node.drainStatus === "NotInitiated" ? "" : `, drain ${node.drainStatus}`;
       const quarantine = node.quarantinedUntil === null ? "" : ", quarantined";
-      this.#sayIfNew(`node ${node.name}`, `node ${node.name}: ${node.state}${drain}${quarantine}`);
+      // A member is Joining until its inventory. That is shown only where the story delays inventories.
+      const isBrief = node.state === "Joining" && !this.#learners.has(node.id) && !this.#inventoriesManual;
+      const soon = this.#cluster.tables.nodes.get(String(node.id))?.paused === true ? "Paused" : "Up";
+      this.#sayIfNew(`node ${node.name}`, `node ${node.name}: ${isBrief ? soon : node.state}${drain}${quarantine}`);
     }
     const resources = core.describeResources(this.#cluster);
     const alive = new Set<string>();

@@ -12,6 +12,7 @@ QUESTIONS = {
     "node list": "/nodes",
     "node show": "/nodes/{}",
     "node why": "/nodes/{}/why",
+    "readiness list": "/readiness",
     "role list": "/groups",
     "role show": "/groups/{}",
     "role why": "/groups/{}/why",

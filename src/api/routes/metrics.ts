@@ -7,6 +7,7 @@ import {
   describeNetworks,
   describeNodes,
   describeQuorum,
+  describeReadiness,
   describeRoleResources,
   describeRoles,
 } from "../../core/index.ts";
@@ -49,6 +50,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
         calls: await facade.agents.callsHere(),
         events: facade.history.events.figures.levels,
         findings: facade.findings().map(({ code }) => code),
+        readinessAgeMs: facade.readinessAgeMs(),
         process: processFigures(),
         disk: await diskFigures(facade.directory),
         level: view?.level ?? "broken",
@@ -90,6 +92,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       networks: describeNetworks(state),
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
+      readiness: describeReadiness(state),
       isOnHold: clusterHold(state) !== null,
       outagesOf: (role) => facade.history.events.figures.outagesOf(role),
     };

@@ -50,13 +50,14 @@ import { ExplanationSchema, NodeExplanationSchema, ResourceExplanationSchema } f
 import { GroupSetSchema } from "../schemas/group-sets.ts";
 import { LeaseSchema } from "../schemas/lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "../schemas/networks.ts";
-import { NodeAnswerSchema } from "../schemas/nodes.ts";
+import { NodeAnswerSchema, ReadinessSchema } from "../schemas/nodes.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "../schemas/placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "../schemas/quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "../schemas/roles.ts";
 import { UserSchema } from "../schemas/users.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
+import { readinessAnswer } from "./readiness.ts";
 
 interface Reading<Answer> {
   readonly schema: TSchema;
@@ -98,6 +99,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     },
   },
   "node why": one(NodeExplanationSchema, explainNode),
+  "readiness list": { schema: Type.Array(ref(ReadinessSchema)), answer: readinessAnswer },
   "role list": all(GroupSchema, describeRoles),
   "role show": one(GroupSchema, describeRole),
   "role why": one(ExplanationSchema, explainRole),

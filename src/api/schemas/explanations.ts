@@ -28,6 +28,7 @@ export const ExplanationSchema = component(
       Type.Object({
         node: Type.String(),
         canHost: Type.Boolean(),
+        isChecked: Type.Boolean({ description: "It has checked within the last minute that it could start the role." }),
         isOwner: Type.Boolean(),
         obstacle: orNull(choice(obstacleCodes)),
         reason: Type.String(),
@@ -100,6 +101,9 @@ export const PlanSchema = component(
     stopped: Type.Boolean({ description: "In the end no set of nodes may go on." }),
     quiet: Type.Boolean(),
     notes: Type.Array(Type.String()),
+    unchecked: Type.Optional(
+      Type.Array(Type.String(), { description: "Nodes that would start a role that they have not checked." }),
+    ),
     heartbeat: Type.Optional(ref(HeartbeatSchema)),
   }),
 );

@@ -2,6 +2,7 @@ import * as Type from "typebox";
 import type { Static } from "typebox";
 import { component, names, number, orNull, ref, text } from "../../http/schemas.ts";
 import type { UnitFix } from "../../model/findings.ts";
+import type { ReadinessView } from "../../model/readiness.ts";
 import { NodeDrainStatus, NodeState } from "../../model/states.ts";
 import type { NodeInformation, NodeTypes, NodeView } from "../../model/views.ts";
 import type { Same } from "./common.ts";
@@ -20,6 +21,7 @@ export const InformationSchema = Type.Object({
   isOrderer: Type.Boolean(),
   permitLeftMs: number("How much longer its roles may run without new evidence of a majority."),
   diskWaitsMs: number("How long its disk has not answered; a moment is usual."),
+  readinessAgeMs: orNull(number("Age of its oldest readiness check.")),
   watchdog: orNull(
     Type.Object({
       device: Type.String(),
@@ -80,3 +82,23 @@ true satisfies Same<NodeView, Static<typeof NodeSchema>>;
 true satisfies Same<NodeTypes, Static<typeof NodeTypesSchema>>;
 true satisfies Same<UnitFix, Static<typeof UnitFixSchema>>;
 true satisfies Same<NodeInformation, Static<typeof InformationSchema>>;
+
+export const ReadinessSchema = component(
+  "Readiness",
+  Type.Object({
+    node: Type.String(),
+    isChecked: Type.Boolean({ description: "It is up, and has checked the current configuration." }),
+    ageMs: orNull(Type.Number({ description: "Age of its oldest result." })),
+    problems: Type.Array(
+      Type.Object({
+        role: Type.String(),
+        resource: Type.String(),
+        text: Type.String(),
+        isUnknown: Type.Boolean({ description: "The check did not finish." }),
+        forMs: Type.Number(),
+      }),
+    ),
+  }),
+);
+
+true satisfies Same<ReadinessView, Static<typeof ReadinessSchema>>;

@@ -7,6 +7,7 @@ import { duration, list } from "../output.ts";
 import { takingOutText } from "../taking-out.ts";
 import { stateWord } from "../where.ts";
 import { membershipCommands } from "./membership.ts";
+import { nodeCheckCommand } from "./node-check.ts";
 import { nodeServiceCommands } from "./node-service.ts";
 
 export function nodeCommands(program: Program): void {
@@ -21,6 +22,7 @@ export function nodeCommands(program: Program): void {
     WHY: (one) => one.reason.text,
   });
   showCommand(node, "node", "a node, with its process ids", nodeText);
+  nodeCheckCommand(node);
   membershipCommands(node);
   nodeServiceCommands(node, program);
   declaredCommands(node);

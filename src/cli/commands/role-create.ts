@@ -22,6 +22,7 @@ import type { PartOptions } from "../role-part.ts";
 import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
+import { warnOfUnreadyNodes } from "./node-check.ts";
 
 interface CreateOptions extends ChangeOptions, PartOptions {
   readonly preferredOwners?: string;
@@ -108,6 +109,7 @@ async function createWhole(words: readonly string[], part: RolePart | null, opti
   const ended = options.wait === false ? null : await settle(client, sent, monotonicMs() + timeoutMs(options));
   if (options.json === true || options.output === "name")
     print(options, await client.ask("role show", name), () => name);
+  await warnOfUnreadyNodes(client, name);
   for (const advice of adviceOn(whole)) talk(advice);
   talk(ended === null ? `Created role '${name}'. It is being started.` : `Created role '${name}': ${ended}.`);
 }

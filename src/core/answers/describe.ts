@@ -74,7 +74,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     quarantinedUntil: quarantinedUntil(state, node.id),
     addresses: node.addresses ?? [],
     groups: namesOf(state, state.groupIdsOwnedBy(node.id)),
-    reason: viewOfReason(state, (row.state === "Down" ? refusalOf(state, node.id) : null) ?? row.reason),
+    reason: viewOfReason(state, reasonOfNode(state, row)),
     properties: {
       ...hideSecrets(nodeProperties, effectiveProperties(nodeProperties, node.properties)),
       DynamicWeight: voteOf(state, node.id),
@@ -93,6 +93,11 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
   });
 }
 
+function reasonOfNode(state: ClusterState, row: NodeRow): Reason {
+  if (row.state === "Up" && !row.inventoryKnown) return { ...row.reason, text: "It has not caught up yet." };
+  return (row.state === "Down" ? refusalOf(state, row.id) : null) ?? row.reason;
+}
+
 /** Why the members refuse a node that is trying to join; null = they do not. */
 function refusalOf(state: ClusterState, id: NodeId): Reason | null {
   const finding = state
@@ -107,6 +112,8 @@ function refusalOf(state: ClusterState, id: NodeId): Reason | null {
 export function nodeStateOf(state: ClusterState, node: NodeRecord): NodeState {
   const row = nodeRow(state, node.id);
   if (row.state !== "Up") return state.tables.view.get(ONLY) === undefined ? "StateUnknown" : row.state;
+  // It is a member of the view, but has not caught up yet.
+  if (!row.inventoryKnown) return "Joining";
   return node.paused ? "Paused" : "Up";
 }
 

@@ -11,6 +11,7 @@ import { checkpointFact } from "./checkpoints.ts";
 import { describeNode, describeResource, nodeRow } from "./describe.ts";
 import { resourceAllows, WITH_A_MAJORITY } from "./explain.ts";
 import { untilMs } from "./looking.ts";
+import { readinessFacts } from "./readiness.ts";
 
 /** "Why?" of nodes and of single resources. */
 
@@ -37,7 +38,7 @@ export function explainNode(state: ClusterState, name: string): NodeExplanation 
     facts.push(`A drain was requested${to}${how}. Its status is ${view.drainStatus}.`);
   }
   for (const { text } of state.tables.findings.get(String(node.id))?.findings ?? []) facts.push(text);
-  facts.push(...failedInterfaces(state, node.id));
+  facts.push(...failedInterfaces(state, node.id), ...readinessFacts(state, node.id).slice(0, 10));
   const changes: string[] = [];
   if (row.state === "Down")
     changes.push(

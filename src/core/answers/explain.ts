@@ -7,12 +7,14 @@ import { nodesToGoTo, rankNodes } from "../placement/placement.ts";
 import { whyOnFailedAdapter } from "../roles/failed-adapter.ts";
 import { lastOwner } from "../state/last-owner.ts";
 import { isOnHold } from "../state/on-hold.ts";
+import { whyNotReady } from "../state/readiness.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
 import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
+import { hasCheckedRole } from "./readiness.ts";
 
 /** "Why?": the state of a group, the rule that made it so, the facts, and what would change it. */
 export function explainGroup(state: ClusterState, name: string): Explanation {
@@ -71,13 +73,18 @@ function explainNodes(state: ClusterState, group: GroupRecord): ExplainedNode[] 
   const context = contextOf(state);
   const { owner } = groupRow(state, group.id);
   return rankNodes(context, group, { situation: owner === null ? "start" : "best" }).map(
-    ({ node, obstacle, place }) => ({
-      node: nodeName(state, node),
-      canHost: obstacle === null,
-      isOwner: node === owner,
-      obstacle: obstacle?.code ?? null,
-      reason: obstacle?.text ?? `can run it (${place})`,
-    }),
+    ({ node, obstacle, place }) => {
+      // A last resort, or the node where it runs now: the next start would fail there.
+      const unready = obstacle === null ? whyNotReady(state, group, node) : null;
+      return {
+        node: nodeName(state, node),
+        canHost: obstacle === null && unready === null,
+        isChecked: hasCheckedRole(state, group, node),
+        isOwner: node === owner,
+        obstacle: obstacle?.code ?? (unready === null ? null : "notReady"),
+        reason: obstacle?.text ?? unready ?? `can run it (${place})`,
+      };
+    },
   );
 }
 
@@ -87,6 +94,7 @@ function withoutMajority(state: ClusterState, sight: Sight, group: GroupRecord, 
   return {
     node: nodeName(state, id),
     canHost: false,
+    isChecked: false,
     isOwner: (groupRow(state, group.id).owner ?? lastOwner(state, group)) === id,
     obstacle: "noMajority",
     reason: isHeard ? "has no majority, and starts nothing" : `is not heard by ${nodeName(state, sight.self)}`,

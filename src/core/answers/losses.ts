@@ -10,13 +10,15 @@ import { obstacleFor } from "../placement/eligibility.ts";
 import { clusterNumber, steppedMembers } from "../state/cluster-properties.ts";
 import { hasInstances, primaryOf, roleOf } from "../state/instances.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
+import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules } from "../votes/votes.ts";
-import { groupRow, nodeName } from "./describe.ts";
+import { groupRow, nodeName, nodeRow } from "./describe.ts";
 import { contextOf } from "./looking.ts";
 import { onlyOneNetwork } from "./one-network.ts";
 import { rehearse } from "./plan.ts";
+import { readinessRisks } from "./readiness.ts";
 
 /**
  * What a single loss would do: whether the cluster goes on, and whether each role that is online has a place then. The
@@ -75,7 +77,7 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
   const { after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, owner) }]);
   const next = groupRow(after, group.id).owner;
-  const to = next === null ? null : nodeName(after, next);
+  const to = next === null || whyNotReady(after, group, next) !== null ? null : nodeName(after, next);
   return goesTo(to === null ? [] : able.includes(to) ? able : [to]);
 }
 
@@ -85,7 +87,8 @@ function goesTo(nodes: readonly string[]): string {
 }
 
 function goesOnWithout(state: ClusterState, node: NodeId): boolean {
-  const others = steppedMembers(state).filter((member) => member.node !== node);
+  // A member that has not caught up may never do so.
+  const others = steppedMembers(state).filter((one) => one.node !== node && nodeRow(state, one.node).inventoryKnown);
   return others.length > 0 && whyMayForm(state, others) !== null;
 }
 
@@ -118,6 +121,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
   noInstance: "has no instance",
   affinity: "kept away by a rule",
   room: "no room",
+  notReady: "could not start it",
   noMajority: "no majority",
 };
 
@@ -126,7 +130,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
   const byCode = new Map<ObstacleCode, NodeId[]>();
   let isOpen = false;
   for (const node of after.nodeIds()) {
-    const code = node === lost ? null : (obstacleFor(context, role, node)?.code ?? null);
+    const code = node === lost ? null : (obstacleFor(context, role, node)?.code ?? unreadyCode(after, role, node));
     if (code !== null) byCode.set(code, [...(byCode.get(code) ?? []), node]);
     else if (node !== lost) isOpen = true;
   }
@@ -138,6 +142,11 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
     why: isOpen ? groupRow(after, role.id).reason.text.replace(/\.$/, "") : obstacles,
     command: commandFor(after, role, byCode) ?? `muster what-if node ${nodeName(after, lost)} down`,
   };
+}
+
+/** A last resort is no obstacle, but the role would fail there. */
+function unreadyCode(state: ClusterState, role: GroupRecord, node: NodeId): ObstacleCode | null {
+  return whyNotReady(state, role, node) === null ? null : "notReady";
 }
 
 /** What is quickest first. */
@@ -154,6 +163,8 @@ function commandFor(
   if (paused !== null) return `muster node resume ${paused}`;
   const away = first("down") ?? first("quarantined");
   if (away !== null) return `muster why ${away}`;
+  const unready = first("notReady");
+  if (unready !== null) return `muster node check ${unready}`;
   const bound = state
     .resourceIdsOf(role.id)
     .map((id) => state.tables.resources.get(id)!)
@@ -183,12 +194,14 @@ export function risksOf(state: ClusterState, outcomes: readonly LossOutcome[]): 
     line.roles.push(role);
     lines.set(key, line);
   }
+  const unready = readinessRisks(state);
   return {
     risks: [
       ...(isAccepted ? [] : ofCluster),
+      ...unready.risks,
       ...[...lines.values()].map(({ loss, roles }) => rolesStranded(nameOf(state, loss), roles)),
     ],
-    accepted: all.filter(({ role }) => role.isAccepted).length + (isAccepted ? ofCluster.length : 0),
+    accepted: all.filter(({ role }) => role.isAccepted).length + (isAccepted ? ofCluster.length : 0) + unready.accepted,
   };
 }
 

@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Hypothesis, Plan, PlannedMove, PlannedState } from "../../model/explanations.ts";
-import type { GroupId, Member, NodeId } from "../../model/identifiers.ts";
+import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
@@ -10,6 +10,7 @@ import type { OwnerChange } from "../context/context.ts";
 import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
 import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
 import { compareText, sortedText } from "../state/order.ts";
+import { hasChecked, whyStartFails } from "../state/readiness.ts";
 import { findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -23,13 +24,14 @@ import { describeRole } from "./roles.ts";
 /** A change of the view is followed by few changes of the votes. */
 const VOTE_CHANGES_MAX = 8;
 
-/** A fork of the state that is stepped with assumed inputs. Every order succeeds at once. */
+/** A fork of the state that is stepped with assumed inputs. Orders succeed at once, unless the node is not ready. */
 export class Rehearsal {
   readonly #before: ClusterState;
   readonly #state: ClusterState;
   readonly #events: ClusterEvent[] = [];
   readonly #moves: PlannedMove[] = [];
   readonly #notes: string[] = [];
+  readonly #unchecked = new Set<NodeId>();
   /** The orders and changes of owner of each role so far, by its name. */
   readonly actions = new Map<string, string>();
   readonly #startMs: number;
@@ -130,6 +132,7 @@ export class Rehearsal {
   }
 
   plan(): Plan {
+    const unchecked = sortedText([...this.#unchecked].map((node) => nodeName(this.#state, node)));
     return {
       moves: this.#moves,
       groups: differencesOf(this.#before, this.#state, this.#stopped),
@@ -138,6 +141,7 @@ export class Rehearsal {
       stopped: this.#stopped,
       quiet: this.#quiet,
       notes: this.#notes,
+      ...(unchecked.length === 0 ? {} : { unchecked }),
     };
   }
 
@@ -302,17 +306,32 @@ export class Rehearsal {
   #answer(effect: Effect): void {
     const row = nodeRow(this.#state, effect.node);
     if (row.incarnation === null) return;
+    const isStart = effect.action === "online";
+    const problem = isStart ? whyStartFails(this.#state, effect.resource, effect.node) : null;
+    const known = isStart ? this.#before.tables.resources.get(effect.resource.id) : undefined;
+    if (known !== undefined && !hasChecked(this.#before, known, effect.node)) this.#unchecked.add(effect.node);
     const answer: ReportInput = {
       kind: "report",
       from: { node: effect.node, incarnation: row.incarnation },
       resource: effect.resource.id,
       generation: effect.generation,
       effect: effect.id,
-      state: effect.action === "online" ? "online" : "offline",
-      reason: "",
+      state: problem !== null ? "failed" : isStart ? "online" : "offline",
+      reason: problem ?? "",
       processId: null,
     };
     this.#step(answer);
+    if (problem !== null) this.#leaveOutRetry(effect.resource.id);
+  }
+
+  /** Each later attempt would fail in the same way, up to the end of the plan. */
+  #leaveOutRetry(resource: ResourceId): void {
+    const { resourceRuntime } = this.#state.tables;
+    const row = resourceRuntime.get(resource);
+    if (row?.waitsFor !== "retry") return;
+    this.#state.begin("react");
+    resourceRuntime.put(resource, { ...row, restartAtMs: null });
+    this.#state.commit();
   }
 
   /** One node answers a check for unmanaged copies with what it has reported last. @returns false if none is asked */

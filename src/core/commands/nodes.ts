@@ -204,6 +204,7 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
   return (context) => {
     forgetQuarantine(context, node.id);
     forgetCopies(context, node.id);
+    state.tables.readiness.remove(String(node.id));
     const cause = context.event("NodeEvicted", { text: `The node ${node.name} was evicted from the cluster.` });
     networksFollow(context);
     const row = context.node(node.id);

@@ -206,13 +206,20 @@ export class StepContext {
     for (const node of placesOf(after)) add(node, weight);
   }
 
-  /** Groups that say that no node can take them are looked at again, and those on nodes with a failed adapter. */
+  /**
+   * Looks again at the groups that no node can take, those on a node with a failed adapter, and those that have failed
+   * on a node that is not ready for them.
+   */
   touchWaiting(): void {
     const { waiting, failedInterfaces } = this.state.placement;
     for (const id of waiting.of(WAITING)) this.touched.add(id);
     for (const node of this.state.nodeIds())
       if (failedInterfaces.count(String(node)) > 0)
         for (const id of this.state.groupIdsOwnedBy(node)) this.touched.add(id);
+    const { readiness, resources } = this.state.tables;
+    for (const node of readiness.keys())
+      for (const id of Object.keys(readiness.get(node)!.problems))
+        if (this.resource(id).state === "Failed" && resources.has(id)) this.touched.add(resources.get(id)!.group);
   }
 
   // ---- what the step says and orders ------------------------------------------

@@ -19,6 +19,8 @@ export function reactToFindings(context: StepContext, { from, findings }: Findin
   }));
   if (after.length === 0) table.remove(String(node));
   else table.put(String(node), { findings: after });
+  // A failing disk keeps roles away from the node.
+  if (before.some(({ code }) => code === "disk") !== after.some(({ code }) => code === "disk")) context.touchWaiting();
   for (const { code, text, command } of after)
     if (!before.some((one) => one.code === code)) context.event("NodeProblem", { node, text, next: command });
   for (const { code, text } of before)

@@ -4,22 +4,20 @@ import type { InventoryInput, InventoryItem } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
-import { bringBackDrained, retryDrains } from "../nodes/drain.ts";
+import { retryDrains } from "../nodes/drain.ts";
 import { endStray } from "../roles/copies.ts";
-import { nodeAvailable } from "../roles/failback.ts";
 import { failResource } from "../roles/failure.ts";
 import { copiesOn, endCopyAgain } from "../roles/leftovers.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { endedWithPermit } from "../roles/permit-end.ts";
-import { rebalanceAfterArrival } from "../roles/rebalancing.ts";
 import { noteStatus } from "../roles/reported-status.ts";
-import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { compareText } from "../state/order.ts";
 import { initialResourceRow } from "../state/records.ts";
 import { noteHoldOver } from "./on-hold.ts";
+import { failBackWhenChecked } from "./readiness.ts";
 import { cleanInventory, seenRunning } from "./released.ts";
 import { openWhenAllReported, touchWaitingGroups } from "./view.ts";
 
@@ -68,11 +66,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
     }
   }
   // At a cold start every role is where it was found or is placed anew: nothing goes back.
-  if (!wasKnown && wasOpen) {
-    nodeAvailable(context, node);
-    if (clusterNumber(context.state, "FailbackAfterRestart") === 1) bringBackDrained(context, node, context.entry);
-    rebalanceAfterArrival(context);
-  }
+  if (!wasKnown && wasOpen) failBackWhenChecked(context, node);
   if (!wasKnown) {
     touchWaitingGroups(context);
     retryDrains(context, context.entry);

@@ -2,7 +2,6 @@ import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ViewInput } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { divergenceText } from "../../model/version.ts";
-import type { Divergence } from "../../model/version.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { noteArrival, noteDeparture, restoreQuarantines } from "../nodes/quarantine.ts";
@@ -64,8 +63,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
       const graceful = row.leaving && !present;
       if (row.incarnation !== null && (clusterHold(context.state) !== null || mayRunOn(context.state, id)))
         context.state.tables.away.put(String(id), { incarnation: row.incarnation });
-      const divergence = input.diverged?.find(({ node }) => node === id);
-      const event = nodeLost(context, id, present, cause, divergence);
+      const event = nodeLost(context, id, present, cause, statedReason(context, input, id));
       lost.push({ id, why, cause: event, hasLeft: graceful });
       if (!graceful) noteDeparture(context, id, event);
     }
@@ -134,13 +132,14 @@ function sayViewActive(context: StepContext, input: ViewInput): EventId {
   });
 }
 
-function nodeLost(
-  context: StepContext,
-  id: NodeId,
-  present: boolean,
-  cause: EventId,
-  divergence?: Divergence,
-): EventId {
+/** Why a node left, if it could say so before: a clause. */
+function statedReason(context: StepContext, { diverged, departures }: ViewInput, id: NodeId): string | null {
+  const divergence = diverged?.find(({ node }) => node === id);
+  if (divergence !== undefined) return divergenceText(divergence, (node) => context.nodeName(node));
+  return departures?.find(({ node }) => node === id)?.reason ?? null;
+}
+
+function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: EventId, stated: string | null): EventId {
   const { leaving } = context.node(id);
   context.setNode(id, { leaving: false, stops: false, drain: null, failbackStatus: "NotInitiated" });
   if (leaving && !present) {
@@ -155,8 +154,7 @@ function nodeLost(
     return context.event("NodeLeft", { node: id, text: left, cause });
   }
   const usual = present ? "its Cluster Service was restarted. Everything it ran has ended" : "it stopped responding";
-  const why = divergence === undefined ? usual : divergenceText(divergence, (node) => context.nodeName(node));
-  const text = `${context.nodeName(id)} was removed from the active view: ${why}.`;
+  const text = `${context.nodeName(id)} was removed from the active view: ${stated ?? usual}.`;
   context.setNode(id, {
     state: "Down",
     incarnation: null,

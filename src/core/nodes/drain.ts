@@ -5,22 +5,28 @@ import { quote, quoted } from "../context/words.ts";
 import { isEnding } from "../placement/instances.ts";
 import { whyCompanionStays, whyLocked, whyOnHold } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
+import { isServing } from "../placement/readiness.ts";
 import { endInstance } from "../roles/instances.ts";
 import { cancelFailbackForCopy, companionsOf, move } from "../roles/moving.ts";
 import { restartWaitMs } from "../roles/owner-wait.ts";
-import { isOfPrimary, titleOf } from "../state/instances.ts";
+import { hasInstances, isOfPrimary, roleOf, titleOf } from "../state/instances.ts";
 import { clusterHold } from "../state/on-hold.ts";
+import { sortedText } from "../state/order.ts";
 import type { DrainOrder } from "../state/records.ts";
 import { compareStart } from "../state/start-priority.ts";
+import { wantsAnything } from "../state/wanted.ts";
 
 /** Roles leave a node that is paused or about to stop, and come back when it is resumed (Windows: pause and drain). */
 
 export function drain(context: StepContext, id: NodeId, order: DrainOrder, cause: EventId): void {
   const name = context.nodeName(id);
   const started = context.event("DrainStarted", { node: id, text: `${name} is being drained.`, cause });
+  const { drainStatus, drainAwaits = [] } = context.node(id);
+  const serving = context.state.groupIdsOwnedBy(id).filter((group) => isServing(context, { id: group }));
   context.setNode(id, {
     drainStatus: "InProgress",
     drain: order,
+    drainAwaits: sortedText(new Set([...(drainStatus === "NotInitiated" ? [] : drainAwaits), ...serving])),
     reason: context.reason("drain", "It is being drained."),
   });
   context.relieved.add(id);
@@ -82,28 +88,69 @@ function whyItStays(context: StepContext, group: GroupRecord, order: DrainOrder)
   return why(context, group) ?? whyCompanionStays(context, companionsOf(context, group), why);
 }
 
-/** Called when a group left a node or cannot: is its drain over? */
-export function settleDrain(context: StepContext, id: NodeId): void {
+/** Called at the end of a step: completes or fails the drains for which there is nothing left to wait for. */
+export function settleDrains(context: StepContext): void {
+  const nodes = new Set(context.relieved);
+  if (context.events.length > 0)
+    for (const id of context.state.nodeIds()) if ((context.node(id).drainAwaits ?? []).length > 0) nodes.add(id);
+  for (const id of [...nodes].sort((left, right) => left - right)) settleDrain(context, id);
+}
+
+function settleDrain(context: StepContext, id: NodeId): void {
   const row = context.node(id);
-  if (row.drainStatus !== "InProgress") return;
+  if (row.drainStatus !== "InProgress" && row.drainStatus !== "Failed") {
+    if ((row.drainAwaits ?? []).length > 0) context.setNode(id, { drainAwaits: [] });
+    return;
+  }
   const owned = context.groupsByName(context.state.groupIdsOwnedBy(id));
   if (owned.some((group) => context.group(group.id).movingTo !== null || isEnding(context, group.id))) return;
   const groups = owned.filter((group) => !waitsForRestart(context, group, id));
+  // A service that is about to stop does not wait for starts on other nodes.
+  const down = row.leaving ? [] : notBackYet(context, id);
+  if (down.some((group) => isComingUp(context, group))) return;
+  // A drain that failed because a role did not come up is complete after all once that role is online.
+  if (row.drainStatus === "Failed" && (groups.length + down.length > 0 || (row.drainAwaits ?? []).length === 0)) return;
+  context.setNode(id, { drainAwaits: down.map((group) => group.id) });
   const name = context.nodeName(id);
   const resume = row.stops === true || row.evictedName !== null ? undefined : `muster node resume ${name}`;
-  if (groups.length === 0) {
+  if (groups.length + down.length === 0) {
     const waiting = `only ${quoted(owned.map((group) => group.name))} ${owned.length === 1 ? "waits" : "wait"} for it.`;
     const text = `${name} is drained: ${owned.length === 0 ? "it no longer owns any roles." : waiting}`;
     context.setNode(id, { drainStatus: "Completed", reason: context.reason("drain", text, resume) });
     context.event("DrainCompleted", { node: id, text, next: resume ?? null });
     return;
   }
-  const names = quoted(groups.map((group) => group.name));
-  const again = row.drain?.retry === true ? " The drain is tried again when another node can take roles." : "";
-  const text = `${name} could not be drained: ${names} ${groups.length === 1 ? "stays" : "stay"}.${again}`;
-  const next = `muster why ${quote((groups[0] as { name: string }).name)}`;
+  const stay = `${quoted(groups.map((group) => group.name))} ${groups.length === 1 ? "stays" : "stay"}`;
+  const fail = `${quoted(down.map((group) => group.name))} left it and did not come online again`;
+  const what = [...(groups.length > 0 ? [stay] : []), ...(down.length > 0 ? [fail] : [])].join(", and ");
+  const isRetried = row.drain?.retry === true && groups.length > 0;
+  const again = isRetried ? " The drain is tried again when another node can take roles." : "";
+  const text = `${name} could not be drained: ${what}.${again}`;
+  const next = `muster why ${quote((down[0] ?? groups[0]!).name)}`;
   context.setNode(id, { drainStatus: "Failed", reason: context.reason("drain", text, next) });
   context.event("DrainFailed", { node: id, text, next });
+}
+
+/** The roles that the drain has taken from the node, that are still set to online and are not. */
+function notBackYet(context: StepContext, id: NodeId): GroupRecord[] {
+  return context.groupsByName(context.node(id).drainAwaits ?? []).filter((group) => {
+    const { owner, announced, reason } = context.group(group.id);
+    const isOnline = announced === "Online" || (announced === "PartialOnline" && reason.rule === "partial");
+    // An instance for which there is no other node stops with the drain, as intended.
+    const isSpare = owner === null && hasInstances(context.state, roleOf(group));
+    return owner !== id && !isOnline && !isSpare && wantsAnything(context.state, group.id);
+  });
+}
+
+/** Whether the role starts, moves or restarts. A retry after its RetryPeriodOnFailure is not waited for. */
+function isComingUp(context: StepContext, { id }: GroupRecord): boolean {
+  const { movingTo, lookAtMs } = context.group(id);
+  if (movingTo !== null || lookAtMs !== null || context.state.tables.copyChecks.has(id)) return true;
+  return context.state.someResourceOf(id, (resource) => {
+    const row = context.resource(resource);
+    const waitsForLease = row.waitsFor === "copy" && context.state.tables.held.has(id);
+    return row.pendingEffect !== null || row.waitsFor === "restart" || waitsForLease;
+  });
 }
 
 /** A node can take roles again: drains that failed and shall be retried go on. */
@@ -111,7 +158,8 @@ export function retryDrains(context: StepContext, cause: EventId): void {
   if (clusterHold(context.state) !== null) return;
   for (const id of context.state.nodeIds()) {
     const { drainStatus, drain: order } = context.node(id);
-    if (drainStatus === "Failed" && order !== null && order.retry) drain(context, id, order, cause);
+    const hasRoles = context.state.groupIdsOwnedBy(id).length > 0;
+    if (drainStatus === "Failed" && order !== null && order.retry && hasRoles) drain(context, id, order, cause);
   }
 }
 

@@ -5,6 +5,7 @@ import { capacityProblem } from "./capacity.ts";
 import { canLeaveWith, companyOf } from "./company.ts";
 import { ownObstacle, partyWith, whyNotNow } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
+import { readinessObstacle } from "./readiness.ts";
 import { isThere, partyOf } from "./units.ts";
 
 /** Which nodes can host a group at all (Windows: choice of a node "Possible owners"). */
@@ -20,6 +21,11 @@ export function partyFor(context: StepContext, group: GroupRecord, ignoreAffinit
 
 /** What keeps the role, or one that has to go along, from a node. */
 export function obstacleOf(context: StepContext, group: GroupRecord, node: NodeId, party: PartyRules): Obstacle | null {
+  const isOpen = (other: NodeId): boolean => firmObstacle(context, group, other, party) === null;
+  return firmObstacle(context, group, node, party) ?? readinessObstacle(context, group, party.groups, node, isOpen);
+}
+
+function firmObstacle(context: StepContext, group: GroupRecord, node: NodeId, party: PartyRules): Obstacle | null {
   const obstacle = obstacleThere(context, group, node, party);
   const { groups, company = null } = party;
   return obstacle?.code === "affinity" && company !== null && canLeaveWith(context, groups, company, node)

@@ -247,7 +247,7 @@ function failOver(context: StepContext, failure: Failure, why: string): void {
 }
 
 /** What keeps a failed role on its node, as a clause; null = nothing does. */
-function whyStays(context: StepContext, group: GroupRecord): string | null {
+export function whyStays(context: StepContext, group: GroupRecord): string | null {
   return whyCopyKeeps(context.state, group) ?? whyCompanionStays(context, companionsOf(context, group), whyPinned);
 }
 

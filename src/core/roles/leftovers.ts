@@ -18,11 +18,7 @@ interface Copy {
   readonly generation: Generation;
 }
 
-/**
- * Orders the end of a copy and remembers it until its node says that it is gone.
- *
- * @param action "terminate" is for a copy that may be running beside another one, or that has failed already
- */
+/** Orders the end of a copy and remembers it until its node says that it is gone. */
 export function endCopy(
   context: StepContext,
   copy: Copy,
@@ -43,7 +39,6 @@ export function endCopy(
     incarnation: context.node(node).incarnation ?? 0,
     generation: copy.generation,
     effect,
-    action,
   };
   leftovers.put(copy.resource.id, {
     resource: copy.resource,
@@ -81,7 +76,7 @@ export function endCopyAgain(context: StepContext, resource: ResourceId, node: N
   context.orderAgain({
     id: place.effect,
     node,
-    action: place.action,
+    action: "terminate",
     group,
     groupName,
     generation: place.generation,

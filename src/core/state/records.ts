@@ -4,6 +4,7 @@ import type { NodeFinding } from "../../model/findings.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ConnectivityInput, Effect, MoveFlags } from "../../model/inputs.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
+import type { ReadinessProblem } from "../../model/readiness.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 
@@ -119,6 +120,8 @@ export interface EventRingRow {
 export interface NodeRow extends NodeRuntime {
   /** How its roles leave, while a drain runs or after one failed; null = nobody asked. */
   readonly drain: DrainOrder | null;
+  /** Roles that were online when the drain moved them. It is complete when they are online again. */
+  readonly drainAwaits?: readonly GroupId[];
   readonly failbackStatus: NodeDrainStatus;
   /** Its service is about to stop: it takes nothing any more, and goes once it owns nothing. */
   readonly leaving: boolean;
@@ -199,8 +202,6 @@ export interface ResourceRow extends ResourceRuntime {
   readonly pauseMs: number | null;
   /** It was added to a group of which something had been online. */
   readonly isAddition: boolean;
-  /** Number of the newest warning of this start that has become an event; absent = none. */
-  readonly lastWarning?: number;
 }
 
 /**
@@ -220,7 +221,6 @@ export interface LeftoverPlace {
   readonly generation: Generation;
   /** The order to end it, given again when the copy is still reported. */
   readonly effect: EffectId;
-  readonly action: "terminate" | "offline";
 }
 
 /** A group got an owner that its DefaultOwner does not say yet. */
@@ -293,6 +293,17 @@ export interface ConnectivityRow {
 /** What a node finds wrong with itself, and since when; a node that finds nothing has no row. */
 export interface FindingsRow {
   readonly findings: readonly (NodeFinding & { readonly sinceMs: number })[];
+}
+
+/** What a node has reported last about the resources that it could not start. It outlasts the node's restart. */
+export interface ReadinessRow {
+  readonly incarnation: number;
+  /** The digest of the configuration that it has checked completely; null = none. */
+  readonly checked: string | null;
+  /** By resource. */
+  readonly problems: Readonly<Record<ResourceId, Omit<ReadinessProblem, "resource"> & { readonly sinceMs: number }>>;
+  /** The node has joined, and roles fail back to it once it has checked them. */
+  readonly isFailbackDue?: true;
 }
 
 /** Services of roles that run on a node without the cluster, at most one for each resource. */

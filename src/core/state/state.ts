@@ -3,12 +3,13 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
 import { deadlineKey, Deadlines, readDeadlineKey } from "./deadlines.ts";
-import { ZERO_HASH, addHash } from "./hash.ts";
+import { ZERO_HASH, addHash, printHash } from "./hash.ts";
 import type { Hash } from "./hash.ts";
 import { IndexMap } from "./index-map.ts";
 import { foldName } from "./order.ts";
 import { connectPlacement, emptyPlacementIndices, forkPlacementIndices } from "./placement-indices.ts";
 import type { PlacementIndices } from "./placement-indices.ts";
+import { updatedReadinessSum } from "./readiness-digest.ts";
 import type { Sight } from "./sight.ts";
 import { createGuard, Table } from "./table.ts";
 import type { Changeable, Observer, PhaseGuard, TableKind } from "./table.ts";
@@ -42,6 +43,7 @@ interface Indices {
   readonly waiters: IndexMap;
   readonly deadlines: Deadlines;
   readonly placement: PlacementIndices;
+  readinessSum: Hash;
 }
 
 /**
@@ -88,6 +90,7 @@ export class ClusterState {
       waiters: new IndexMap(),
       deadlines: new Deadlines(),
       placement: emptyPlacementIndices(),
+      readinessSum: ZERO_HASH,
     });
   }
 
@@ -109,6 +112,7 @@ export class ClusterState {
       waiters: from.waiters.fork(),
       deadlines: from.deadlines.fork(),
       placement: forkPlacementIndices(from.placement),
+      readinessSum: from.readinessSum,
     });
   }
 
@@ -259,6 +263,11 @@ export class ClusterState {
     return this.#indices.placement;
   }
 
+  /** Changes whenever a resource changes in a way that nodes have to check again. */
+  get readinessDigest(): string {
+    return printHash(this.#indices.readinessSum);
+  }
+
   nextDeadline(): number | null {
     this.#mayReadVolatile();
     return this.#indices.deadlines.next();
@@ -299,6 +308,7 @@ export class ClusterState {
       if (after !== undefined) groupNames.add(foldName(after.name), key);
     };
     this.tables.resources.hook = (before, after, key) => {
+      this.#indices.readinessSum = updatedReadinessSum(this.#indices.readinessSum, before, after);
       if (before?.name !== after?.name) {
         if (before !== undefined) resourceNames.remove(foldName(before.name), key);
         if (after !== undefined) resourceNames.add(foldName(after.name), key);

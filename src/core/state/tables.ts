@@ -42,6 +42,7 @@ import type {
   PreemptedRow,
   QuarantineRow,
   QuorumRow,
+  ReadinessRow,
   RebalancingRow,
   RecordingRow,
   RefusalRow,
@@ -109,6 +110,8 @@ export interface Rows {
   readonly holdEnd: HoldEndRow;
   readonly findings: FindingsRow;
   /** By node. */
+  readonly readiness: ReadinessRow;
+  /** By node. */
   readonly unmanagedCopies: UnmanagedCopiesRow;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
@@ -171,6 +174,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   away: "volatile",
   holdEnd: "volatile",
   findings: "volatile",
+  readiness: "volatile",
   unmanagedCopies: "volatile",
   copyChecks: "volatile",
   audit: "durable",

@@ -11,6 +11,17 @@ export const resourceProperties = propertyTable([
     description: "Kept for tools of an administrator.",
   },
   {
+    name: "CheckReadiness",
+    type: "number",
+    default: 1,
+    minimum: 0,
+    maximum: 1,
+    words: { no: 0, yes: 1 },
+    description:
+      "Muster's own: whether nodes keep checking that they could start it. Turn it off if its program or " +
+      "directories exist only where its role runs.",
+  },
+  {
     name: "DeadlockTimeout",
     type: "number",
     default: 300_000,
@@ -35,16 +46,6 @@ export const resourceProperties = propertyTable([
     maximum: 2,
     words: { ignore: 0, log: 1, recover: 2 },
     description: "The application inside failed: 0 ignore it, 1 log it, 2 recover as from a failure.",
-  },
-  {
-    name: "HealthCheckThreshold",
-    type: "number",
-    default: 3,
-    minimum: 1,
-    maximum: 100,
-    description:
-      "Muster's own: health checks that must fail in a row before the resource fails. " +
-      "A program that has exited fails at once.",
   },
   {
     name: "IsAlivePollInterval",

@@ -1,20 +1,20 @@
 import type { Generation } from "../../model/identifiers.ts";
-import type { ExceededLimit, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
+import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { InstanceInfo } from "../contract.ts";
-import { LimitExceededError, inWords, pendingLimit, reasonOf } from "../limits.ts";
+import { LimitExceededError, pendingLimit, reasonOf } from "../limits.ts";
 import type { CallLimit } from "../limits.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
+import { noteRemainder } from "../processes/remainders.ts";
 import { takeRoleLock } from "../processes/role-lock.ts";
 import type { RoleLock } from "../processes/role-lock.ts";
 import { formatRoleToken } from "../processes/token.ts";
 import { privateValuesOf } from "../resource-type.ts";
 import type {
-  Failure,
   Health,
   PrivateValues,
   ResourceContext,
@@ -27,7 +27,6 @@ import { EntryCalls } from "./entry-calls.ts";
 import { HealthPolls, pollIntervals } from "./health-polls.ts";
 import type { PollIntervals } from "./health-polls.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
-import { resourceContext } from "./resource-context.ts";
 import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
 import { StartProgress } from "./start-progress.ts";
@@ -46,16 +45,13 @@ export interface IncarnationOptions {
   readonly guard: Guard;
   readonly addresses: OwnedAddresses;
   readonly notes: CallNotes;
-  readonly isOnHold: () => boolean;
   /**
    * Why it may not start, or no longer; null = it may. Asked last thing before the type is called, and before each
-   * program. The age of the order counts only until the type is called; after that, the node's permit decides.
+   * program. The age of the order limits only the first of these programs; after that, the node's permit decides.
    */
   readonly refusal: (hasBegun: boolean) => string | null;
-  /** Noticed by an event or a poll. At most once. */
-  readonly onFailure: (failure: Failure) => void;
-  /** Something went wrong, and it keeps running. */
-  readonly onWarning: (warning: Omit<ResourceWarning, "number">) => void;
+  /** Noticed after `start` has returned: an event, or a poll. At most once. */
+  readonly onFailure: (reason: string) => void;
   /** The type says something new beside the state. */
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
   /** Why it is not online yet; the same may be said again and again. */
@@ -69,8 +65,6 @@ export interface IncarnationOptions {
 const END_LIMIT_MS = 5_000;
 /** Terminate and Close are to be immediate; the tree is killed without them. */
 const TERMINATE_LIMIT_MS = 1_000;
-/** Between SIGTERM and SIGKILL, for a type without the property StopTimeout. */
-const STOP_TIMEOUT_MS = 5_000;
 const LOOKS_ALIVE_LIMIT_MIN_MS = 2_000;
 const IS_ALIVE_LIMIT_MIN_MS = 5_000;
 /** Between two attempts to take away what is no process. */
@@ -87,6 +81,7 @@ export class ResourceLifecycle {
   readonly #calls: EntryCalls;
   readonly #abort = new AbortController();
   readonly #polls: HealthPolls;
+  readonly #failed = Promise.withResolvers<never>();
   /** Of this life: what its type forgets to give up is given up with it. */
   readonly #owned = new Set<string>();
   #resource: ResourceRecord;
@@ -100,21 +95,16 @@ export class ResourceLifecycle {
   #opened = false;
   /** Its type has begun to bring it online. */
   #begun = false;
-  /** Its type is stopping it in order. */
-  #stopping = false;
-  /** A check has not returned, perhaps long after its limit. */
-  #isChecking = false;
-  /** A failure that its type signalled during a hold. It takes effect at the release. */
-  #heldFailure: (() => void) | null = null;
+  /** Its type was allowed to start something. */
+  #hasStarted = false;
   #clearing = false;
   #serving = false;
+  #failureTold = false;
   #terminated: Promise<unknown> | null = null;
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
   /** The limit that ended it; null = none did. */
   exceeded: ExceededLimit | null = null;
-  /** Why its orderly stop failed, other than by a limit; null = it did not. */
-  stopProblem: string | null = null;
   /** The copy of its program that made it fail; null = none did. */
   copy: ProcessCopy | null = null;
 
@@ -125,6 +115,8 @@ export class ResourceLifecycle {
     this.#programs = new RolePrograms(options);
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
+    // A failure may be signalled before anything listens.
+    this.#failed.promise.catch(() => undefined);
     this.#polls = new HealthPolls({
       looksAlive: () => this.#ask("looksAlive", Math.max(this.#intervals().looksAliveMs, LOOKS_ALIVE_LIMIT_MIN_MS)),
       isAlive: () =>
@@ -133,8 +125,7 @@ export class ResourceLifecycle {
           options.type.isAliveLimitMs?.(this.#values) ?? Math.max(this.#intervals().isAliveMs, IS_ALIVE_LIMIT_MIN_MS),
         ),
       intervals: () => this.#intervals(),
-      onFailed: (failure, count) => this.#checkFailed(failure, count),
-      onRecovered: () => this.#recovered(),
+      onUnhealthy: (reason) => this.#fail(reason),
     });
   }
 
@@ -155,7 +146,7 @@ export class ResourceLifecycle {
   async start(): Promise<void> {
     const { monitor, type, generation, reason } = this.#options;
     this.#values = privateValuesOf(type, this.#resource.privateProperties, { isGated: monitor.isGated });
-    this.#refuseStart(false);
+    this.#refuseIfLate();
     this.#output = new RoleOutput(monitor.directory, this.#resource.id, monitor.nodeName);
     this.#output.onProgress = (how) => this.#progress.goesOn(how);
     this.#context = this.#makeContext(this.#output);
@@ -178,7 +169,7 @@ export class ResourceLifecycle {
     if (this.#lock.ended.length > 0)
       this.#output.log(`ended processes that an earlier copy left: ${this.#lock.ended.join(", ")}`);
     // Taking the lock may have taken its time; and this is the last moment at which nothing has been started.
-    this.#refuseStart(false);
+    this.#refuseIfLate();
     this.#output.log(`online, generation ${generation}: ${reason}`);
 
     const context = this.#context;
@@ -191,10 +182,8 @@ export class ResourceLifecycle {
       this.#begun = true;
       await this.#calls.run("online", limit, () => type.online(context, this.#typeState));
     })();
-    await pending.catch((error: unknown) => {
-      if (!this.isEnding && error instanceof LimitExceededError) this.exceeded = error.limit;
-      throw error;
-    });
+    pending.catch((error: unknown) => this.#noteLimit(error));
+    await Promise.race([pending, this.#failed.promise]);
     this.#throwIfEnding();
     // From here the lock is exactly as long-lived as the processes that inherited it.
     if (type.lockHolder === "processes" && this.#programs.isUsed) this.#lock.release();
@@ -222,11 +211,6 @@ export class ResourceLifecycle {
     this.#providers = providers;
   }
 
-  /** A hold has begun or ended, perhaps that of another resource. */
-  holdChanged(): void {
-    if (!this.#options.isOnHold()) this.#heldFailure?.();
-  }
-
   /** Sends SIGKILL to the whole tree now; {@link end} must follow. */
   killNow(): void {
     this.#abort.abort();
@@ -240,14 +224,15 @@ export class ResourceLifecycle {
    */
   end(graceful: boolean, reason: string): Promise<void> {
     if (!graceful) this.#terminateNow();
-    this.#ending ??= this.#end(graceful && this.#begun, reason);
+    this.#ending ??= this.#end(graceful && this.#serving, reason);
     return this.#ending;
   }
 
   async #end(graceful: boolean, reason: string): Promise<void> {
+    const { type } = this.#options;
     this.#polls.stop();
     this.#output?.log(`${graceful ? "offline" : "terminate"}: ${reason}`);
-    const offline = graceful && (await this.#stopInOrder());
+    const offline = graceful && type.offline !== undefined && (await this.#offline());
     // A start that is still waiting for the lock must not get it behind our back.
     await this.#acquiring?.then((lock) => (this.#lock = lock)).catch(() => undefined);
     const terminated = offline ? this.killNow() : this.#terminateNow();
@@ -292,42 +277,23 @@ export class ResourceLifecycle {
     }
   }
 
-  /** By the type's `offline` or, where that is not possible or fails, by SIGTERM. @returns whether `offline` did it */
-  async #stopInOrder(): Promise<boolean> {
-    const { type } = this.#options;
-    const { signal } = this.#abort;
-    if (type.offline !== undefined && (this.#serving || type.stopsWhileStarting === true)) {
-      const outcome = await this.#offline();
-      if (outcome !== "failed") return outcome === "done";
-    }
-    const limitMs = Number(this.#values["StopTimeout"] ?? STOP_TIMEOUT_MS);
-    if (!signal.aborted && !(await this.#programs.stop(limitMs, signal)))
-      this.#output?.log(`its processes did not exit within ${inWords(limitMs)} after SIGTERM, and are killed`);
-    return false;
-  }
-
-  /** @returns "over" = there is no time left */
-  async #offline(): Promise<"done" | "failed" | "over"> {
+  /** @returns false when it has to be terminated after all */
+  async #offline(): Promise<boolean> {
     const { type } = this.#options;
     const context = this.#context;
-    if (context === null) return "over";
-    this.#stopping = true;
+    if (context === null) return false;
     const offline = this.#calls
       .run("offline", this.#pending("it did not end"), () => type.offline?.(context, this.#typeState))
       .then(
-        () => "done" as const,
+        () => true,
         (error: unknown) => {
-          const isLate = error instanceof LimitExceededError;
-          if (isLate) this.exceeded ??= error.limit;
-          else this.stopProblem = reasonOf(error);
-          this.#output?.log(
-            `offline failed: ${reasonOf(error)}. What is left ${isLate ? "is killed" : "gets SIGTERM"}`,
-          );
-          return isLate ? "over" : "failed";
+          this.#noteLimit(error);
+          this.#output?.log(`offline failed: ${reasonOf(error)}. What is left is killed`);
+          return false;
         },
       );
-    const aborted = new Promise<"over">((resolve) =>
-      this.#abort.signal.addEventListener("abort", () => resolve("over"), { once: true }),
+    const aborted = new Promise<false>((resolve) =>
+      this.#abort.signal.addEventListener("abort", () => resolve(false), { once: true }),
     );
     return Promise.race([offline, aborted]);
   }
@@ -362,14 +328,13 @@ export class ResourceLifecycle {
       values: () => this.#values,
       providers: () => this.#providers,
       spawn: (command, words, options) => this.#spawn(command, words, options),
-      mayStart: () => this.#refuseStart(true),
+      mayStart: () => this.#allowStart(),
       isRestart: () => this.#lock?.isRestart === true,
       reportCopy: (copy) => void (this.copy = copy),
       lastOutputLine: (prefix) => output.lastLine(prefix),
       progress: (how) => this.#progress.goesOn(how),
       stillWaiting: (reason) => this.#progress.waits(reason),
-      fail: (failure, exceeded) => this.#signalled(failure, exceeded),
-      warn: (text) => this.#warn("type", text),
+      fail: (reason, exceeded) => this.#fail(reason, exceeded),
       own: (address) => this.#own(address),
       disown: (address) => this.#disown(address),
     });
@@ -379,7 +344,7 @@ export class ResourceLifecycle {
     // An end with grace may need a program, and so may what is left after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");
-    if (!this.#serving && !this.#clearing && !this.#stopping) this.#refuseStart(true);
+    if (!this.#serving && !this.#clearing) this.#allowStart();
     return this.#programs.spawn(command, words, options, {
       output: this.#output,
       resourceName: this.#resource.name,
@@ -399,65 +364,29 @@ export class ResourceLifecycle {
     if (this.#owned.delete(address)) await this.#options.addresses.disown(address);
   }
 
-  #checkFailed(failure: Failure, count: number): void {
-    if (failure.isFinal === true) return this.#fail(failure);
-    const threshold = this.#number("HealthCheckThreshold");
-    const isOnHold = this.#options.isOnHold();
-    if (count >= threshold && !isOnHold) return this.#fail(failure);
-    // A hold may last for days.
-    if (count > threshold) return;
-    this.#warn(
-      "check",
-      `${failure.reason} (${count} of ${threshold}${isOnHold ? "; on hold, so it is not stopped" : ""})`,
-    );
-  }
-
-  #recovered(): void {
-    if (this.#heldFailure !== null) return;
-    this.#output?.log("the health check passes again");
-    this.#options.onStatus({ checkFailed: false }, null);
-  }
-
-  #signalled(failure: Failure, exceeded: ExceededLimit | null = null): void {
-    if (failure.isFinal === true || !this.#serving || !this.#options.isOnHold()) return this.#fail(failure, exceeded);
-    if (this.#heldFailure !== null) return;
-    this.#heldFailure = () => this.#fail(failure, exceeded);
-    this.#warn("check", `${failure.reason} (on hold, so it is stopped only at the release)`);
-  }
-
-  #warn(source: ResourceWarning["source"], text: string): void {
-    this.#output?.log(`warning: ${text}`);
-    this.#options.onWarning({ source, text });
-  }
-
-  #fail(failure: Failure, exceeded: ExceededLimit | null = null): void {
-    if (this.isEnding) return;
+  #fail(reason: string, exceeded: ExceededLimit | null = null): void {
+    if (this.#failureTold || this.isEnding) return;
     this.exceeded = exceeded;
-    this.#options.onFailure(failure);
+    this.#failureTold = true;
+    if (this.#serving) this.#options.onFailure(reason);
+    else this.#failed.reject(new Error(reason));
   }
 
-  async #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
+  #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
     const { type } = this.#options;
     const context = this.#context;
-    if (context === null || type[entry] === undefined) return true;
-    if (this.#isChecking) {
-      // DeadlockTimeout would stop all resources of this monitor.
-      if (this.#options.isOnHold()) this.#calls.signOfLife();
-      throw new Error(`${entry} did not answer within ${inWords(limitMs)}, and has still not returned`);
-    }
-    this.#isChecking = true;
-    return this.#calls.run(entry, limitMs, async () => {
-      try {
-        return await (type[entry]?.(context, this.#typeState) ?? true);
-      } finally {
-        this.#isChecking = false;
-      }
-    });
+    if (context === null || type[entry] === undefined) return Promise.resolve(true);
+    return this.#calls.run(entry, limitMs, () => type[entry]?.(context, this.#typeState) ?? true);
   }
 
-  #refuseStart(hasBegun: boolean): void {
+  #allowStart(): void {
+    this.#refuseIfLate();
+    this.#hasStarted = true;
+  }
+
+  #refuseIfLate(): void {
     this.#throwIfEnding();
-    const refusal = this.#options.refusal(hasBegun);
+    const refusal = this.#options.refusal(this.#hasStarted);
     if (refusal !== null) throw new Error(refusal);
   }
 
@@ -467,9 +396,13 @@ export class ResourceLifecycle {
 
   #pending(what: string): CallLimit {
     return pendingLimit(what, () => this.#number("PendingTimeout"), {
-      waits: () => (this.#serving || this.isEnding ? null : this.#progress.text),
+      waits: () => (this.#serving ? null : this.#progress.text),
       lastLine: () => this.#output?.lastLine() ?? null,
     });
+  }
+
+  #noteLimit(error: unknown): void {
+    if (error instanceof LimitExceededError) this.exceeded = error.limit;
   }
 
   #number(name: (typeof resourceProperties)[number]["name"]): number {
@@ -479,4 +412,87 @@ export class ResourceLifecycle {
   #intervals(): PollIntervals {
     return pollIntervals(this.#options.type, this.#resource);
   }
+}
+
+interface ContextOptions {
+  readonly monitor: MonitorOptions;
+  readonly groupName: string;
+  readonly generation: Generation;
+  readonly isHandover: boolean;
+  readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
+}
+
+/** What one life of a resource does for its type. What can change while it runs is asked for each time. */
+interface ContextHost {
+  readonly resource: () => ResourceRecord;
+  readonly values: () => PrivateValues;
+  readonly providers: () => readonly ProviderRecord[];
+  readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
+  readonly mayStart: () => void;
+  readonly isRestart: () => boolean;
+  readonly reportCopy: (copy: ProcessCopy) => void;
+  readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
+  readonly progress: (how?: string) => void;
+  readonly stillWaiting: (reason: string) => void;
+  readonly fail: (reason: string, exceeded?: ExceededLimit) => void;
+  readonly own: (address: string) => Promise<void>;
+  readonly disown: (address: string) => Promise<void>;
+}
+
+/** What a resource type sees of Muster. */
+function resourceContext(
+  { monitor, groupName, generation, isHandover, onStatus }: ContextOptions,
+  output: RoleOutput,
+  signal: AbortSignal,
+  life: ContextHost,
+): ResourceContext {
+  return {
+    get resource() {
+      return life.resource();
+    },
+    get values() {
+      return life.values();
+    },
+    get providers() {
+      return life.providers();
+    },
+    groupName,
+    clusterName: monitor.clusterName,
+    clusterId: monitor.clusterId,
+    nodeName: monitor.nodeName,
+    generation,
+    isHandover,
+    get isRestart() {
+      return life.isRestart();
+    },
+    workingDirectory: monitor.workingDirectory,
+    signal,
+    log: (text) => output.log(text),
+    spawn: (command, words, options) => life.spawn(command, words, options ?? {}),
+    mayStart: life.mayStart,
+    lastOutputLine: life.lastOutputLine,
+    progress: life.progress,
+    stillWaiting: life.stillWaiting,
+    signalFailure: life.fail,
+    reportCopy: ({ processId, startTicks }) => life.reportCopy({ processId, startTicks }),
+    setStatus: (status) => onStatus(checkStatus(status), null),
+    ownAddress: life.own,
+    disownAddress: life.disown,
+    noteRemainder: (remedy) => {
+      const { directory, clusterId, nodeId: node } = monitor;
+      noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy);
+    },
+    signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
+  };
+}
+
+const STATUS_NAMES: readonly string[] = ["locked", "networkFailure", "osHeartbeat", "applicationReady", "busy"];
+
+/** What a module written elsewhere hands over. @throws Error naming what is wrong */
+function checkStatus(status: Omit<ReportedStatus, "embeddedFailure">): ReportedStatus {
+  for (const [name, value] of Object.entries(status)) {
+    if (!STATUS_NAMES.includes(name)) throw new Error(`setStatus: '${name}' is not one of ${STATUS_NAMES.join(", ")}`);
+    if (typeof value !== "boolean") throw new Error(`setStatus: '${name}' must be true or false`);
+  }
+  return status;
 }

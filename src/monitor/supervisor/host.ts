@@ -4,11 +4,13 @@ import { MusterError } from "../../model/errors.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
+import { READINESS_INTERVAL_MS } from "../../model/readiness.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";
 import { sumOf } from "../call-figures.ts";
 import type { LastCalls } from "../call-journal.ts";
 import type { AddressOwner, MonitorHost, MonitorListener, MonitorOrder, MonitorReport } from "../contract.ts";
-import type { Proposal } from "../examine.ts";
+import { examineLimitMs } from "../examine.ts";
+import type { Examined, Proposal } from "../examine.ts";
 import type { MonitorOptions } from "../options.ts";
 import { endLeftovers, leftText } from "../processes/leftovers.ts";
 import { formatMonitorToken } from "../processes/token.ts";
@@ -53,7 +55,8 @@ const SPARE: MonitorName = "spare";
 const GONE: MonitorName = "gone";
 /** What took the last one has the processor first. */
 const NEXT_SPARE_MS = 10_000;
-const EXAMINE_LIMIT_MS = 2_000;
+/** Beyond the time that the type has. */
+const EXAMINE_MARGIN_MS = 500;
 const IDLE_MS = 30_000;
 
 /**
@@ -72,12 +75,12 @@ export class ProcessMonitorHost implements MonitorHost {
   readonly #figures = new Map<MonitorProcess, readonly CallFigures[]>();
   #formerFigures: readonly CallFigures[] = [];
   readonly #idle = new Set<MonitorName>();
-  readonly #examinations = new Map<number, (problem: string | null) => void>();
+  readonly #examinations = new Map<number, (problem: Examined) => void>();
+  /** When each monitor checked readiness last. To start it anew for every check would cost more than to keep it. */
+  readonly #checkedAtMs = new Map<MonitorName, number>();
   #examinationNumber = 0;
   #listener: MonitorListener | null = null;
   #permitMs: number | null = null;
-  /** null = nothing is on hold. */
-  #hold: MonitorOrder | null = null;
   #processNumber = 0;
   #idleTimer: NodeJS.Timeout | null = null;
   #stopping = false;
@@ -109,12 +112,8 @@ export class ProcessMonitorHost implements MonitorHost {
         this.#permitMs = order.replaces === true ? order.untilMs : Math.max(this.#permitMs ?? 0, order.untilMs);
         for (const monitor of this.#monitors.values()) monitor.deliver(order);
         return;
-      case "hold":
-        this.#hold = order.resources === "all" || order.resources.length > 0 ? order : null;
-        for (const monitor of this.#monitors.values()) monitor.enqueue(order);
-        return;
       case "online":
-        if (!this.#stopping) this.#start(order);
+        if (!this.#stopping) this.#place(order).enqueue(order);
         return;
       case "offline":
       case "terminate":
@@ -144,13 +143,14 @@ export class ProcessMonitorHost implements MonitorHost {
     return sumOf([this.#formerFigures, ...this.#figures.values()]);
   }
 
-  async examine(proposal: Proposal): Promise<string | null> {
-    if (this.#stopping) return null;
+  async examine(proposal: Proposal): Promise<Examined> {
+    if (this.#stopping) return undefined;
     const number = ++this.#examinationNumber;
-    const answer = new Promise<string | null>((resolve) => this.#examinations.set(number, resolve));
-    this.#monitorNamed(monitorOfType(proposal.type)).enqueue({ kind: "examine", number, proposal });
-    // A monitor that dies, or is not there, has found nothing.
-    const problem = await withinMs(answer, EXAMINE_LIMIT_MS, null);
+    const answer = new Promise<Examined>((resolve) => this.#examinations.set(number, resolve));
+    const name = monitorOfType(proposal.type);
+    if (proposal.readiness !== undefined) this.#checkedAtMs.set(name, monotonicMs());
+    this.#monitorNamed(name).enqueue({ kind: "examine", number, proposal });
+    const problem = await withinMs(answer, examineLimitMs(proposal) + EXAMINE_MARGIN_MS, undefined);
     this.#examinations.delete(number);
     return problem;
   }
@@ -172,13 +172,6 @@ export class ProcessMonitorHost implements MonitorHost {
   }
 
   // ---- which monitor -----------------------------------------------------------
-
-  #start(order: Extract<MonitorOrder, { kind: "online" }>): void {
-    const monitor = this.#place(order);
-    // Its process may be newer than the hold.
-    if (this.#hold !== null) monitor.enqueue(this.#hold);
-    monitor.enqueue(order);
-  }
 
   /** A resource that runs stays where it is; its properties count from its next start on. */
   #place({ resource, effect }: Extract<MonitorOrder, { kind: "online" }>): MonitorProcess {
@@ -291,6 +284,7 @@ export class ProcessMonitorHost implements MonitorHost {
   #endIdle(): void {
     const running = [...this.#levels.values()].filter(({ state }) => state !== "offline");
     const used = new Set(running.map(({ resource }) => this.#placed.get(resource)?.name ?? COMMON));
+    for (const [name, atMs] of this.#checkedAtMs) if (monotonicMs() - atMs < READINESS_INTERVAL_MS) used.add(name);
     for (const [name, monitor] of this.#monitors) {
       if (name === COMMON || name === SPARE || used.has(name) || monitor.isAwaited) this.#idle.delete(name);
       else if (!this.#idle.has(name)) this.#idle.add(name);

@@ -140,9 +140,9 @@ class Runner {
     }
   }
 
-  #examine(): Promise<string | null> {
+  async #examine(): Promise<string | null> {
     const { type, record, privateProperties } = this.#trial;
-    return this.#host.examine({ type, privateProperties, ...(record === undefined ? {} : { record }) });
+    return (await this.#host.examine({ type, privateProperties, ...(record === undefined ? {} : { record }) })) ?? null;
   }
 
   #online(): Promise<string | null> {

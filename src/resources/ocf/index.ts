@@ -9,24 +9,15 @@ import { UNSET } from "../../model/states.ts";
 import type { Health, PrivateValues, Remedy, ResourceContext, ResourceType } from "../../monitor/resource-type.ts";
 import { LimitExceededError, defineResourceType } from "../../monitor/resource-type.ts";
 import { withinMs } from "../../platform/clock.ts";
-import { agentPath, ask, isInstalled, reasonIn } from "./agents.ts";
+import { agentPath, reasonIn } from "./agents.ts";
 import { PATH, environmentOf, extraParameters } from "./environment.ts";
-import {
-  hasStopped,
-  isRefusal,
-  isSilent,
-  judgeCheck,
-  judgeEnd,
-  judgeStart,
-  judgeStop,
-  say,
-  STOPPED_CODES,
-} from "./judgement.ts";
+import { isRefusal, isSilent, judgeCheck, judgeEnd, judgeStart, judgeStop, say, STOPPED_CODES } from "./judgement.ts";
 import type { Answer } from "./judgement.ts";
 import { MainProcesses } from "./mains.ts";
 import { refusePromoted } from "./promoted.ts";
 import { addressOf, hasNoProcesses, heldIn, tracesOf } from "./traces.ts";
 import type { Held } from "./traces.ts";
+import { whyNotHere } from "./why-not-here.ts";
 
 /**
  * Any OCF agent as a resource type. The agent is told what to do, and what it answers is a claim: what runs, and above
@@ -61,11 +52,8 @@ interface Order {
 
 const ASIDE = { main: false, environment: { PATH } };
 
-/** Longest wait for an answer to "do you have what you need?": a node has a second to say whether it can run it. */
-const QUESTION_LIMIT_MS = 1_200;
 /** A probe that takes longer has found nothing. */
 const PROBE_LIMIT_MS = 5_000;
-const WAITS_MS = 500;
 /** Agents write a line for each attempt; more than the last ones is in nobody's interest. */
 const LINES_LOGGED = 10;
 
@@ -85,12 +73,7 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
       refusePromoted(name, values);
     },
 
-    async whyNotHere(values) {
-      if (!isInstalled(name)) return `the OCF agent ${agentPath(name)} is not installed`;
-      const { answer } = await ask(name, "validate-all", given(record, values), QUESTION_LIMIT_MS);
-      // Other complaints may be about what comes with the role: a disk, an address.
-      return /command: ?\S+|not installed/.test(answer?.reason ?? "") ? `the agent says: ${answer?.reason}` : null;
-    },
+    whyNotHere: (values, place) => whyNotHere(name, given(record, values), place),
 
     isAliveLimitMs: (values) => Number(values[AgentProperty.CheckTimeout]) + 1_000,
 
@@ -112,10 +95,7 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
       context.noteRemainder(remedyOf(context, name, service));
       await stopUnmanagedCopy(context, name, service);
       const limitMs = numberPropertyOf(resourceProperties, context.resource.properties, "PendingTimeout");
-      // Otherwise DeadlockTimeout would end a start for which PendingTimeout allows more.
-      const waits = setInterval(() => context.stillWaiting("the start of the agent has not returned"), WAITS_MS);
-      const starting = tell(context, name, service, { action: "start", limitMs, isLimited: true });
-      const answer = await starting.finally(() => clearInterval(waits));
+      const answer = await tell(context, name, service, { action: "start", limitMs, isLimited: true });
       service.wasRefused = isRefusal(answer);
       const problem = judgeStart(answer);
       if (problem !== null) throw new Error(problem);
@@ -148,12 +128,11 @@ async function stopUnmanagedCopy(context: ResourceContext, name: AgentName, serv
 async function check(context: ResourceContext, name: AgentName, service: Service): Promise<Health> {
   const limitMs = Number(context.values[AgentProperty.CheckTimeout]);
   const answer = await tell(context, name, service, { action: "monitor", limitMs });
-  const processes = service.mains.evidence();
-  const { problem, doubt } = judgeCheck(answer, { processes, wasSilent: service.isSilent });
+  const { problem, doubt } = judgeCheck(answer, { processes: service.mains.evidence(), wasSilent: service.isSilent });
   service.isSilent = isSilent(answer);
   if (doubt !== null && doubt !== service.doubt) context.log(doubt);
   service.doubt = doubt;
-  if (problem !== null) return { reason: problem, isFinal: hasStopped(answer, processes) };
+  if (problem !== null) return { reason: problem };
   if (answer?.code === 0 && !(service.isKnown && service.mains.areThere())) {
     service.mains.find();
     service.isKnown = true;

@@ -1,14 +1,14 @@
-import { accessSync, constants, statSync } from "node:fs";
+import { accessSync, constants } from "node:fs";
 import { isAbsolute } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import type { Health, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { defineResourceType, describeExit } from "../../monitor/resource-type.ts";
-import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
+import { withinMs } from "../../platform/clock.ts";
+import { Probe } from "../../platform/probe.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { SystemUser } from "../../platform/users.ts";
-import { environmentOf, placeOf, text, userOf, whyNotHere } from "../application-place.ts";
+import { about, environmentOf, placeOf, text, userOf, whyNotHere } from "../application-place.ts";
 import { builtIn } from "../built-in.ts";
-import { firstLineProblem } from "./first-line.ts";
 import type { ScriptEntry } from "./protocol.ts";
 import { ScriptChannel } from "./script-channel.ts";
 
@@ -19,8 +19,6 @@ interface Script {
   /** How its process ended, as a clause. */
   end: Promise<string> | null;
   has: ReadonlySet<ScriptEntry>;
-  /** A check has not returned. */
-  isChecking: boolean;
   /** It went offline in good order. */
   isTidy: boolean;
 }
@@ -32,8 +30,6 @@ const OF_PROGRAMS: ReadonlySet<ScriptEntry> = new Set(["Online", "Offline", "Ter
 const WAITS_MS = 2_000;
 const NOT_RETURNED = "'online' of the script has not returned; it must start its program in the background";
 const TERMINATE_LIMIT_MS = 10_000;
-/** How long a stop waits for a check that is under way. */
-const CHECK_WAIT_MS = 5_000;
 const PROGRESS_MS = 100;
 /** Between the end of the line to a process and its own. */
 const END_KNOWN_MS = 1_000;
@@ -55,13 +51,14 @@ export const genericScript = defineResourceType<Script>({
 
   async whyNotHere(values, place) {
     const path = text(values, "ScriptFilepath");
-    if (!(statSync(path, { throwIfNoEntry: false })?.isFile() ?? false))
-      return `ScriptFilepath: there is no file ${path}`;
-    if (!isModule(path) && !mayRun(path))
+    const { probe } = place;
+    const file = await probe.file(path);
+    if (probe.follows(path)) return whyNotHere(values, place);
+    if (file?.kind !== "file") return `ScriptFilepath: there is no file ${path}`;
+    if (!isModule(path) && !file.isExecutable)
       return `ScriptFilepath: ${path} is neither a module nor executable (chmod +x ${path})`;
-    const problem = isModule(path) ? null : firstLineProblem(path);
-    if (problem !== null) return `ScriptFilepath: ${problem}`;
-    return whyNotHere(values, place);
+    const problem = isModule(path) ? null : await probe.whyNoProgram(path, "/", process.env["PATH"]);
+    return about("ScriptFilepath", problem) ?? whyNotHere(values, place);
   },
 
   open: async ({ values }) => ({
@@ -69,13 +66,13 @@ export const genericScript = defineResourceType<Script>({
     channel: null,
     end: null,
     has: OF_PROGRAMS,
-    isChecking: false,
     isTidy: false,
   }),
 
   async online(context, script) {
     const path = text(context.values, "ScriptFilepath");
-    const problem = isModule(path) || !mayRun(path) ? null : firstLineProblem(path);
+    const problem =
+      isModule(path) || !mayRun(path) ? null : await new Probe().whyNoProgram(path, "/", process.env["PATH"]);
     if (problem !== null) throw new Error(problem);
     if (isModule(path)) await load(context, script);
     await mustSucceed(context, script, "Open");
@@ -87,7 +84,6 @@ export const genericScript = defineResourceType<Script>({
   isAlive: (context, script) => ask(context, script, "IsAlive"),
 
   async offline(context, script) {
-    if (script.channel !== null && !(await becomesIdle(script))) throw new Error("the script hangs in a check");
     await mustSucceed(context, script, "Offline");
     await mustSucceed(context, script, "Close");
     script.isTidy = true;
@@ -124,7 +120,7 @@ async function load(context: ResourceContext, script: Script): Promise<void> {
   script.end = child.exited.then(({ code, signal }) => `the process of the script ${describeExit(code, signal)}`);
   void script.end.then((how) => {
     channel.close();
-    if (!context.signal.aborted) context.signalFailure({ reason: how, isFinal: true });
+    if (!context.signal.aborted) context.signalFailure(how);
   });
   script.has = await unlessEnded(script, channel.entries);
   const missing = REQUIRED.filter((entry) => !script.has.has(entry));
@@ -153,16 +149,8 @@ async function mustSucceed(context: ResourceContext, script: Script, entry: Scri
 }
 
 async function ask(context: ResourceContext, script: Script, entry: ScriptEntry): Promise<Health> {
-  script.isChecking = true;
-  const value = await call(context, script, entry).finally(() => (script.isChecking = false));
+  const value = await call(context, script, entry);
   return value === true ? true : { reason: `${entry} returned ${value === null ? "nothing" : value}` };
-}
-
-/** A module handles one call at a time. */
-async function becomesIdle(script: Script): Promise<boolean> {
-  const deadlineMs = monotonicMs() + CHECK_WAIT_MS;
-  while (script.isChecking && monotonicMs() < deadlineMs) await sleepMs(PROGRESS_MS);
-  return !script.isChecking;
 }
 
 async function call(context: ResourceContext, script: Script, entry: ScriptEntry): Promise<boolean | number | null> {

@@ -1,6 +1,6 @@
 import type { MessageBus, Message } from "dbus-native";
 import type { UnitCommand } from "./unit-settings.ts";
-import type { UnitView } from "./unit-view.ts";
+import type { UnitNeeds, UnitView } from "./unit-view.ts";
 
 /** systemd, as far as a unit in a role needs it. */
 export interface UnitManager {
@@ -9,6 +9,8 @@ export interface UnitManager {
   /** systemd forgets a unit that has ended, and how it ended, unless somebody refers to it. */
   keep(unit: string): Promise<void>;
   forget(unit: string): Promise<void>;
+  /** When systemd last read all unit files, on its monotonic clock. */
+  loadedAt(): Promise<string>;
   /** Reads all unit files again. */
   reload(): Promise<void>;
   /** Resolves with the result of the job when it is over: done, failed, canceled, … */
@@ -122,6 +124,10 @@ class SystemdBus implements UnitManager {
 
   async forget(unit: string): Promise<void> {
     await this.#manager("UnrefUnit", "s", unit);
+  }
+
+  async loadedAt(): Promise<string> {
+    return String(await this.#call(ROOT, PROPERTIES, "Get", "ss", MANAGER, "UnitsLoadTimestampMonotonic"));
   }
 
   async reload(): Promise<void> {
@@ -240,5 +246,32 @@ function toView(unit: Record<string, unknown>, service: Record<string, unknown>)
     pidFile: text(service["PIDFile"]),
     user: text(service["User"]),
     endedByItself: service["RemainAfterExit"] !== true && ended > 0 && ended <= askedToStop,
+    needs: needsOf(unit, service),
+  };
+}
+
+/** Settings with which a unit sees other files than this process does, or has them mounted first. */
+const OWN_FILES = ["RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "MountImages", "ExecSearchPath"];
+/** Settings with which files and directories may be created at the start. */
+const CREATES = ["ExecStartPreEx", "RuntimeDirectory", "StateDirectory", "CacheDirectory", "LogsDirectory"];
+
+function needsOf(unit: Record<string, unknown>, service: Record<string, unknown>): UnitNeeds {
+  const isSet = (key: string): boolean => ((service[key] ?? "") as string | unknown[]).length > 0;
+  const fragment = String(unit["FragmentPath"] ?? "");
+  const directory = String(service["WorkingDirectory"] ?? "");
+  const files = (service["EnvironmentFiles"] ?? []) as readonly [path: string, isOptional: boolean][];
+  const mayCreate = CREATES.some(isSet);
+  return {
+    user: service["DynamicUser"] === true ? "" : String(service["User"] ?? ""),
+    sources: [fragment, ...((unit["DropInPaths"] ?? []) as string[])].filter((path) => path !== ""),
+    paths: OWN_FILES.some(isSet)
+      ? null
+      : {
+          fragment,
+          directory: directory.startsWith("/") && !mayCreate ? directory : null,
+          files: mayCreate
+            ? []
+            : files.filter(([path, isOptional]) => !isOptional && !/[*?[]/.test(path)).map(([path]) => path),
+        },
   };
 }

@@ -48,6 +48,24 @@ export interface UnitView {
   readonly user: string;
   /** The main process ended before anybody asked the unit to stop. */
   readonly endedByItself: boolean;
+  readonly needs: UnitNeeds;
+}
+
+/** What must exist on the machine for a unit to start, beside its programs. */
+export interface UnitNeeds {
+  /** "" = none, or systemd creates it. */
+  readonly user: string;
+  /** Its unit file and drop-ins. */
+  readonly sources: readonly string[];
+  /** null = it has a root directory or mounts of its own, so that its paths mean something else here. */
+  readonly paths: {
+    /** Its unit file; "" = it has none. */
+    readonly fragment: string;
+    /** WorkingDirectory=; null = it needs none, or it may be created at the start. */
+    readonly directory: string | null;
+    /** EnvironmentFile=, without the optional ones. */
+    readonly files: readonly string[];
+  } | null;
 }
 
 /** How a unit is that should run. */

@@ -1,20 +1,24 @@
-import { parseCommandLine } from "../../model/command-line.ts";
-import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import { DATA_DIRECTORY, SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { claimOf, claimedUnits, hasSystemd } from "../../monitor/processes/role-units.ts";
-import type { Place, PrivateValues } from "../../monitor/resource-type.ts";
-import { findExecutable } from "../../platform/executables.ts";
-import { text } from "../application-place.ts";
+import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
+import type { Probe } from "../../platform/probe.ts";
+import { about, text, whyNoCommand, whyNoWords } from "../application-place.ts";
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
 import { pidFileCopy } from "./pid-file.ts";
 import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
-import type { Beside } from "./unit-view.ts";
+import type { Beside, UnitView } from "./unit-view.ts";
 import { besideCluster, isDown, unitNameOf } from "./unit-view.ts";
 
+/** Where systemd looks for a program that a unit names without a directory. */
+const SYSTEMD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+const UNIT_DIRECTORIES = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map((one) => `${one}/systemd/system`);
+const FAMILIES_MAX = 10_000;
+
 /** Why a service cannot be part of a role on this node, as a clause; null = it can. */
-export async function whyNotHere(values: PrivateValues, { workingDirectory }: Place): Promise<string | null> {
+export async function whyNotHere(values: PrivateValues, place: Examining): Promise<string | null> {
   if (!hasSystemd()) return "this node was not started by systemd";
   if (process.getuid?.() !== 0) return "the Cluster Service must run as root to start services";
   let manager: UnitManager;
@@ -24,14 +28,75 @@ export async function whyNotHere(values: PrivateValues, { workingDirectory }: Pl
     return `systemd cannot be reached through D-Bus (${String(error)}). On Debian: apt install dbus`;
   }
   const unit = unitNameOf(text(values, SERVICE_NAME));
-  const stopsOthers = values[STOPS_OTHER_COPIES] === 1;
+  const problem = place.isReadinessCheck
+    ? await whyNotReady(manager, unit, values, place)
+    : await whyNotAccepted(manager, unit, values[STOPS_OTHER_COPIES] === 1);
+  return problem ?? whyNoCommand(values, "HealthCheckCommand", place, place.workingDirectory, process.env["PATH"]);
+}
+
+async function whyNotAccepted(manager: UnitManager, unit: string, stopsOthers: boolean): Promise<string | null> {
   const { family, beside } = await inspectUnit(manager, unit, stopsOthers);
-  const problem = whyNoFamily(unit, family) ?? beside?.text ?? null;
+  return whyNoFamily(unit, family) ?? beside?.text ?? null;
+}
+
+/** A copy that runs without the cluster is no reason to avoid the node. The service reports it (unit-watch.ts). */
+async function whyNotReady(
+  manager: UnitManager,
+  unit: string,
+  values: PrivateValues,
+  place: Examining,
+): Promise<string | null> {
+  const { probe } = place;
+  const family = await familyOf(manager, unit, probe);
+  const problem = whyNoFamily(unit, family);
   if (problem !== null) return problem;
-  const [program] = parseCommandLine(text(values, "HealthCheckCommand"), "HealthCheckCommand");
-  return program === undefined || findExecutable(program, workingDirectory, process.env["PATH"]) !== null
+  for (const view of [family.main, ...family.parts.filter(({ name }) => family.pulledIn.includes(name))]) {
+    const missing = about(view.name, await whyUnitFails(view, place));
+    if (missing !== null) return missing;
+  }
+  const data = text(values, DATA_DIRECTORY);
+  return data === ""
     ? null
-    : `HealthCheckCommand: there is no program '${program}'`;
+    : about(DATA_DIRECTORY, (await probe.whyNoDirectory(data)) ?? (await probe.whyNoSpace(data)));
+}
+
+async function whyUnitFails({ name, commands, needs }: UnitView, place: Examining): Promise<string | null> {
+  const { probe } = place;
+  const noUser = needs.user === "" ? null : await probe.whyNoUser(needs.user);
+  if (noUser !== null || needs.paths === null) return noUser;
+  const { directory, fragment, files } = needs.paths;
+  // systemd keeps a deleted unit until it reloads, which the cluster has it do before some starts.
+  if (fragment !== "" && (await probe.file(fragment)) === null) return `the unit file of ${name} was deleted`;
+  for (const { path, words, flags } of commands) {
+    if (flags.includes("ignore-failure")) continue;
+    const problem = await whyNoWords([path, ...words.slice(1)], place, directory ?? "/", SYSTEMD_PATH);
+    if (problem !== null) return problem;
+  }
+  for (const file of files) if ((await probe.whyNoFile(file)) !== null) return `there is no file ${file}`;
+  return directory === null ? null : probe.whyNoDirectory(directory);
+}
+
+/** By unit. Reading one from systemd takes milliseconds, so it is kept until unit files or systemd's view change. */
+const families = new Map<string, { readonly inputs: string; readonly family: UnitFamily }>();
+
+async function familyOf(manager: UnitManager, unit: string, probe: Probe): Promise<UnitFamily> {
+  const loadedAt = await probe.once("systemd", () => manager.loadedAt());
+  const inputsOf = async (paths: readonly string[]): Promise<string> => {
+    const files = await Promise.all([...UNIT_DIRECTORIES, ...paths].map((path) => probe.file(path)));
+    return JSON.stringify([loadedAt, files.map((file) => file?.version)]);
+  };
+  const known = families.get(unit);
+  if (known !== undefined && known.inputs === (await inputsOf(sourcesOf(known.family)))) return known.family;
+  // A change between these two steps must not be taken for seen.
+  await inputsOf([]);
+  const family = await readFamily(manager, unit);
+  if (families.size >= FAMILIES_MAX) families.clear();
+  families.set(unit, { inputs: await inputsOf(sourcesOf(family)), family });
+  return family;
+}
+
+function sourcesOf({ main, parts }: UnitFamily): string[] {
+  return [main, ...parts].flatMap(({ name, needs }) => [...needs.sources, `/etc/systemd/system/${name}.d`]);
 }
 
 /** A service on this node, as far as the cluster does not control it. */

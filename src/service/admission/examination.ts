@@ -40,9 +40,9 @@ export async function examineHere(
   monitor: Pick<MonitorHost, "examine">,
   { before, after, ...about }: Examination,
 ): Promise<ExaminationResult> {
-  const problem = await monitor.examine({ ...about, privateProperties: after });
+  const problem = (await monitor.examine({ ...about, privateProperties: after })) ?? null;
   if (problem === null || before === null) return { before: null, after: problem };
-  return { before: await monitor.examine({ ...about, privateProperties: before }), after: problem };
+  return { before: (await monitor.examine({ ...about, privateProperties: before })) ?? null, after: problem };
 }
 
 /**

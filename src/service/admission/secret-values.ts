@@ -102,7 +102,7 @@ export function openOrder(state: ClusterState, secrets: Secrets, order: MonitorO
   return { ...order, resource: openResource(state, secrets, order.resource) };
 }
 
-function openResource(state: ClusterState, secrets: Secrets, resource: ResourceRecord): ResourceRecord {
+export function openResource(state: ClusterState, secrets: Secrets, resource: ResourceRecord): ResourceRecord {
   const { table } = keptProperties(state, { verb: "resource.set", resource: resource.id });
   return { ...resource, privateProperties: openProperties(table, secrets, resource.privateProperties) };
 }

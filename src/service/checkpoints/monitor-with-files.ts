@@ -8,7 +8,7 @@ import type {
   MonitorOrder,
   MonitorReport,
 } from "../../monitor/contract.ts";
-import type { Proposal } from "../../monitor/examine.ts";
+import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { FileFollower } from "./file-follower.ts";
 import type { ResourceFiles } from "./resource-files.ts";
@@ -81,7 +81,7 @@ export class MonitorWithFiles implements MonitorHost {
     return this.#monitor.callFigures();
   }
 
-  examine(proposal: Proposal): Promise<string | null> {
+  examine(proposal: Proposal): Promise<Examined> {
     return this.#monitor.examine(proposal);
   }
 

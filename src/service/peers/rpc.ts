@@ -5,7 +5,9 @@ export const ANSWER_LIMITS_MS = {
   information: 1_000,
   calls: 1_000,
   types: 60_000,
+  ping: 5_000,
   examine: 3_000,
+  checkReadiness: 35_000,
   fixUnits: 120_000,
   agent: 12_000,
   events: 3_000,
@@ -41,10 +43,16 @@ export async function askNode<Answer>(
   what: RpcMethod,
   about?: unknown,
 ): Promise<Answer | null> {
-  try {
-    const reply = await engine.fetch(member, Buffer.from(JSON.stringify({ what, about })), ANSWER_LIMITS_MS[what]);
-    return JSON.parse(Buffer.from(reply).toString()) as Answer;
-  } catch {
-    return null;
-  }
+  return callNode<Answer>(engine, member, what, about).catch(() => null);
+}
+
+/** The same. @throws MusterError why it does not answer */
+export async function callNode<Answer>(
+  engine: Engine,
+  member: Member,
+  what: RpcMethod,
+  about?: unknown,
+): Promise<Answer> {
+  const reply = await engine.fetch(member, Buffer.from(JSON.stringify({ what, about })), ANSWER_LIMITS_MS[what]);
+  return JSON.parse(Buffer.from(reply).toString()) as Answer;
 }

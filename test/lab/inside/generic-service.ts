@@ -139,7 +139,7 @@ describe("a service of systemd in a role", () => {
     sh("systemctl enable enabled");
     unit("beside");
     sh("systemctl start beside");
-    const problem = async (ServiceName: string): Promise<string | null> =>
+    const problem = async (ServiceName: string): Promise<string | null | undefined> =>
       host.host.examine({ type: "Generic Service", privateProperties: { ServiceName } });
     assert.match((await problem("masked")) ?? "", /is masked\. Allow it: systemctl unmask masked\.service/);
     assert.match((await problem("nowhere")) ?? "", /there is no unit nowhere\.service\. Install its package/);

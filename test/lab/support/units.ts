@@ -1,5 +1,6 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import assert from "node:assert/strict";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { reportViolation } from "../../support/safety.ts";
@@ -15,6 +16,20 @@ export function installUnit(host: LabHost): void {
     .replace("ExecStart=/usr/bin/muster", `ExecStart=${command}`)
     .replace("[Service]", `[Service]${built === undefined ? "" : `\nEnvironment=MUSTER_BUILT=${built}`}`);
   writeFileSync(inHost(host, "/etc/systemd/system/muster.service"), text);
+}
+
+/** What the shell command printed. Fails the test if it failed. */
+export async function sh(host: LabHost, command: string): Promise<string> {
+  const { code, stdout, stderr } = await host.run(["sh", "-c", command], { timeoutMs: 60_000 });
+  assert.equal(code, 0, `${host.name}$ ${command}\n${stdout}${stderr}`);
+  return stdout.trim();
+}
+
+/** A unit with these lines in its section [Service]. */
+export function writeUnit(host: LabHost, name: string, ...lines: readonly string[]): void {
+  const path = inHost(host, `/etc/systemd/system/${name}`);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, `[Service]\n${lines.join("\n")}\n`);
 }
 
 /** A file of a host that is on, as it is seen from outside. */

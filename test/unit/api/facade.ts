@@ -38,6 +38,16 @@ export class FacadeOfCore implements ServiceFacade {
   readonly configuration: ClusterConfiguration;
   readonly directory: string;
   lease = async (): Promise<null> => null;
+  readinessAgeMs = (): null => null;
+  checkReadiness = async (names: readonly string[]): Promise<void> => {
+    for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))
+      this.#step({
+        kind: "readiness",
+        from: { node: id, incarnation: 1 },
+        checked: this.#state.readinessDigest,
+        problems: [],
+      });
+  };
   /** Remembers nothing: what is kept is tested with real nodes. */
   readonly history: ServiceFacade["history"] = {
     list: async () => [],

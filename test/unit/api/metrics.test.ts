@@ -48,6 +48,7 @@ function figures(change: Partial<ClusterFigures> = {}): ClusterFigures {
     level: "atRisk",
     events: new Map([["error", 3]]),
     findings: ["disk"],
+    readinessAgeMs: 1_500,
     process: { memoryBytes: 1_000, processorS: 1.5, startedAtS: 1_700_000_000 },
     disk: { freeBytes: 10, sizeBytes: 100 },
     view: null,

@@ -108,8 +108,7 @@ describe("what a type says beside the state", () => {
       ["s4", "embeddedFailure", /setStatus: 'embeddedFailure' /],
       ["s5", "number", /setStatus: 'number'/],
     ] as const) {
-      const properties = { ...resource(id).properties, HealthCheckThreshold: 1 };
-      await node.bringOnline(bench.online({ ...resource(id), properties }));
+      await node.bringOnline(bench.online(resource(id)));
       put(id, word);
       assert.match((await node.reaches(id, "failed")).reason, problem);
     }

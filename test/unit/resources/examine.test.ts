@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { Examined } from "../../../src/monitor/examine.ts";
 import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench } from "../monitor/helpers.ts";
 
@@ -12,7 +15,7 @@ before(async () => {
 });
 after(() => bench.close());
 
-const examine = (privateProperties: PropertyBag, type = "Generic Application"): Promise<string | null> =>
+const examine = (privateProperties: PropertyBag, type = "Generic Application"): Promise<Examined> =>
   node.host.examine({ type, privateProperties });
 
 test("a node says what a program would lack there, and starts nothing", async () => {
@@ -40,4 +43,44 @@ test("a type that this node does not have, and a key that is not there", async (
   assert.match((await examine({}, "Print Spooler")) ?? "", /'Print Spooler' is not installed/);
   const name = { Name: "web", DnsZone: "example.org", TsigKeyFile: "/no/such/key" };
   assert.match((await examine(name, "Network Name")) ?? "", /TsigKeyFile: .*\/no\/such\/key/);
+});
+
+let round = 0;
+const readiness = (privateProperties: PropertyBag, following: readonly string[] = []): Promise<Examined> =>
+  node.host.examine({
+    type: "Generic Application",
+    privateProperties,
+    readiness: { round: ++round, mayRunHere: false, following },
+  });
+
+test("a readiness check also needs the script of an interpreter, and the interpreter of a script", async () => {
+  const script = bench.path("app.sh");
+  assert.equal(await readiness({ CommandLine: `sh ${script}` }), `CommandLine: there is no file ${script}`);
+  writeFileSync(script, "#!/no/such/shell\n", { mode: 0o755 });
+  assert.equal(await readiness({ CommandLine: `sh ${script}` }), null, "the next round looks again");
+  assert.match((await readiness({ CommandLine: script })) ?? "", /there is no program '\/no\/such\/shell'/);
+  assert.equal(await readiness({ CommandLine: "sh -c 'cat missing.txt'" }), null);
+});
+
+test("what arrives with the role is not missed, but a program of the machine is", async () => {
+  const values = { CommandLine: "/srv/none/run", CurrentDirectory: "/srv/none" };
+  assert.match((await readiness(values, ["/srv/other"])) ?? "", /there is no directory/);
+  assert.equal(await readiness(values, ["/srv/none"]), null);
+  assert.equal(await readiness(values, ["/"]), null);
+  assert.match((await readiness({ CommandLine: "no-such-program" }, ["/"])) ?? "", /there is no program/);
+});
+
+test("a full working directory is a problem", { skip: process.getuid?.() !== 0 }, async () => {
+  const directory = bench.path("small");
+  mkdirSync(directory);
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=2m", "muster-test", directory]);
+  try {
+    const values = { CommandLine: "sleep 1", CurrentDirectory: directory };
+    writeFileSync(`${directory}/filler`, Buffer.alloc(2 * 1_048_576));
+    assert.match((await readiness(values)) ?? "", /the file system of .* is full/);
+    rmSync(`${directory}/filler`);
+    assert.equal(await readiness(values), null);
+  } finally {
+    execFileSync("umount", [directory]);
+  }
 });

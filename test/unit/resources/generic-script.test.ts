@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { Probe } from "../../../src/platform/probe.ts";
 import { genericScript } from "../../../src/resources/script/generic-script.ts";
 import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench, runs, until, untilGone } from "../monitor/helpers.ts";
@@ -88,7 +89,7 @@ describe("Generic Script", () => {
       const failed = await node.reaches(id, "failed");
       assert.match(failed.reason, /the pump is dry/);
       await untilGone(childIn(id));
-      const inOrder = kind === "module" ? /child \d+\nOffline \d+\nClose\n$/ : /child \d+\nOffline\n$/;
+      const inOrder = kind === "module" ? /child \d+\nOpen .*\nTerminate\nClose\n$/ : /child \d+\nTerminate\n$/;
       await until(`${id} to tidy up`, () => inOrder.test(notes(id)));
     });
   }
@@ -125,9 +126,9 @@ describe("Generic Script", () => {
 
   test("a node says what it lacks", async () => {
     const values = { CurrentDirectory: "", Environment: [], User: "" };
-    const place = { isGated: false, workingDirectory: bench.directory };
+    const place = { isGated: false, workingDirectory: bench.directory, isReadinessCheck: false, mayRunHere: true };
     const ask = async (ScriptFilepath: string): Promise<string | null> =>
-      (await genericScript.whyNotHere?.({ ...values, ScriptFilepath }, place)) ?? null;
+      (await genericScript.whyNotHere?.({ ...values, ScriptFilepath }, { ...place, probe: new Probe() })) ?? null;
     assert.match((await ask(bench.path("none.sh")))!, /there is no file/);
     writeFileSync(bench.path("text.sh"), "");
     assert.match((await ask(bench.path("text.sh")))!, /chmod \+x/);

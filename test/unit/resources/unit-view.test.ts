@@ -46,6 +46,7 @@ const RUNNING: UnitView = {
   user: "",
   endedByItself: false,
   pidFile: "",
+  needs: { user: "", sources: [], paths: null },
 };
 const dead = { active: "inactive", sub: "dead" };
 const failed = { active: "failed", sub: "failed" };

@@ -74,9 +74,13 @@ function IfLost({ node }: { readonly node: string }) {
         <Waiting of={answer.value} />
       ) : (
         <>
-          <p class={isSafe ? "good" : "refusal"}>
-            {isSafe ? "All roles would keep running: it is safe to take this node down." : "Some roles would stop."}
-          </p>
+          {!isSafe ? (
+            <p class="refusal">Some roles would stop.</p>
+          ) : plan.unchecked === undefined ? (
+            <p class="good">All roles would keep running: it is safe to take this node down.</p>
+          ) : (
+            <p class="warn">It is not checked yet whether {plan.unchecked.join(", ")} can start the roles.</p>
+          )}
           <PlanView plan={plan} />
         </>
       )}

@@ -1,0 +1,119 @@
+import type { RiskLine, Risks } from "../../model/health.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
+import type { ReadinessView } from "../../model/readiness.ts";
+import { quote } from "../context/words.ts";
+import { peersOf } from "../placement/affinity.ts";
+import { whyNeverOn } from "../placement/obstacles.ts";
+import { startsAfter } from "../roles/start-order.ts";
+import { roleOf } from "../state/instances.ts";
+import { sortedText } from "../state/order.ts";
+import { isReadinessChecked } from "../state/readiness-digest.ts";
+import { hasChecked, hasCheckedAll, readinessProblem } from "../state/readiness.ts";
+import type { KnownProblem } from "../state/readiness.ts";
+import type { ClusterState } from "../state/state.ts";
+import { resourceWantedOnline } from "../state/wanted.ts";
+import { nodeName, nodeRow } from "./describe.ts";
+import { contextOf, nowOf } from "./looking.ts";
+
+/** Readiness as people see it, and what a node has to check. Reads only. */
+
+interface Problem extends KnownProblem {
+  readonly node: NodeId;
+  readonly role: GroupRecord;
+  readonly resource: ResourceRecord;
+}
+
+/** The current problems of a node. Of a role with several instances, each problem is listed once. */
+function problemsOn(state: ClusterState, node: NodeId): Problem[] {
+  const { groups, readiness, resources } = state.tables;
+  const found = new Map<string, Problem>();
+  for (const id of sortedText(Object.keys(readiness.get(String(node))?.problems ?? {}))) {
+    const resource = resources.get(id);
+    const problem = resource === undefined ? null : readinessProblem(state, resource, node);
+    if (resource === undefined || problem === null) continue;
+    const group = groups.get(resource.group)!;
+    if (whyNeverOn(contextOf(state), group, node) !== null) continue;
+    const key = `${roleOf(group)} ${problem.text}`;
+    if (!found.has(key)) found.set(key, { ...problem, node, resource, role: groups.get(roleOf(group))! });
+  }
+  return [...found.values()];
+}
+
+/** Every node, without the age of its results, which only the node itself knows. */
+export function describeReadiness(state: ClusterState): Omit<ReadinessView, "ageMs">[] {
+  return state.nodeIds().map((node) => ({
+    node: nodeName(state, node),
+    isChecked: state.sight === null && hasCheckedAll(state, node),
+    problems: problemsOn(state, node).map(({ role, resource, text, isUnknown, sinceMs }) => ({
+      role: role.name,
+      resource: resource.name,
+      text,
+      isUnknown: isUnknown === true,
+      forMs: Math.max(0, nowOf(state) - sinceMs),
+    })),
+  }));
+}
+
+/** Whether the node has a current result for each resource of the role. */
+export function hasCheckedRole(state: ClusterState, group: GroupRecord, node: NodeId): boolean {
+  return state.resourceIdsOf(group.id).every((id) => hasChecked(state, state.tables.resources.get(id)!, node));
+}
+
+/** One sentence for each problem of the node. */
+export function readinessFacts(state: ClusterState, node: NodeId): string[] {
+  return problemsOn(state, node).map((problem) => sentenceOf(["It"], problem));
+}
+
+function sentenceOf(nodes: readonly string[], { resource, role, text, isUnknown }: Problem): string {
+  const what = isUnknown === true ? "could not check" : "could not start";
+  return `${nodes.join(", ")} ${what} '${resource.name}' of role '${role.name}': ${text}.`;
+}
+
+/** Nodes that are up and not ready for something that is set to online. Equal problems share a line. */
+export function readinessRisks(state: ClusterState): Risks {
+  const problems = state
+    .nodeIds()
+    .filter((node) => nodeRow(state, node).state === "Up")
+    .flatMap((node) => problemsOn(state, node))
+    .filter(({ role, resource }) => resourceWantedOnline(role, resource));
+  const all = [...Map.groupBy(problems, ({ resource, text }) => `${resource.id} ${text}`).values()];
+  const open = all.filter(([one]) => numberPropertyOf(groupProperties, one!.role.properties, "AcceptedRisk") !== 1);
+  const risks = open.map((same): RiskLine => {
+    const nodes = same.map(({ node }) => nodeName(state, node));
+    return {
+      text: sentenceOf(nodes, same[0]!),
+      command: `muster node check ${nodes.join(" ")}`,
+      accept: `muster role set ${quote(same[0]!.role.name)} AcceptedRisk=1`,
+    };
+  });
+  return { risks, accepted: all.length - open.length };
+}
+
+/** Whether the node checks the resource. */
+export function isCheckedOn(resource: ResourceRecord, node: NodeId): boolean {
+  return isReadinessChecked(resource) && resource.possibleOwners?.includes(node) !== false;
+}
+
+/** Types that are known not to mount or create files for the resources that depend on them. */
+const WITHOUT_FILES = /^(IP Address|IPv6 Address|Network Name|Generic Application|Generic Service|Scheduled Task)$/;
+const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
+
+/**
+ * Paths that may exist only on the node where the role runs, so that their absence elsewhere means nothing: files
+ * that follow the role, or any path ("/") if the resource may need a file system that is mounted with the role.
+ */
+export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): string[] {
+  const { groups, resources } = state.tables;
+  const providers = new Set(resource.dependencies.flat());
+  for (const id of providers) {
+    const provider = resources.get(id)!;
+    if (!WITHOUT_FILES.test(provider.type) && !ADDRESS_AGENT.test(provider.type)) return ["/"];
+    for (const next of provider.dependencies.flat()) providers.add(next);
+  }
+  const group = groups.get(resource.group)!;
+  const isTied = peersOf(state, group).some(({ type, hard }) => hard && type === "SameNode");
+  if (isTied && startsAfter(state, group).length > 0) return ["/"];
+  return state.resourceIdsOf(group.id).flatMap((id) => resources.get(id)!.checkpoints ?? []);
+}

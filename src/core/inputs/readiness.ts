@@ -1,0 +1,93 @@
+import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import type { ReadinessInput } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { READINESS_PROBLEMS_MAX, READINESS_TEXT_MAX } from "../../model/readiness.ts";
+import type { StepContext } from "../context/context.ts";
+import { isCurrent } from "../context/context.ts";
+import { bringBackDrained, retryDrains } from "../nodes/drain.ts";
+import { nodeAvailable } from "../roles/failback.ts";
+import { retryWhenReady } from "../roles/readiness.ts";
+import { rebalanceAfterArrival } from "../roles/rebalancing.ts";
+import { clusterNumber } from "../state/cluster-properties.ts";
+import { sortedText } from "../state/order.ts";
+import { hasCheckedAll } from "../state/readiness.ts";
+import type { KnownProblem } from "../state/readiness.ts";
+import type { ReadinessRow } from "../state/records.ts";
+import { touchWaitingGroups } from "./view.ts";
+
+/** Records which resources a node could not start (docs/readiness.md). */
+
+/** Roles that get an event in one step. `muster node check` lists all. */
+const EVENTS_MAX = 20;
+
+export function reactToReadiness(context: StepContext, { from, checked, problems: found }: ReadinessInput): void {
+  const { readiness, resources, nodes } = context.state.tables;
+  const { node, incarnation } = from;
+  if (!isCurrent(context, from) || !nodes.has(String(node))) return;
+  const before = readiness.get(String(node));
+  const problems: Record<string, KnownProblem> = {};
+  for (const { resource, text, ...rest } of found.slice(0, READINESS_PROBLEMS_MAX)) {
+    if (!resources.has(resource)) continue;
+    const sinceMs = before?.problems[resource]?.sinceMs ?? context.now;
+    problems[resource] = { ...rest, text: text.slice(0, READINESS_TEXT_MAX), sinceMs };
+  }
+  readiness.put(String(node), { incarnation, checked, problems });
+  if (before?.isFailbackDue === true && before.incarnation === incarnation) failBackWhenChecked(context, node);
+
+  const had = blocked(context, before?.problems ?? {});
+  const has = blocked(context, problems);
+  const fixed = had.filter((resource) => !has.includes(resource));
+  const broken = has.filter((resource) => !had.includes(resource));
+  if (fixed.length + broken.length === 0) return;
+  report(context, node, had, has);
+  for (const resource of fixed) retryWhenReady(context, resource, node);
+  for (const { group } of [...fixed, ...broken]) context.touched.add(group);
+  touchWaitingGroups(context);
+  if (fixed.length > 0) retryDrains(context, context.entry);
+}
+
+/** A node has joined. Roles that serve elsewhere move to it only when it has checked that it can start them. */
+export function failBackWhenChecked(context: StepContext, node: NodeId): void {
+  const { readiness } = context.state.tables;
+  const row = readiness.get(String(node));
+  if (row?.incarnation === context.node(node).incarnation && !hasCheckedAll(context.state, node))
+    return readiness.put(String(node), { ...row, isFailbackDue: true });
+  nodeAvailable(context, node);
+  if (clusterNumber(context.state, "FailbackAfterRestart") === 1) bringBackDrained(context, node, context.entry);
+  rebalanceAfterArrival(context);
+}
+
+function blocked(context: StepContext, problems: ReadinessRow["problems"]): ResourceRecord[] {
+  return sortedText(Object.keys(problems))
+    .filter((id) => problems[id]!.isUnknown !== true)
+    .flatMap((id) => context.state.tables.resources.get(id) ?? []);
+}
+
+/** One event when a role gets its first problem on the node, and one when it has lost its last. */
+function report(
+  context: StepContext,
+  node: NodeId,
+  had: readonly ResourceRecord[],
+  has: readonly ResourceRecord[],
+): void {
+  const { groups, readiness } = context.state.tables;
+  const name = context.nodeName(node);
+  const byRole = (resources: readonly ResourceRecord[]): Map<GroupId, ResourceRecord[]> =>
+    Map.groupBy(resources, ({ group }) => groups.get(group)?.instance?.of ?? group);
+  const [before, after] = [byRole(had), byRole(has)];
+  for (const [id, [resource]] of [...after].filter(([role]) => !before.has(role)).slice(0, EVENTS_MAX)) {
+    const group = groups.get(id)!.name;
+    const { text } = readiness.get(String(node))!.problems[resource!.id]!;
+    context.event("RoleNotReady", {
+      node,
+      group,
+      resource: resource!.name,
+      text: `${name} is not ready for role '${group}': it could not start '${resource!.name}': ${text}.`,
+      next: `muster node check ${name}`,
+    });
+  }
+  for (const id of [...before.keys()].filter((role) => !after.has(role)).slice(0, EVENTS_MAX)) {
+    const group = groups.get(id)!.name;
+    context.event("RoleReady", { node, group, text: `${name} no longer has a problem with role '${group}'.` });
+  }
+}

@@ -1,0 +1,59 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { RestartAction } from "../../model/states.ts";
+import type { StepContext } from "../context/context.ts";
+import { nextNode } from "../placement/placement.ts";
+import { standInsFor } from "../state/group-state.ts";
+import { isOnHold } from "../state/on-hold.ts";
+import { whyNotReady, whyStartFails } from "../state/readiness.ts";
+import { sparesTheRest } from "./additions.ts";
+import { whyStays } from "./failure.ts";
+import { move } from "./moving.ts";
+
+/** What happens to a role that has failed on a node which is not ready for it. */
+
+/**
+ * The role leaves for a node that is ready. The fault is the node's, so this uses up neither restarts nor the
+ * FailoverThreshold. It cannot loop: a role does not fail over from a ready node to one that is not.
+ *
+ * @returns whether it leaves
+ */
+export function leaveUnreadyNode(context: StepContext, group: GroupRecord): boolean {
+  const { state } = context;
+  const { owner, movingTo, cause } = context.group(group.id);
+  if (owner === null || movingTo !== null || whyNotReady(state, group, owner) === null) return false;
+  const resource = context
+    .resourcesOf(group.id)
+    .find((one) => context.resource(one.id).state === "Failed" && whyStartFails(state, one, owner) !== null);
+  if (resource === undefined || !mayFailOver(group, resource) || whyStays(context, group) !== null) return false;
+  const all = context.resourcesOf(group.id).map((record) => ({ record, row: context.resource(record.id) }));
+  if (standInsFor(resource, all) !== null || sparesTheRest(context, group, resource)) return false;
+  const to = nextNode(context, group, owner);
+  if (to === null || whyNotReady(state, group, to) !== null) return false;
+  const why = `${context.nodeName(owner)} ${whyNotReady(state, group, owner)}`;
+  move(context, group, { to, kind: "failover", why, cause, resource });
+  return true;
+}
+
+function mayFailOver(group: GroupRecord, { properties }: ResourceRecord): boolean {
+  return (
+    numberPropertyOf(resourceProperties, properties, "RestartAction") === RestartAction.RestartNotify &&
+    numberPropertyOf(groupProperties, group.properties, "FailoverThreshold") !== 0
+  );
+}
+
+/** The problem of a resource on this node was fixed. If it has failed there, it need not wait for its retry period. */
+export function retryWhenReady(context: StepContext, resource: ResourceRecord, node: NodeId): void {
+  const group = context.state.tables.groups.get(resource.group)!;
+  if (context.group(group.id).owner !== node || isOnHold(context.state, group)) return;
+  if (context.resource(resource.id).waitsFor !== "retry") return;
+  const text = `is being started again: ${context.nodeName(node)} is ready for it.`;
+  context.setResource(resource.id, {
+    state: "Offline",
+    restartAtMs: null,
+    waitsFor: null,
+    reason: context.reason("retry", `It ${text}`),
+  });
+  context.setGroup(group.id, { reason: context.reason("retry", `'${resource.name}' ${text}`) });
+}

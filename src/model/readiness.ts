@@ -1,0 +1,45 @@
+import type { ResourceId } from "./identifiers.ts";
+
+/** Readiness: whether a node could start a resource now, as far as that can be seen without starting it. */
+
+/** Every node checks all resources that it may host this often, and after each change. */
+export const READINESS_INTERVAL_MS = 45_000;
+/** Problems in one report. With more, the remaining resources count as not checked. */
+export const READINESS_PROBLEMS_MAX = 500;
+/** A text may contain what a program or the system said. */
+export const READINESS_TEXT_MAX = 400;
+
+/** Why a node could not start a resource. */
+export interface ReadinessProblem {
+  readonly resource: ResourceId;
+  /** Digest of the resource's configuration that was checked. The problem no longer counts once that has changed. */
+  readonly digest: string;
+  /** A clause: "there is no user 'www'". */
+  readonly text: string;
+  /** The check did not finish, so the node is known neither to be ready nor not to be. */
+  readonly isUnknown?: true;
+}
+
+/** What a node has checked. It is sent only when it changes: a check that is overdue becomes a problem. */
+export interface ReadinessReport {
+  /** Digest of the configuration of all resources, if it has checked each of them; null = it has not finished. */
+  readonly checked: string | null;
+  readonly problems: readonly ReadinessProblem[];
+}
+
+/** The readiness of one node, for people. */
+export interface ReadinessView {
+  readonly node: string;
+  /** Whether the node is up and has checked the current configuration. */
+  readonly isChecked: boolean;
+  /** Age of its oldest result; null = the node does not answer, or has no result yet. */
+  readonly ageMs: number | null;
+  /** Those of a node that is down are the last that it reported. */
+  readonly problems: readonly {
+    readonly role: string;
+    readonly resource: string;
+    readonly text: string;
+    readonly isUnknown: boolean;
+    readonly forMs: number;
+  }[];
+}
