@@ -28,6 +28,7 @@ const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {
   // Which processes a role has: to name the ports of a program that does not answer, or what an agent left running.
   "src/monitor/processes/role-processes.ts": [
     "src/resources/application-copy.ts",
+    "src/resources/foreign-listener.ts",
     "src/resources/generic-application.ts",
     "src/resources/health-checks.ts",
     "src/resources/ocf/mains.ts",

@@ -90,7 +90,7 @@ export {
   steppedEpoch,
   steppedMembers,
 } from "./state/cluster-properties.ts";
-export { clusterHold, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
+export { clusterHold, heldResourcesOn, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
 export { copiesOnNode, isExclusiveService, newestCopyCheck } from "./state/unmanaged-copies.ts";
 export { describeReadiness, isCheckedOn, pathsThatFollow } from "./answers/readiness.ts";
 export { readinessDigestOf } from "./state/readiness-digest.ts";

@@ -95,6 +95,10 @@ export const EventCatalogue = {
   ResourceRestart: { code: 20022, level: "warning", title: "a resource is restarted on its node" },
   ResourceStray: { code: 20023, level: "warning", title: "a leftover resource is ended" },
   ResourceKilled: { code: 20024, level: "warning", title: "a resource did not end in time and was killed" },
+  HealthCheckFailed: { code: 20026, level: "warning", title: "a health check failed, and the resource still runs" },
+  HealthCheckPassed: { code: 20027, level: "information", title: "a health check passes again" },
+  ResourceWarning: { code: 20028, level: "warning", title: "a resource was repaired in place, or has another warning" },
+  StopFailed: { code: 20029, level: "warning", title: "the orderly stop of a resource failed" },
   MonitorSeparated: {
     code: 20025,
     level: "warning",

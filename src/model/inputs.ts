@@ -176,6 +176,8 @@ export interface ReportInput {
   readonly waits?: string;
   /** It was ended because it took longer than this property of it allows; the reason says what did. */
   readonly exceeded?: ExceededLimit;
+  /** Why its orderly stop failed, other than by a limit. Its processes were then stopped by signals. */
+  readonly stopProblem?: string;
   /** It failed because this copy of its program runs on the node. */
   readonly copy?: ProcessCopy;
 }
@@ -196,6 +198,20 @@ export interface ReportedStatus {
   readonly applicationReady?: boolean;
   /** Work is under way that ends by itself; an end before that is told. */
   readonly busy?: boolean;
+  /** It still runs, and its last health check failed. */
+  readonly checkFailed?: boolean;
+  /** The newest warning since it was started. */
+  readonly warning?: ResourceWarning;
+}
+
+/** Something went wrong, and the resource keeps running. */
+export interface ResourceWarning {
+  /** Rises with each warning, so that a repeated report raises no second event. */
+  readonly number: number;
+  /** "check" = a health check failed; "type" = its type called `warn`. */
+  readonly source: "check" | "type";
+  /** A clause. */
+  readonly text: string;
 }
 
 export type ReportedState = "online" | "offline" | "failed" | "onlinePending" | "offlinePending";

@@ -77,6 +77,8 @@ export const ResourceStatus = {
   OfflineNotLocalDiskOwner: 0x200,
   /** Muster's own: work is under way that ends by itself. */
   Busy: 0x10000,
+  /** Muster's own: it still runs, and its last health check failed. */
+  CheckFailed: 0x20000,
 } as const;
 
 /** Bits of a group set's StatusInformation (Windows: start order). */

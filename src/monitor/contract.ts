@@ -57,6 +57,8 @@ export type MonitorOrder =
    * longest counts, but one that replaces the others.
    */
   | { readonly kind: "permit"; readonly untilMs: number; readonly replaces?: true }
+  /** What is on hold now: everything, or these resources. A failed check does not stop them. */
+  | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
   /** New poll intervals and the like, for a resource that runs. */
   | { readonly kind: "update"; readonly resource: ResourceRecord }
   /** What a resource that runs depends on is not as it was. */
@@ -89,6 +91,8 @@ export type MonitorReport =
       readonly waits?: string;
       /** The limit that ended it. */
       readonly exceeded?: ExceededLimit;
+      /** Why its orderly stop failed, other than by a limit. */
+      readonly stopProblem?: string;
       /** It failed because this copy of its program runs on the node. */
       readonly copy?: ProcessCopy;
     }

@@ -23,7 +23,22 @@ export type { Remedy } from "./processes/remainders.ts";
  */
 
 /** Alive, not alive, or not alive for a reason that people will read. */
-export type Health = boolean | { readonly reason: string };
+export type Health = boolean | Failure;
+
+export interface Failure {
+  readonly reason: string;
+  /**
+   * Its program has exited, or it has lost what keeps a second copy out. It fails at once, also on hold, and what is
+   * left of it is killed. Any other failure leads to an orderly stop, and to none on hold.
+   */
+  readonly isFinal?: boolean;
+}
+
+/** What a type may set with {@link ResourceContext.setStatus}. */
+export type TypeStatus = Pick<
+  ReportedStatus,
+  "locked" | "networkFailure" | "osHeartbeat" | "applicationReady" | "busy"
+>;
 
 /** Values of the private properties; those that were not given have their defaults. */
 export type PrivateValues = Readonly<Record<string, PropertyValue>>;
@@ -87,12 +102,16 @@ export interface ResourceContext {
   readonly isHandover: boolean;
   /** It was started on this node before, and its role has not moved since. */
   readonly isRestart: boolean;
+  /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
+  readonly isOnHold: boolean;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
   /** Aborted when the resource is to end at once: give up whatever is under way. */
   readonly signal: AbortSignal;
   /** One line to the role's output file, with the time and node before it. */
   log(text: string): void;
+  /** Raises a warning event and logs it. The resource stays online. @param text a clause: "… and was added again" */
+  warn(text: string): void;
   /**
    * Starts a program in the role's process tree: its own session, no standard input, output appended to
    * the role's output file. All processes of the tree are ended with the resource, whatever they do.
@@ -124,10 +143,11 @@ export interface ResourceContext {
   stillWaiting(reason: string): void;
   /**
    * The resource has failed, noticed without a poll (Windows: restart and failover policy, asynchronous detection).
+   * On hold, a failure that is not final takes effect at the release.
    *
    * @param exceeded the property of the resource that ended it: people are told how to raise it
    */
-  signalFailure(reason: string, exceeded?: ExceededLimit): void;
+  signalFailure(failure: string | Failure, exceeded?: ExceededLimit): void;
   /**
    * Call it before a failure that is caused by a copy of the program that the cluster did not start. The failure is
    * then not counted, and the role starts on no node until that process has exited.
@@ -139,7 +159,7 @@ export interface ResourceContext {
    *
    * @throws Error naming what is not known
    */
-  setStatus(status: Omit<ReportedStatus, "embeddedFailure">): void;
+  setStatus(status: TypeStatus): void;
   /**
    * From now on traffic of the address passes this node's gate, while the node's lease holds. Before the address is
    * there: what the gate does not know passes it. Without a gate (the embedded engine) nothing happens.
@@ -188,9 +208,9 @@ export interface Examining extends Place {
 type MaybePromise<T> = T | Promise<T>;
 
 /**
- * The entry points of a type. Of one resource they are never called at the same time, except `terminate`,
- * which may come while any other is running. Throwing means: it failed, for this reason.
- * Nothing may block the thread: other resources share it.
+ * The entry points of a type. Of one resource they are never called at the same time, except `terminate`, which may
+ * come while any other is running, and `offline`, which may come during a check. Throwing means: it failed, for this
+ * reason. Nothing may block the thread: other resources share it.
  */
 export interface ResourceTypeDefinition<State = unknown> {
   /** Unique; case counts. */
@@ -207,6 +227,11 @@ export interface ResourceTypeDefinition<State = unknown> {
   readonly lockHolder?: "monitor" | "processes";
   /** `spawn` is refused then, and a start need not search the machine for processes of an earlier copy. */
   readonly startsNoPrograms?: boolean;
+  /**
+   * `offline` can stop a start that has not finished, and may be called while `online` is running. Otherwise the
+   * processes of such a start get SIGTERM.
+   */
+  readonly stopsWhileStarting?: boolean;
   /**
    * What keeps two hosts from running it at once, where hosts are apart (docs/safety.md, "The lease"); default: its
    * process is ended.
@@ -225,13 +250,13 @@ export interface ResourceTypeDefinition<State = unknown> {
   open?(context: ResourceContext): MaybePromise<State>;
   /** Returns when the resource serves. Bounded by PendingTimeout without {@link ResourceContext.progress}. */
   online(context: ResourceContext, state: State): MaybePromise<void>;
-  /** Takes it down with grace. Processes that are left are ended when it returns. */
+  /** Stops it in order, also after a failure that is not final. What is left is killed when it returns. */
   offline?(context: ResourceContext, state: State): MaybePromise<void>;
-  /** Ends it at once, without grace; also called after a failure. Processes of the tree are ended anyway. */
+  /** Stops it at once; also after a final failure or a failed `offline`. Its processes are killed anyway. */
   terminate?(context: ResourceContext, state: State): MaybePromise<void>;
   /** Cheap (< 300 ms); false makes the monitor ask `isAlive` at once. */
   looksAlive?(context: ResourceContext, state: State): MaybePromise<Health>;
-  /** Thorough; false makes the resource failed. */
+  /** Thorough; the resource fails after HealthCheckThreshold failures in a row, or one that is final. */
   isAlive?(context: ResourceContext, state: State): MaybePromise<Health>;
   /**
    * Called when all processes have ended and `online` was: takes away what is no process, such as a mount, and may

@@ -54,6 +54,7 @@ export class Levels {
       ...(waits === undefined ? {} : { waits }),
       ...(exceeded === undefined ? {} : { exceeded }),
       ...(report.copy === undefined ? {} : { copy: report.copy }),
+      ...(report.stopProblem === undefined ? {} : { stopProblem: report.stopProblem }),
     };
     this.#reports.set(resource, level);
     // All know the order, and an entry that it has begun would be in the way of the next one: it can wait for the

@@ -1,4 +1,4 @@
-import { agentTypeOf, instanceInfo } from "../core/index.ts";
+import { agentTypeOf, heldResourcesOn, instanceInfo } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import type { NodeId, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../model/inputs.ts";
@@ -13,12 +13,16 @@ interface Way {
   order(order: MonitorOrder): void;
 }
 
+const HOLD_TABLES: readonly string[] = ["cluster", "groups", "resources"];
+
 /** What this node's monitor is ordered. Starts wait until there is a permit for them. */
 export class MonitorOrders {
   readonly #node: NodeId;
   readonly #way: Way;
   #deferredStarts: Extract<MonitorOrder, { kind: "online" }>[] = [];
   #permitUntilMs = 0;
+  /** What the monitor was last told to be on hold; null = nothing yet, and it may be from an earlier incarnation. */
+  #held: string | null = null;
 
   constructor(node: NodeId, way: Way) {
     this.#node = node;
@@ -86,6 +90,16 @@ export class MonitorOrders {
       this.#way.order({ kind: "update", resource: JSON.parse(value) as ResourceRecord });
       this.#reportProviders(key);
     }
+  }
+
+  /** Holds change with the configuration, and the first inventory of a view may bring roles that are on hold. */
+  followHolds(input: CoreInput, { changes }: StepResult): void {
+    const isOwnInventory = input.kind === "inventory" && input.from.node === this.#node;
+    if (!isOwnInventory && !changes.some(({ table }) => HOLD_TABLES.includes(table))) return;
+    const resources = heldResourcesOn(this.#way.state(), this.#node);
+    if (String(resources) === this.#held) return;
+    this.#held = String(resources);
+    this.#way.order({ kind: "hold", resources });
   }
 
   /**

@@ -363,6 +363,7 @@ export class ClusterNode {
     if (!replayed)
       for (const effect of result.effects) if (effect.node === this.#self.node) this.#orders.carryOut(effect);
     if (!replayed) this.#orders.followConfiguration(result);
+    if (!replayed) this.#orders.followHolds(input, result);
     if (!replayed) this.#orders.followProviders(input);
     if (result.events.length > 0) this.#environment.onEvents(result.events);
     if (!replayed && this.#replica.isOrderer) for (const request of result.requests) this.#askFor(request);

@@ -23,6 +23,13 @@ export function listeningSockets(processIds: readonly number[]): ListeningSocket
   return allListening(first).filter(({ inode }) => sockets.has(inode));
 }
 
+/** The first of the processes that listens on the TCP port in this network namespace; null = none is known to. */
+export function processListeningOn(port: number, processIds: readonly number[]): number | null {
+  const inodes = allListening("self").flatMap((socket) => (socket.port === port ? [socket.inode] : []));
+  if (inodes.length === 0) return null;
+  return processIds.find((processId) => socketsOf(processId).some((inode) => inodes.includes(inode))) ?? null;
+}
+
 /** Those that are still open: somebody holds them, whoever that is. */
 export function openSockets(sockets: readonly ListeningSocket[]): ListeningSocket[] {
   if (sockets.length === 0) return [];

@@ -11,6 +11,7 @@ import { LimitWatch, limitsOf } from "./application-limits.ts";
 import type { ReachedLimit } from "./application-limits.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
+import { foreignListener } from "./foreign-listener.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "./health-checks.ts";
 
 const STOP_CHECK_MS = 25;
@@ -36,6 +37,7 @@ interface Application {
 export const genericApplication = defineResourceType<Application>({
   ...builtIn("Generic Application"),
   lockHolder: "processes",
+  stopsWhileStarting: true,
 
   validate(values) {
     if (parseCommandLine(text(values, "CommandLine")).length === 0)
@@ -80,11 +82,12 @@ export const genericApplication = defineResourceType<Application>({
       application.reached = application.limits?.ended() ?? null;
       const copy = findApplicationCopy(context);
       if (copy !== null) context.reportCopy(copy);
-      context.signalFailure(describeEnd(context, application, exit), application.reached?.limit);
+      const reason = describeEnd(context, application, exit);
+      context.signalFailure({ reason, isFinal: true }, application.reached?.limit);
     });
     const { health, startedMs } = application;
-    const hasEnded = (): boolean => application.exit !== null;
-    if (health.areWanted) await health.untilWell(startedMs, hasEnded);
+    const hasEnded = (): boolean => application.exit !== null || application.isStopping;
+    if (health.areWanted) await health.untilWell(startedMs, hasEnded, () => foreignListener(context));
     else await untilSettled(child.processId, startedMs, context.signal, hasEnded);
   },
 
@@ -151,10 +154,10 @@ async function hasStopped(context: ResourceContext, application: Application, de
 function lookAt(context: ResourceContext, application: Application): Health {
   const child = application.process;
   if (child === null) return { reason: "it was not started" };
-  if (application.exit !== null) return { reason: describeEnd(context, application, application.exit) };
+  if (application.exit !== null) return { reason: describeEnd(context, application, application.exit), isFinal: true };
   application.limits?.look();
   const entry = readProcess(child.processId);
-  if (entry === null || hasEnded(entry)) return { reason: `its process ${child.processId} is gone` };
+  if (entry === null || hasEnded(entry)) return { reason: `its process ${child.processId} is gone`, isFinal: true };
   if (entry.state === "T")
     return { reason: `its process ${child.processId} is stopped (SIGSTOP) and does not respond` };
   return true;

@@ -59,13 +59,17 @@ export class HealthChecks {
     return problem !== null || line === "" ? problem : this.runBeside(line, limitMs);
   }
 
-  /** Online means that it does its work: all health checks that it has must have succeeded once. */
-  async untilWell(startedMs: number, hasEnded: () => boolean): Promise<void> {
+  /**
+   * Online means that it does its work: all health checks that it has must have succeeded once.
+   *
+   * @param doubt why a success does not count, as a clause; null = it does
+   */
+  async untilWell(startedMs: number, hasEnded: () => boolean, doubt = (): string | null => null): Promise<void> {
     const context = this.#context;
     let ports = "";
     let portsAtMs = PORTS_AFTER_MS;
     while (!context.signal.aborted && !hasEnded()) {
-      const problem = await this.problem();
+      const problem = (await this.problem()) ?? doubt();
       if (problem === null) return;
       const ageMs = monotonicMs() - startedMs;
       if (ageMs < Number(context.values["HealthCheckDelay"])) context.progress();

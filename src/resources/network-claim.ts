@@ -3,6 +3,7 @@ import { isVersion6 } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Subnet } from "../model/subnets.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
+import { reasonOf } from "../monitor/resource-type.ts";
 import { chooseAdapter } from "../network/adapter-choice.ts";
 import type { Wish } from "../network/adapter-choice.ts";
 import type { AddressTable, WantedAddress } from "../network/addresses.ts";
@@ -10,6 +11,7 @@ import { AdvertisementWatch } from "../network/advertisement-watch.ts";
 import { Announcer } from "../network/announcements.ts";
 import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../network/duplicates.ts";
 import { ADDRESS_PROTOCOL, AddressFlag } from "../network/netlink-messages.ts";
+import { monotonicMs } from "../platform/clock.ts";
 import { sharedAddressTable } from "./shared-address-table.ts";
 
 /**
@@ -22,9 +24,14 @@ import { sharedAddressTable } from "./shared-address-table.ts";
 const DUPLICATE_TEST_LIMIT_MS = 10_000;
 /** A carrier that is back by then ends nothing. Where another node is better, the cluster moves the role sooner. */
 const CARRIER_LIMIT_MS = 3_000;
+/** An address that another program removes more often than this fails, so that the role can leave the node. */
+const REPAIRS_MAX = 3;
+const REPAIR_PERIOD_MS = 60_000;
 
 /** Of this process: which role has what. Two resources of one node cannot have the same address. */
 const claimed = new Map<string, string>();
+
+type ClaimWish = Wish & { readonly sourceFor?: readonly Subnet[] };
 
 export class NetworkClaim {
   readonly #context: ResourceContext;
@@ -33,7 +40,12 @@ export class NetworkClaim {
   /** The kernel was asked to put it there: what is found of it is this claim's. */
   #isAdded = false;
   #announcer: Announcer | null = null;
+  readonly #wish: ClaimWish;
   #carrierTimer: NodeJS.Timeout | undefined;
+  /** The adapter has not been ready for longer than the limit. */
+  #isUnplugged = false;
+  #repairing: Promise<void> | null = null;
+  #repairsMs: readonly number[] = [];
   #unsubscribe: (() => void) | null = null;
   #released: Promise<void> | null = null;
 
@@ -41,10 +53,7 @@ export class NetworkClaim {
    * @throws MusterError MUSTER_ADDRESS_NO_ADAPTER, MUSTER_ADDRESS_IN_USE with the hardware address of the holder,
    *   MUSTER_NEEDS_CAPABILITY, MUSTER_ADDRESS_LOST
    */
-  static async take(
-    context: ResourceContext,
-    wish: Wish & { readonly sourceFor?: readonly Subnet[] },
-  ): Promise<NetworkClaim> {
+  static async take(context: ResourceContext, wish: ClaimWish): Promise<NetworkClaim> {
     const { address } = wish;
     const holder = claimed.get(address);
     if (holder !== undefined) throw new MusterError("MUSTER_ADDRESS_IN_USE", { address, holder });
@@ -54,14 +63,9 @@ export class NetworkClaim {
       const table = await sharedAddressTable();
       const { adapter, prefixLength } = await chosen(wish, table);
       // The kernel's own test takes one to two seconds, which clients would wait at every move.
-      claim = new NetworkClaim(context, table, {
-        address,
-        adapter,
-        prefixLength,
-        ...(context.isHandover ? { untested: true } : {}),
-      });
+      const wanted = { address, adapter, prefixLength, ...(context.isHandover ? { untested: true } : {}) };
+      claim = new NetworkClaim(context, table, wanted, wish);
       await claim.#take();
-      for (const destination of wish.sourceFor ?? []) await table.sendFrom(address, destination);
       return claim;
     } catch (error) {
       if (claim === null) forget(address);
@@ -70,10 +74,11 @@ export class NetworkClaim {
     }
   }
 
-  private constructor(context: ResourceContext, table: AddressTable, wanted: WantedAddress) {
+  private constructor(context: ResourceContext, table: AddressTable, wanted: WantedAddress, wish: ClaimWish) {
     this.#context = context;
     this.#table = table;
     this.#wanted = wanted;
+    this.#wish = wish;
   }
 
   async #take(): Promise<void> {
@@ -86,6 +91,14 @@ export class NetworkClaim {
       this.#throwIfEnded();
       await this.#context.ownAddress(address);
     }
+    await this.#add();
+    this.#unsubscribe = this.#table.subscribe(() => this.#look());
+    this.#look();
+    this.#context.log(`${address}/${this.#wanted.prefixLength} is on ${adapter} (${this.#hardwareAddress})`);
+  }
+
+  async #add(): Promise<void> {
+    const { address, adapter } = this.#wanted;
     this.#throwIfEnded();
     const watch = isVersion6(address) && this.#wanted.untested !== true ? new AdvertisementWatch(address) : null;
     try {
@@ -98,9 +111,7 @@ export class NetworkClaim {
     }
     this.#throwIfEnded();
     this.#announce();
-    this.#unsubscribe = this.#table.subscribe(() => this.#look());
-    this.#followCarrier();
-    this.#context.log(`${address}/${this.#wanted.prefixLength} is on ${adapter} (${this.#hardwareAddress})`);
+    for (const destination of this.#wish.sourceFor ?? []) await this.#table.sendFrom(address, destination);
   }
 
   /** Empty for a tunnel: it has nobody to ask, or to tell. */
@@ -108,11 +119,11 @@ export class NetworkClaim {
     return this.#table.link(this.#wanted.adapter)?.hardwareAddress ?? "";
   }
 
-  async #refuseIfInUse(): Promise<void> {
+  async #refuseIfInUse(isQuick = this.#context.isHandover): Promise<void> {
     const { address, adapter } = this.#wanted;
-    const { signal, isHandover } = this.#context;
+    const { signal } = this.#context;
     if (isVersion6(address) || this.#hardwareAddress === "") return;
-    const probing = isHandover ? HANDOVER_PROBING : FIRST_PROBING;
+    const probing = isQuick ? HANDOVER_PROBING : FIRST_PROBING;
     const holder = await findOtherHolder(adapter, this.#hardwareAddress, address, signal, probing);
     if (holder !== null) throw inUse(address, holder, adapter);
   }
@@ -120,6 +131,7 @@ export class NetworkClaim {
   #announce(): void {
     const { address, adapter } = this.#wanted;
     if (this.#hardwareAddress === "") return;
+    this.#announcer?.stop();
     this.#announcer = new Announcer({ adapter, hardwareAddress: this.#hardwareAddress, address }, (problem) =>
       this.#context.log(`${address} could not be announced: ${problem}`),
     );
@@ -147,29 +159,81 @@ export class NetworkClaim {
       });
   }
 
+  /** On hold it changes nothing: the polls report the problem, and call this again after the release. */
   #look(): void {
-    const problem = this.problem();
-    if (problem !== null) this.#context.signalFailure(problem);
-    else this.#followCarrier();
+    if (this.#repairing !== null || this.#released !== null) return;
+    const { address } = this.#wanted;
+    this.#followCarrier();
+    const problem = this.#problem();
+    if (problem === null) return;
+    const found = this.#table.find(address);
+    const isFinal = ((found?.flags ?? 0) & AddressFlag.duplicate) !== 0;
+    if (this.#context.isOnHold && !isFinal) return;
+    this.#repairsMs = this.#repairsMs.filter((atMs) => monotonicMs() - atMs < REPAIR_PERIOD_MS);
+    if (found !== null || this.#isUnplugged || !this.#table.isCurrent)
+      this.#context.signalFailure({ reason: problem, isFinal });
+    else if (this.#repairsMs.length >= REPAIRS_MAX)
+      this.#context.signalFailure(`${problem}, after it was added again ${REPAIRS_MAX} times within a minute`);
+    else this.#repairing = this.#repair(problem);
+  }
+
+  /** The address was removed, for example by a network manager. Sockets that are bound to it survive that. */
+  async #repair(problem: string): Promise<void> {
+    const { address, adapter } = this.#wanted;
+    this.#repairsMs = [...this.#repairsMs, monotonicMs()];
+    try {
+      await this.#refuseIfInUse(true);
+      await this.#add();
+      this.#context.warn(`${address} was removed from ${adapter}, and was added again`);
+      this.#repairing = null;
+      this.#look();
+    } catch (error) {
+      this.#context.signalFailure({
+        reason: `${problem}, and could not be added again: ${reasonOf(error)}`,
+        isFinal: true,
+      });
+    }
+  }
+
+  /** False also while it is restarted: it is down then, or has lost the node's own address. */
+  #isAdapterReady(): boolean {
+    const { address, adapter } = this.#wanted;
+    if (this.#table.link(adapter)?.isUp !== true) return false;
+    if (this.#table.find(address) !== null) return true;
+    try {
+      return chooseAdapter(this.#wish, this.#table.links(), this.#table.addresses()).adapter === adapter;
+    } catch {
+      return false;
+    }
   }
 
   #followCarrier(): void {
-    const { address, adapter } = this.#wanted;
-    if (this.#table.withoutCarrier.has(adapter)) {
-      const problem = `${address}: the adapter ${adapter} has no link`;
-      this.#carrierTimer ??= setTimeout(() => this.#context.signalFailure(problem), CARRIER_LIMIT_MS);
+    if (!this.#isAdapterReady()) {
+      this.#carrierTimer ??= setTimeout(() => {
+        this.#isUnplugged = true;
+        this.#look();
+      }, CARRIER_LIMIT_MS);
     } else if (this.#carrierTimer !== undefined) {
       clearTimeout(this.#carrierTimer);
       this.#carrierTimer = undefined;
+      this.#isUnplugged = false;
       // The cable may be in another port now.
       this.#announcer?.again();
     }
   }
 
-  /** Why it does not serve; null = it does. */
+  /** Why it does not serve; null = it does, or is about to again. */
   problem(): string | null {
-    const problem = this.#table.problemOf(this.#wanted);
-    return problem === null ? null : `${this.#wanted.address}: ${problem}`;
+    this.#look();
+    return this.#repairing === null ? this.#problem() : null;
+  }
+
+  #problem(): string | null {
+    const { address, adapter } = this.#wanted;
+    if (this.#carrierTimer !== undefined && !this.#isUnplugged) return null;
+    const unplugged = this.#isUnplugged ? `the adapter ${adapter} has no link` : null;
+    const problem = this.#table.problemOf(this.#wanted) ?? unplugged;
+    return problem === null ? null : `${address}: ${problem}`;
   }
 
   /** Out of the gate first, then off the adapter. Called again it waits for the same end. */
@@ -189,6 +253,7 @@ export class NetworkClaim {
         .catch((error: unknown) =>
           this.#context.log(`the gate could not be notified that ${address} was released: ${String(error)}`),
         );
+      await this.#repairing;
       const found = this.#table.find(address);
       if (found !== null && (this.#isAdded || found.protocol === ADDRESS_PROTOCOL)) await this.#table.remove(found);
     } finally {
@@ -197,7 +262,8 @@ export class NetworkClaim {
   }
 
   #throwIfEnded(): void {
-    if (this.#context.signal.aborted) throw new Error("it was ended while it was being started");
+    if (this.#context.signal.aborted || this.#released !== null)
+      throw new Error("it was ended while it was being started");
   }
 }
 

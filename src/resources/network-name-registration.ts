@@ -80,19 +80,29 @@ export class NameRegistration {
     return true;
   }
 
-  /** Asks the server, where the name is required; what is missing there is put back first. */
+  /** Asks the server, and puts back what is missing there. Only a name that is required can fail. */
   async check(): Promise<Health> {
-    if (!this.#configuration.isRequired) return this.look();
+    if (this.#configuration.isRequired) return this.#verify();
+    // One that is not registered is being retried, with growing pauses.
+    if (this.#isRegistered) await this.#verify();
+    return this.look();
+  }
+
+  async #verify(): Promise<Health> {
     await this.#running;
     try {
-      if ((await this.#problemNow()) === null) {
+      const missing = await this.#problemNow();
+      if (missing === null) {
         if (!this.#isRegistered) await this.#again();
         return this.look();
       }
+      if (this.#context.isOnHold) return { reason: reasonOf(missing) };
       const error = await this.#again();
       if (error !== null) throw error;
       const problem = await this.#problemNow();
-      return problem === null ? true : { reason: reasonOf(problem) };
+      if (problem !== null) return { reason: reasonOf(problem) };
+      this.#context.warn(`the records of ${this.#configuration.name} were missing or wrong, and were registered again`);
+      return true;
     } catch (error) {
       this.#failed(error);
       // That a server does not answer says nothing of the name; the records stand, and another node would not help it.

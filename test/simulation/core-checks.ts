@@ -202,6 +202,8 @@ export class CoreChecks {
     if (before === undefined || (before.status & ResourceStatus.LockedMode) === 0 || before.state !== "Online") return;
     // The very report that starts a queued move says that it is not locked any more.
     if (((state.tables.resourceRuntime.get(effect.resource.id)?.status ?? 0) & ResourceStatus.LockedMode) === 0) return;
+    // A lock does not protect what has lost what it depends on.
+    if (state.tables.resourceRuntime.get(effect.resource.id)?.reason.rule === "provider failed") return;
     const now = state.tables.groupRuntime.get(effect.group);
     if (group?.ignoreLocked === true || now?.ignoreLocked === true || now === undefined) return;
     if (input.kind === "command" && /"(ignoreLocked|force)":true/.test(JSON.stringify(input.command))) return;

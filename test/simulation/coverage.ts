@@ -78,14 +78,18 @@ const RAREST: readonly string[] = [
 
 /**
  * Events that need what the simulator has not: a service that writes them down for itself, machines that are added and
- * evicted, and an engine with a token.
+ * evicted, an engine with a token, and real health checks and stops.
  */
 const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
   "DuplicateAddress",
+  "HealthCheckFailed",
+  "HealthCheckPassed",
   "HeartbeatChanged",
   "NodeAdded",
   "NodeEvicted",
+  "ResourceWarning",
+  "StopFailed",
 ];
 
 /**

@@ -109,7 +109,8 @@ function failedInside(state: ClusterState, groups: readonly GroupView[]): Health
         .flatMap((one) => state.resourceIdsOf(one))
         .flatMap((resource) => {
           const row = state.tables.resourceRuntime.get(resource);
-          if (row === undefined || (row.status & ResourceStatus.EmbeddedFailure) === 0) return [];
+          const unhealthy = ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed;
+          if (row === undefined || (row.status & unhealthy) === 0) return [];
           const what = state.tables.resources.get(resource)!.name;
           return [{ text: `'${what}' of role ${name}: ${row.reason.text}`, command: `muster role log ${quote(name)}` }];
         }),

@@ -100,9 +100,7 @@ export function forgetResource(context: StepContext, group: GroupRecord, resourc
   const { owner, generation } = context.group(group.id);
   const row = context.resource(resource.id);
   const copy = { resource, group: group.id, groupName: group.name, generation };
-  // An instance that is no longer wanted has done nothing to be killed for.
-  if (owner !== null && isRunning(row))
-    endCopy(context, copy, owner, "It was deleted.", group.instance === undefined ? "terminate" : "offline");
+  if (owner !== null && isRunning(row)) endCopy(context, copy, owner, "It was deleted.", "offline");
   context.state.tables.resourceRuntime.remove(resource.id);
 }
 

@@ -11,6 +11,7 @@ import { retryDrains } from "../nodes/drain.ts";
 import { failBackWhenOnline } from "../roles/failback.ts";
 import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsUnderWay, startAgain } from "../roles/on-hold.ts";
 import { rebalanceRegularly } from "../roles/rebalancing.ts";
+import { recoverAfterHold } from "../roles/reported-status.ts";
 import { awayOnHold, clusterHold, overEverywhereMs, roleOnHold } from "../state/on-hold.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
@@ -93,6 +94,7 @@ function releaseCluster({ state }: Configuring, command: CommandOf<"cluster.rele
       const group = groups.get(id)!;
       if (roleOnHold(state, group)) continue;
       startAgain(context, group);
+      recoverAfterHold(context, group);
       leaveForbiddenNode(context, group, context.entry);
       failBackWhenOnline(context, group);
     }
@@ -177,6 +179,7 @@ function afterHold(context: StepContext, id: string, what: string, isOnHold: boo
   if (!what.includes("#")) sayChanged(context, group.name, `${what} is ${isOnHold ? "on hold" : "no longer on hold"}.`);
   if (isOnHold || roleOnHold(context.state, group)) return null;
   startAgain(context, group);
+  recoverAfterHold(context, group);
   leaveForbiddenNode(context, group, context.entry);
   failBackWhenOnline(context, group);
   return null;

@@ -16,6 +16,7 @@ const REPORTED: readonly (readonly [keyof ReportedStatus, number])[] = [
   ["osHeartbeat", ResourceStatus.OsHeartbeat],
   ["applicationReady", ResourceStatus.ApplicationReady],
   ["busy", ResourceStatus.Busy],
+  ["checkFailed", ResourceStatus.CheckFailed],
 ];
 
 /** The bits after a report; what it does not mention stays. */

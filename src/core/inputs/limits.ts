@@ -36,6 +36,20 @@ export function wasKilled(context: StepContext, resource: ResourceRecord, node: 
   });
 }
 
+/** Its type could not stop it, so its processes got SIGTERM, and SIGKILL if they did not exit. */
+export function stopFailed(context: StepContext, resource: ResourceRecord, node: NodeId, problem: string): void {
+  const group = context.state.tables.groups.get(resource.group)?.name ?? "";
+  const where = context.nodeName(node);
+  context.event("StopFailed", {
+    node,
+    group,
+    resource: resource.name,
+    text: `The orderly stop of '${resource.name}' failed on ${where}, so it was stopped by signals: ${problem}.`,
+    next: `muster role log ${quote(group)}`,
+    cause: context.group(resource.group).cause,
+  });
+}
+
 /** The command that allows twice as much. */
 export function raise(state: ClusterState, resource: ResourceRecord, limit: ExceededLimit): string {
   return `muster resource set ${quote(resource.name)} ${limit}=${inWords(2 * limitOf(state, resource, limit), limit)}`;

@@ -12,7 +12,7 @@ import { endedWithPermit } from "../roles/permit-end.ts";
 import { noteStatus, trimEnd } from "../roles/reported-status.ts";
 import { isRunning } from "../state/group-state.ts";
 import type { ResourceRow } from "../state/records.ts";
-import { raise, startTakesTime, wasKilled } from "./limits.ts";
+import { raise, startTakesTime, stopFailed, wasKilled } from "./limits.ts";
 import { seenRunning } from "./released.ts";
 import { noteProcessCopy } from "./unmanaged-copies.ts";
 
@@ -139,6 +139,7 @@ function reportedOffline(context: StepContext, input: ReportInput, resource: Res
   }
   const where = context.nodeName(input.from.node);
   if (input.exceeded !== undefined) wasKilled(context, resource, input.from.node, input.exceeded);
+  if (input.stopProblem !== undefined) stopFailed(context, resource, input.from.node, trimEnd(input.stopProblem));
   context.setResource(row.id, {
     state: "Offline",
     status: 0,

@@ -1,5 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
-import type { EffectId, ResourceId } from "../../model/identifiers.ts";
+import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
@@ -12,14 +12,14 @@ import { deriveGroupState, isRunning } from "../state/group-state.ts";
 import type { ResourceWithRow } from "../state/group-state.ts";
 import { primaryOf, roleOf, titleOf } from "../state/instances.ts";
 import { withProviders } from "../state/providers.ts";
-import type { GroupRow, ResourceRow } from "../state/records.ts";
+import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
 import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
 import { leaveWhenPossible } from "./failure.ts";
 import { followInstance, leaveWithInstance, waitsForPrimary, waitsForTurn, whyNotServed } from "./instances.ts";
-import { whyStartWaits } from "./leftovers.ts";
+import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { changeOwner, finishMove, isStopped } from "./moving.ts";
 import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
 import { placeGroup, sayWaiting } from "./placing.ts";
@@ -177,7 +177,7 @@ function stopTheRest(
     if ((state !== "Online" && state !== "OnlinePending") || staying.has(resource.id)) continue;
     const waits = context.state
       .dependentIdsOf(resource.id)
-      .some((dependent) => isRunning(context.resource(dependent)) && !staying.has(dependent));
+      .some((dependent) => !staying.has(dependent) && runsOn(context, dependent, row.owner));
     if (waits) continue;
     // What is locked is kept until it is not, unless somebody insists or what it needs has failed.
     if (isLocked(context.resource(resource.id)) && !row.ignoreLocked && !broken.has(resource.id)) {
@@ -188,30 +188,33 @@ function stopTheRest(
   }
 }
 
+/** Also while it counts as failed, and its program is still stopping. */
+function runsOn(context: StepContext, id: ResourceId, owner: NodeId | null): boolean {
+  const isStopping = ({ node, action }: LeftoverPlace): boolean => node === owner && action === "offline";
+  return isRunning(context.resource(id)) || leftoverOf(context, id)?.places.some(isStopping) === true;
+}
+
 interface Stop {
-  readonly action: "offline" | "terminate";
   readonly rule: ReasonRule;
   readonly why: string;
 }
 
 function howItStops(context: StepContext, group: GroupRecord, resource: ResourceRecord, isBroken: boolean): Stop {
   const row = context.group(group.id);
-  if (isBroken) return { action: "terminate", rule: "provider failed", why: "A resource it depends on failed." };
+  if (isBroken) return { rule: "provider failed", why: "A resource it depends on failed." };
   if (isLocked(context.resource(resource.id)))
     return {
-      action: "terminate",
       rule: "locked",
       why: "It is being stopped although it is locked, because an administrator forced it.",
     };
-  if (row.movingTo !== null || isPreempted(context, group.id))
-    return { action: "offline", rule: "moving", why: row.reason.text };
+  if (row.movingTo !== null || isPreempted(context, group.id)) return { rule: "moving", why: row.reason.text };
   if (resourceWantedOnline(group, resource) && context.resource(resource.id).isRestarting)
-    return { action: "offline", rule: "restart", why: "It is being restarted." };
+    return { rule: "restart", why: "It is being restarted." };
   if (resourceWantedOnline(group, resource)) {
     const why = whyNotServed(context, group) === null ? "A resource it depends on" : "The instance on its node";
-    return { action: "offline", rule: "provider stopped", why: `${why} goes offline.` };
+    return { rule: "provider stopped", why: `${why} goes offline.` };
   }
-  return { action: "offline", rule: "not wanted", why: "It is set to offline." };
+  return { rule: "not wanted", why: "It is set to offline." };
 }
 
 /** Resources that lost a provider by failure, directly or through others. */
@@ -232,12 +235,12 @@ function brokenByFailure(
   return broken;
 }
 
-function stop(context: StepContext, group: GroupRecord, resource: ResourceRecord, { action, rule, why }: Stop): void {
+function stop(context: StepContext, group: GroupRecord, resource: ResourceRecord, { rule, why }: Stop): void {
   const row = context.group(group.id);
   if (row.owner === null) return;
   const effect = context.order({
     node: row.owner,
-    action,
+    action: "offline",
     group: group.id,
     groupName: group.name,
     generation: row.generation,
@@ -248,7 +251,7 @@ function stop(context: StepContext, group: GroupRecord, resource: ResourceRecord
     state: "OfflinePending",
     pendingEffect: effect,
     lastEffect: effect,
-    pendingAction: action,
+    pendingAction: "offline",
     reason: context.reason(rule, why),
   });
 }
@@ -320,6 +323,7 @@ function startResource(
     isRestarting: false,
     waitsFor: null,
     processId: null,
+    ...(before.lastWarning === undefined ? {} : { lastWarning: 0 }),
     reason: context.reason("starting", `It is being brought online on ${context.nodeName(row.owner)}.`),
   });
   return effect;

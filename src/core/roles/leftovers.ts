@@ -18,7 +18,11 @@ interface Copy {
   readonly generation: Generation;
 }
 
-/** Orders the end of a copy and remembers it until its node says that it is gone. */
+/**
+ * Orders the end of a copy and remembers it until its node says that it is gone.
+ *
+ * @param action "terminate" is for a copy that may be running beside another one, or that has failed already
+ */
 export function endCopy(
   context: StepContext,
   copy: Copy,
@@ -39,6 +43,7 @@ export function endCopy(
     incarnation: context.node(node).incarnation ?? 0,
     generation: copy.generation,
     effect,
+    action,
   };
   leftovers.put(copy.resource.id, {
     resource: copy.resource,
@@ -76,7 +81,7 @@ export function endCopyAgain(context: StepContext, resource: ResourceId, node: N
   context.orderAgain({
     id: place.effect,
     node,
-    action: "terminate",
+    action: place.action,
     group,
     groupName,
     generation: place.generation,

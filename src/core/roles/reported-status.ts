@@ -1,12 +1,13 @@
 import type { Generation, NodeId } from "../../model/identifiers.ts";
-import type { ReportedStatus } from "../../model/inputs.ts";
-import type { ResourceRecord } from "../../model/objects.ts";
+import type { ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { withReported } from "../context/status-bits.ts";
 import { quote } from "../context/words.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { isRunning } from "../state/group-state.ts";
+import { isOnHold } from "../state/on-hold.ts";
 import { failResource } from "./failure.ts";
 import { endCopy } from "./leftovers.ts";
 import { companionsOf } from "./moving.ts";
@@ -23,6 +24,9 @@ export interface StatusSource {
   readonly reason: string;
 }
 
+/** Bits of a resource that is online and does not do its work. */
+const UNHEALTHY = ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed;
+
 /** Only what runs has a status; one that stopped has none any more. */
 export function noteStatus(
   context: StepContext,
@@ -32,12 +36,17 @@ export function noteStatus(
 ): void {
   const row = context.resource(resource.id);
   if (!isRunning(row)) return;
+  const { warning, checkFailed } = status;
+  if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
+    noteWarning(context, resource, warning, source.node);
   const action = embeddedFailureAction(context.state, resource);
   const heeded = action === EmbeddedFailureAction.None ? { ...status, embeddedFailure: false } : status;
   const bits = withReported(row.status, heeded);
   if (bits === row.status) return;
   const failed = (bits & ~row.status & ResourceStatus.EmbeddedFailure) !== 0;
-  const isOver = (row.status & ~bits & ResourceStatus.EmbeddedFailure) !== 0 && row.state === "Online";
+  const cleared = row.status & ~bits;
+  if ((cleared & ResourceStatus.CheckFailed) !== 0) checkPassed(context, resource, source.node);
+  const isOver = (cleared & UNHEALTHY) !== 0 && (bits & UNHEALTHY) === 0 && row.state === "Online";
   const reason = isOver
     ? { reason: context.reason("online", `It is online on ${context.nodeName(source.node)}.`) }
     : {};
@@ -46,7 +55,50 @@ export function noteStatus(
   // Those that must run with it cannot leave while it is locked.
   const group = context.state.tables.groups.get(resource.group);
   if (group !== undefined) for (const { id } of companionsOf(context, group)) context.touched.add(id);
-  if (failed) embeddedFailure(context, resource, source, action === EmbeddedFailureAction.Recover);
+  const isHeld = group !== undefined && isOnHold(context.state, group);
+  if (failed) embeddedFailure(context, resource, source, action === EmbeddedFailureAction.Recover && !isHeld);
+}
+
+function noteWarning(context: StepContext, resource: ResourceRecord, warning: ResourceWarning, node: NodeId): void {
+  const row = context.resource(resource.id);
+  if (warning.number <= (row.lastWarning ?? 0)) return;
+  const group = context.state.tables.groups.get(resource.group)?.name ?? "";
+  const where = context.nodeName(node);
+  const why = trimEnd(warning.text);
+  const isCheck = warning.source === "check";
+  context.event(isCheck ? "HealthCheckFailed" : "ResourceWarning", {
+    node,
+    group,
+    resource: resource.name,
+    text: `Resource '${resource.name}' ${isCheck ? "failed a check " : ""}on ${where}: ${why}.`,
+    next: `muster role log ${quote(group)}`,
+  });
+  context.setResource(row.id, { lastWarning: warning.number });
+  if (isCheck && row.state === "Online")
+    context.setResource(row.id, {
+      reason: context.reason("online", `It runs on ${where}, but failed a check: ${why}.`),
+    });
+}
+
+function checkPassed(context: StepContext, resource: ResourceRecord, node: NodeId): void {
+  context.event("HealthCheckPassed", {
+    node,
+    group: context.state.tables.groups.get(resource.group)?.name ?? null,
+    resource: resource.name,
+    text: `Resource '${resource.name}' passes its health check on ${context.nodeName(node)} again.`,
+  });
+}
+
+/** At the end of a hold: an application that failed inside its resource meanwhile is recovered now. */
+export function recoverAfterHold(context: StepContext, group: GroupRecord): void {
+  const { owner: node, generation } = context.group(group.id);
+  if (node === null || isOnHold(context.state, group)) return;
+  for (const resource of context.resourcesOf(group.id)) {
+    const { state, status } = context.resource(resource.id);
+    if (state !== "Online" || (status & ResourceStatus.EmbeddedFailure) === 0) continue;
+    if (embeddedFailureAction(context.state, resource) === EmbeddedFailureAction.Recover)
+      embeddedFailure(context, resource, { node, generation, reason: "it has not recovered during the hold" }, true);
+  }
 }
 
 /**
@@ -79,6 +131,7 @@ function embeddedFailure(
     { resource, group: resource.group, groupName: group?.name ?? "", generation },
     node,
     "The application inside failed.",
+    "offline",
   );
   context.setResource(resource.id, { lastEffect: effect });
   failResource(context, resource.id, `the application inside failed: ${why}`);

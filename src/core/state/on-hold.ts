@@ -1,4 +1,4 @@
-import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import type { GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ClusterHold, GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { primaryOf, roleOf } from "./instances.ts";
@@ -87,6 +87,15 @@ export function resourceOnHold(state: ClusterState, group: GroupRecord): Resourc
 export function isOnHold(state: ClusterState, group: GroupRecord): boolean {
   if (clusterHold(state) !== null) return !state.tables.settling.has(group.id);
   return roleOnHold(state, group);
+}
+
+/** The resources of a node that its monitor must not stop because of a failed check. */
+export function heldResourcesOn(state: ClusterState, node: NodeId): "all" | readonly ResourceId[] {
+  if (clusterHold(state) !== null) return "all";
+  return state.groupIdsOwnedBy(node).flatMap((id) => {
+    const group = state.tables.groups.get(id);
+    return group !== undefined && roleOnHold(state, group) ? state.resourceIdsOf(id) : [];
+  });
 }
 
 /** The node that may still be running the role although nobody hears it; null = there is none. */

@@ -202,6 +202,8 @@ export interface ResourceRow extends ResourceRuntime {
   readonly pauseMs: number | null;
   /** It was added to a group of which something had been online. */
   readonly isAddition: boolean;
+  /** Number of the newest warning of this start that has become an event; absent = none. */
+  readonly lastWarning?: number;
 }
 
 /**
@@ -221,6 +223,7 @@ export interface LeftoverPlace {
   readonly generation: Generation;
   /** The order to end it, given again when the copy is still reported. */
   readonly effect: EffectId;
+  readonly action: "terminate" | "offline";
 }
 
 /** A group got an owner that its DefaultOwner does not say yet. */

@@ -48,6 +48,16 @@ export const resourceProperties = propertyTable([
     description: "The application inside failed: 0 ignore it, 1 log it, 2 recover as from a failure.",
   },
   {
+    name: "HealthCheckThreshold",
+    type: "number",
+    default: 3,
+    minimum: 1,
+    maximum: 100,
+    description:
+      "Muster's own: health checks that must fail in a row before the resource fails. " +
+      "A program that has exited fails at once.",
+  },
+  {
     name: "IsAlivePollInterval",
     type: "number",
     default: UNSET,

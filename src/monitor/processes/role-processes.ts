@@ -163,3 +163,38 @@ export async function endRoleProcesses(selector: RoleSelector, limitMs: number):
     await sleepMs(Math.min(2 + scans, 20));
   }
 }
+
+const STOP_LOOK_MS = 100;
+
+/**
+ * Sends SIGTERM to the processes of a role and waits until all have exited, or `signal` is aborted.
+ *
+ * @returns false when some still run after `limitMs`
+ */
+export async function stopRoleProcesses(
+  selector: RoleSelector,
+  limitMs: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const deadlineMs = monotonicMs() + limitMs;
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    const found = findIn(await nextLook(), selector.clusterId, selector.resource);
+    // A newer copy has taken over, and has killed this one.
+    if (found.length === 0 || found.some(({ generation }) => (generation ?? 0) > selector.generationMax)) break;
+    // Only once: a process that appears later may belong to the shutdown of another.
+    if (isFirst) for (const { processId } of found) askToExit(processId);
+    if (monotonicMs() >= deadlineMs) return false;
+    await sleepMs(STOP_LOOK_MS, signal);
+  }
+  return true;
+}
+
+function askToExit(processId: number): void {
+  try {
+    process.kill(processId, "SIGTERM");
+    // A stopped process handles no signal before it continues.
+    process.kill(processId, "SIGCONT");
+  } catch {
+    // It has exited.
+  }
+}

@@ -2,7 +2,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
 import { UNSET } from "../../model/states.ts";
 import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
-import type { Health, ResourceType } from "../resource-type.ts";
+import type { Failure, Health, ResourceType } from "../resource-type.ts";
 
 export interface PollIntervals {
   readonly looksAliveMs: number;
@@ -19,22 +19,32 @@ export function pollIntervals(type: ResourceType, resource: ResourceRecord): Pol
 }
 
 export interface HealthPollsOptions {
-  /** Rejects when it fails or does not answer in time: that counts as not alive, and nothing more is asked. */
+  /** Rejects when it fails or does not answer in time: that counts as a failed check. */
   readonly looksAlive: () => Promise<Health>;
   readonly isAlive: () => Promise<Health>;
   readonly intervals: () => PollIntervals;
-  readonly onUnhealthy: (reason: string) => void;
+  /** @param count of failures in a row, this one included */
+  readonly onFailed: (failure: Failure, count: number) => void;
+  /** A check passed after one that had failed. */
+  readonly onRecovered: () => void;
+}
+
+interface FailedCheck extends Failure {
+  readonly entry: "LooksAlive" | "IsAlive";
 }
 
 /**
  * LooksAlive and IsAlive of one resource (Windows: restart and failover policy): LooksAlive false makes it ask IsAlive
- * at once; IsAlive false is final. One call at a time.
+ * at once. A check that failed is repeated at the shorter of the two intervals. One call at a time.
  */
 export class HealthPolls {
   readonly #options: HealthPollsOptions;
   #timer: NodeJS.Timeout | null = null;
   #looksAliveAtMs = 0;
   #isAliveAtMs = 0;
+  /** null = the last check passed. */
+  #failed: FailedCheck | null = null;
+  #failures = 0;
   #polling = false;
   #stopped = false;
 
@@ -64,24 +74,24 @@ export class HealthPolls {
 
   async #poll(): Promise<void> {
     this.#polling = true;
-    const thorough = monotonicMs() >= this.#isAliveAtMs;
-    const problem = thorough ? await this.#ask("IsAlive", this.#options.isAlive) : await this.#askBoth();
+    const thorough = this.#failed === null ? monotonicMs() >= this.#isAliveAtMs : this.#failed.entry === "IsAlive";
+    const failed = thorough ? await this.#ask("IsAlive", this.#options.isAlive) : await this.#askBoth();
     this.#polling = false;
     if (this.#stopped) return;
-    if (problem !== null) {
-      this.stop();
-      this.#options.onUnhealthy(problem);
-      return;
-    }
+    const hadFailed = this.#failed !== null;
+    this.#failed = failed;
+    this.#failures = failed === null ? 0 : this.#failures + 1;
+    if (failed !== null) this.#options.onFailed(failed, this.#failures);
+    else if (hadFailed) this.#options.onRecovered();
     const { looksAliveMs, isAliveMs } = this.#options.intervals();
     const nowMs = monotonicMs();
-    if (thorough) this.#isAliveAtMs = nowMs + isAliveMs;
-    // A thorough check that went well is a cheap one as well.
+    if (thorough || failed !== null) this.#isAliveAtMs = nowMs + isAliveMs;
+    // A thorough check counts as a cheap one as well.
     this.#looksAliveAtMs = nowMs + looksAliveMs;
     this.#schedule();
   }
 
-  async #askBoth(): Promise<string | null> {
+  async #askBoth(): Promise<FailedCheck | null> {
     let answered = false;
     const cheap = await this.#ask("LooksAlive", async () => {
       const health = await this.#options.looksAlive();
@@ -94,14 +104,14 @@ export class HealthPolls {
     return this.#ask("IsAlive", this.#options.isAlive);
   }
 
-  async #ask(entry: string, call: () => Promise<Health>): Promise<string | null> {
+  async #ask(entry: FailedCheck["entry"], call: () => Promise<Health>): Promise<FailedCheck | null> {
     try {
       const health = await call();
       if (health === true) return null;
-      if (typeof health === "object" && health !== null) return health.reason;
-      return `${entry} reports that the resource is not alive`;
+      if (typeof health === "object" && health !== null) return { ...health, entry };
+      return { entry, reason: `${entry} reports that the resource is not alive` };
     } catch (error) {
-      return `${entry} failed: ${error instanceof Error ? error.message : String(error)}`;
+      return { entry, reason: `${entry} failed: ${error instanceof Error ? error.message : String(error)}` };
     }
   }
 }

@@ -37,6 +37,7 @@ export class Monitor {
   /** null until the first permit: a service that gives none trusts the connection alone. */
   #permitUntilMs: number | null = null;
   #permitTimer: NodeJS.Timeout | null = null;
+  #held: "all" | ReadonlySet<ResourceId> = new Set();
   #ended = false;
   #types: LoadedTypes;
 
@@ -57,6 +58,10 @@ export class Monitor {
       case "permit":
         if (order.replaces === true) this.#permitUntilMs = order.untilMs;
         this.#permit(order.untilMs);
+        return;
+      case "hold":
+        this.#held = order.resources === "all" ? "all" : new Set(order.resources);
+        for (const runner of this.#runners.values()) runner.holdChanged();
         return;
       case "update":
         this.#runners.get(order.resource.id)?.update(order.resource);
@@ -173,6 +178,7 @@ export class Monitor {
       guard,
       addresses,
       notes: calls.of(order.resource),
+      isOnHold: () => this.#held === "all" || this.#held.has(order.resource.id),
       refusal: (hasBegun) => this.#refusal(hasBegun ? Number.POSITIVE_INFINITY : order.startBeforeMs),
       onDeadlock: (entry, limitMs) => {
         const call = { resource: order.resource.id, what: `${entry} of '${order.resource.name}'` };

@@ -1,20 +1,20 @@
 import type { Generation } from "../../model/identifiers.ts";
-import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
+import type { ExceededLimit, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { InstanceInfo } from "../contract.ts";
-import { LimitExceededError, pendingLimit, reasonOf } from "../limits.ts";
+import { LimitExceededError, inWords, pendingLimit, reasonOf } from "../limits.ts";
 import type { CallLimit } from "../limits.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
-import { noteRemainder } from "../processes/remainders.ts";
 import { takeRoleLock } from "../processes/role-lock.ts";
 import type { RoleLock } from "../processes/role-lock.ts";
 import { formatRoleToken } from "../processes/token.ts";
 import { privateValuesOf } from "../resource-type.ts";
 import type {
+  Failure,
   Health,
   PrivateValues,
   ResourceContext,
@@ -27,6 +27,7 @@ import { EntryCalls } from "./entry-calls.ts";
 import { HealthPolls, pollIntervals } from "./health-polls.ts";
 import type { PollIntervals } from "./health-polls.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
+import { resourceContext } from "./resource-context.ts";
 import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
 import { StartProgress } from "./start-progress.ts";
@@ -45,13 +46,16 @@ export interface IncarnationOptions {
   readonly guard: Guard;
   readonly addresses: OwnedAddresses;
   readonly notes: CallNotes;
+  readonly isOnHold: () => boolean;
   /**
    * Why it may not start, or no longer; null = it may. Asked last thing before the type is called, and before each
-   * program. The age of the order limits only the first of these programs; after that, the node's permit decides.
+   * program. The age of the order counts only until the type is called; after that, the node's permit decides.
    */
   readonly refusal: (hasBegun: boolean) => string | null;
-  /** Noticed after `start` has returned: an event, or a poll. At most once. */
-  readonly onFailure: (reason: string) => void;
+  /** Noticed by an event or a poll. At most once. */
+  readonly onFailure: (failure: Failure) => void;
+  /** Something went wrong, and it keeps running. */
+  readonly onWarning: (warning: Omit<ResourceWarning, "number">) => void;
   /** The type says something new beside the state. */
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
   /** Why it is not online yet; the same may be said again and again. */
@@ -65,6 +69,8 @@ export interface IncarnationOptions {
 const END_LIMIT_MS = 5_000;
 /** Terminate and Close are to be immediate; the tree is killed without them. */
 const TERMINATE_LIMIT_MS = 1_000;
+/** Between SIGTERM and SIGKILL, for a type without the property StopTimeout. */
+const STOP_TIMEOUT_MS = 5_000;
 const LOOKS_ALIVE_LIMIT_MIN_MS = 2_000;
 const IS_ALIVE_LIMIT_MIN_MS = 5_000;
 /** Between two attempts to take away what is no process. */
@@ -81,7 +87,6 @@ export class ResourceLifecycle {
   readonly #calls: EntryCalls;
   readonly #abort = new AbortController();
   readonly #polls: HealthPolls;
-  readonly #failed = Promise.withResolvers<never>();
   /** Of this life: what its type forgets to give up is given up with it. */
   readonly #owned = new Set<string>();
   #resource: ResourceRecord;
@@ -95,16 +100,21 @@ export class ResourceLifecycle {
   #opened = false;
   /** Its type has begun to bring it online. */
   #begun = false;
-  /** Its type was allowed to start something. */
-  #hasStarted = false;
+  /** Its type is stopping it in order. */
+  #stopping = false;
+  /** A check has not returned, perhaps long after its limit. */
+  #isChecking = false;
+  /** A failure that its type signalled during a hold. It takes effect at the release. */
+  #heldFailure: (() => void) | null = null;
   #clearing = false;
   #serving = false;
-  #failureTold = false;
   #terminated: Promise<unknown> | null = null;
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
   /** The limit that ended it; null = none did. */
   exceeded: ExceededLimit | null = null;
+  /** Why its orderly stop failed, other than by a limit; null = it did not. */
+  stopProblem: string | null = null;
   /** The copy of its program that made it fail; null = none did. */
   copy: ProcessCopy | null = null;
 
@@ -115,8 +125,6 @@ export class ResourceLifecycle {
     this.#programs = new RolePrograms(options);
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
-    // A failure may be signalled before anything listens.
-    this.#failed.promise.catch(() => undefined);
     this.#polls = new HealthPolls({
       looksAlive: () => this.#ask("looksAlive", Math.max(this.#intervals().looksAliveMs, LOOKS_ALIVE_LIMIT_MIN_MS)),
       isAlive: () =>
@@ -125,7 +133,8 @@ export class ResourceLifecycle {
           options.type.isAliveLimitMs?.(this.#values) ?? Math.max(this.#intervals().isAliveMs, IS_ALIVE_LIMIT_MIN_MS),
         ),
       intervals: () => this.#intervals(),
-      onUnhealthy: (reason) => this.#fail(reason),
+      onFailed: (failure, count) => this.#checkFailed(failure, count),
+      onRecovered: () => this.#recovered(),
     });
   }
 
@@ -146,7 +155,7 @@ export class ResourceLifecycle {
   async start(): Promise<void> {
     const { monitor, type, generation, reason } = this.#options;
     this.#values = privateValuesOf(type, this.#resource.privateProperties, { isGated: monitor.isGated });
-    this.#refuseIfLate();
+    this.#refuseStart(false);
     this.#output = new RoleOutput(monitor.directory, this.#resource.id, monitor.nodeName);
     this.#output.onProgress = (how) => this.#progress.goesOn(how);
     this.#context = this.#makeContext(this.#output);
@@ -169,7 +178,7 @@ export class ResourceLifecycle {
     if (this.#lock.ended.length > 0)
       this.#output.log(`ended processes that an earlier copy left: ${this.#lock.ended.join(", ")}`);
     // Taking the lock may have taken its time; and this is the last moment at which nothing has been started.
-    this.#refuseIfLate();
+    this.#refuseStart(false);
     this.#output.log(`online, generation ${generation}: ${reason}`);
 
     const context = this.#context;
@@ -182,8 +191,10 @@ export class ResourceLifecycle {
       this.#begun = true;
       await this.#calls.run("online", limit, () => type.online(context, this.#typeState));
     })();
-    pending.catch((error: unknown) => this.#noteLimit(error));
-    await Promise.race([pending, this.#failed.promise]);
+    await pending.catch((error: unknown) => {
+      if (!this.isEnding && error instanceof LimitExceededError) this.exceeded = error.limit;
+      throw error;
+    });
     this.#throwIfEnding();
     // From here the lock is exactly as long-lived as the processes that inherited it.
     if (type.lockHolder === "processes" && this.#programs.isUsed) this.#lock.release();
@@ -211,6 +222,11 @@ export class ResourceLifecycle {
     this.#providers = providers;
   }
 
+  /** A hold has begun or ended, perhaps that of another resource. */
+  holdChanged(): void {
+    if (!this.#options.isOnHold()) this.#heldFailure?.();
+  }
+
   /** Sends SIGKILL to the whole tree now; {@link end} must follow. */
   killNow(): void {
     this.#abort.abort();
@@ -224,15 +240,14 @@ export class ResourceLifecycle {
    */
   end(graceful: boolean, reason: string): Promise<void> {
     if (!graceful) this.#terminateNow();
-    this.#ending ??= this.#end(graceful && this.#serving, reason);
+    this.#ending ??= this.#end(graceful && this.#begun, reason);
     return this.#ending;
   }
 
   async #end(graceful: boolean, reason: string): Promise<void> {
-    const { type } = this.#options;
     this.#polls.stop();
     this.#output?.log(`${graceful ? "offline" : "terminate"}: ${reason}`);
-    const offline = graceful && type.offline !== undefined && (await this.#offline());
+    const offline = graceful && (await this.#stopInOrder());
     // A start that is still waiting for the lock must not get it behind our back.
     await this.#acquiring?.then((lock) => (this.#lock = lock)).catch(() => undefined);
     const terminated = offline ? this.killNow() : this.#terminateNow();
@@ -277,23 +292,42 @@ export class ResourceLifecycle {
     }
   }
 
-  /** @returns false when it has to be terminated after all */
-  async #offline(): Promise<boolean> {
+  /** By the type's `offline` or, where that is not possible or fails, by SIGTERM. @returns whether `offline` did it */
+  async #stopInOrder(): Promise<boolean> {
+    const { type } = this.#options;
+    const { signal } = this.#abort;
+    if (type.offline !== undefined && (this.#serving || type.stopsWhileStarting === true)) {
+      const outcome = await this.#offline();
+      if (outcome !== "failed") return outcome === "done";
+    }
+    const limitMs = Number(this.#values["StopTimeout"] ?? STOP_TIMEOUT_MS);
+    if (!signal.aborted && !(await this.#programs.stop(limitMs, signal)))
+      this.#output?.log(`its processes did not exit within ${inWords(limitMs)} after SIGTERM, and are killed`);
+    return false;
+  }
+
+  /** @returns "over" = there is no time left */
+  async #offline(): Promise<"done" | "failed" | "over"> {
     const { type } = this.#options;
     const context = this.#context;
-    if (context === null) return false;
+    if (context === null) return "over";
+    this.#stopping = true;
     const offline = this.#calls
       .run("offline", this.#pending("it did not end"), () => type.offline?.(context, this.#typeState))
       .then(
-        () => true,
+        () => "done" as const,
         (error: unknown) => {
-          this.#noteLimit(error);
-          this.#output?.log(`offline failed: ${reasonOf(error)}. What is left is killed`);
-          return false;
+          const isLate = error instanceof LimitExceededError;
+          if (isLate) this.exceeded ??= error.limit;
+          else this.stopProblem = reasonOf(error);
+          this.#output?.log(
+            `offline failed: ${reasonOf(error)}. What is left ${isLate ? "is killed" : "gets SIGTERM"}`,
+          );
+          return isLate ? "over" : "failed";
         },
       );
-    const aborted = new Promise<false>((resolve) =>
-      this.#abort.signal.addEventListener("abort", () => resolve(false), { once: true }),
+    const aborted = new Promise<"over">((resolve) =>
+      this.#abort.signal.addEventListener("abort", () => resolve("over"), { once: true }),
     );
     return Promise.race([offline, aborted]);
   }
@@ -328,13 +362,14 @@ export class ResourceLifecycle {
       values: () => this.#values,
       providers: () => this.#providers,
       spawn: (command, words, options) => this.#spawn(command, words, options),
-      mayStart: () => this.#allowStart(),
+      mayStart: () => this.#refuseStart(true),
       isRestart: () => this.#lock?.isRestart === true,
       reportCopy: (copy) => void (this.copy = copy),
       lastOutputLine: (prefix) => output.lastLine(prefix),
       progress: (how) => this.#progress.goesOn(how),
       stillWaiting: (reason) => this.#progress.waits(reason),
-      fail: (reason, exceeded) => this.#fail(reason, exceeded),
+      fail: (failure, exceeded) => this.#signalled(failure, exceeded),
+      warn: (text) => this.#warn("type", text),
       own: (address) => this.#own(address),
       disown: (address) => this.#disown(address),
     });
@@ -344,7 +379,7 @@ export class ResourceLifecycle {
     // An end with grace may need a program, and so may what is left after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");
-    if (!this.#serving && !this.#clearing) this.#allowStart();
+    if (!this.#serving && !this.#clearing && !this.#stopping) this.#refuseStart(true);
     return this.#programs.spawn(command, words, options, {
       output: this.#output,
       resourceName: this.#resource.name,
@@ -364,29 +399,65 @@ export class ResourceLifecycle {
     if (this.#owned.delete(address)) await this.#options.addresses.disown(address);
   }
 
-  #fail(reason: string, exceeded: ExceededLimit | null = null): void {
-    if (this.#failureTold || this.isEnding) return;
-    this.exceeded = exceeded;
-    this.#failureTold = true;
-    if (this.#serving) this.#options.onFailure(reason);
-    else this.#failed.reject(new Error(reason));
+  #checkFailed(failure: Failure, count: number): void {
+    if (failure.isFinal === true) return this.#fail(failure);
+    const threshold = this.#number("HealthCheckThreshold");
+    const isOnHold = this.#options.isOnHold();
+    if (count >= threshold && !isOnHold) return this.#fail(failure);
+    // A hold may last for days.
+    if (count > threshold) return;
+    this.#warn(
+      "check",
+      `${failure.reason} (${count} of ${threshold}${isOnHold ? "; on hold, so it is not stopped" : ""})`,
+    );
   }
 
-  #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
+  #recovered(): void {
+    if (this.#heldFailure !== null) return;
+    this.#output?.log("the health check passes again");
+    this.#options.onStatus({ checkFailed: false }, null);
+  }
+
+  #signalled(failure: Failure, exceeded: ExceededLimit | null = null): void {
+    if (failure.isFinal === true || !this.#serving || !this.#options.isOnHold()) return this.#fail(failure, exceeded);
+    if (this.#heldFailure !== null) return;
+    this.#heldFailure = () => this.#fail(failure, exceeded);
+    this.#warn("check", `${failure.reason} (on hold, so it is stopped only at the release)`);
+  }
+
+  #warn(source: ResourceWarning["source"], text: string): void {
+    this.#output?.log(`warning: ${text}`);
+    this.#options.onWarning({ source, text });
+  }
+
+  #fail(failure: Failure, exceeded: ExceededLimit | null = null): void {
+    if (this.isEnding) return;
+    this.exceeded = exceeded;
+    this.#options.onFailure(failure);
+  }
+
+  async #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
     const { type } = this.#options;
     const context = this.#context;
-    if (context === null || type[entry] === undefined) return Promise.resolve(true);
-    return this.#calls.run(entry, limitMs, () => type[entry]?.(context, this.#typeState) ?? true);
+    if (context === null || type[entry] === undefined) return true;
+    if (this.#isChecking) {
+      // DeadlockTimeout would stop all resources of this monitor.
+      if (this.#options.isOnHold()) this.#calls.signOfLife();
+      throw new Error(`${entry} did not answer within ${inWords(limitMs)}, and has still not returned`);
+    }
+    this.#isChecking = true;
+    return this.#calls.run(entry, limitMs, async () => {
+      try {
+        return await (type[entry]?.(context, this.#typeState) ?? true);
+      } finally {
+        this.#isChecking = false;
+      }
+    });
   }
 
-  #allowStart(): void {
-    this.#refuseIfLate();
-    this.#hasStarted = true;
-  }
-
-  #refuseIfLate(): void {
+  #refuseStart(hasBegun: boolean): void {
     this.#throwIfEnding();
-    const refusal = this.#options.refusal(this.#hasStarted);
+    const refusal = this.#options.refusal(hasBegun);
     if (refusal !== null) throw new Error(refusal);
   }
 
@@ -396,13 +467,9 @@ export class ResourceLifecycle {
 
   #pending(what: string): CallLimit {
     return pendingLimit(what, () => this.#number("PendingTimeout"), {
-      waits: () => (this.#serving ? null : this.#progress.text),
+      waits: () => (this.#serving || this.isEnding ? null : this.#progress.text),
       lastLine: () => this.#output?.lastLine() ?? null,
     });
-  }
-
-  #noteLimit(error: unknown): void {
-    if (error instanceof LimitExceededError) this.exceeded = error.limit;
   }
 
   #number(name: (typeof resourceProperties)[number]["name"]): number {
@@ -412,87 +479,4 @@ export class ResourceLifecycle {
   #intervals(): PollIntervals {
     return pollIntervals(this.#options.type, this.#resource);
   }
-}
-
-interface ContextOptions {
-  readonly monitor: MonitorOptions;
-  readonly groupName: string;
-  readonly generation: Generation;
-  readonly isHandover: boolean;
-  readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
-}
-
-/** What one life of a resource does for its type. What can change while it runs is asked for each time. */
-interface ContextHost {
-  readonly resource: () => ResourceRecord;
-  readonly values: () => PrivateValues;
-  readonly providers: () => readonly ProviderRecord[];
-  readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
-  readonly mayStart: () => void;
-  readonly isRestart: () => boolean;
-  readonly reportCopy: (copy: ProcessCopy) => void;
-  readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
-  readonly progress: (how?: string) => void;
-  readonly stillWaiting: (reason: string) => void;
-  readonly fail: (reason: string, exceeded?: ExceededLimit) => void;
-  readonly own: (address: string) => Promise<void>;
-  readonly disown: (address: string) => Promise<void>;
-}
-
-/** What a resource type sees of Muster. */
-function resourceContext(
-  { monitor, groupName, generation, isHandover, onStatus }: ContextOptions,
-  output: RoleOutput,
-  signal: AbortSignal,
-  life: ContextHost,
-): ResourceContext {
-  return {
-    get resource() {
-      return life.resource();
-    },
-    get values() {
-      return life.values();
-    },
-    get providers() {
-      return life.providers();
-    },
-    groupName,
-    clusterName: monitor.clusterName,
-    clusterId: monitor.clusterId,
-    nodeName: monitor.nodeName,
-    generation,
-    isHandover,
-    get isRestart() {
-      return life.isRestart();
-    },
-    workingDirectory: monitor.workingDirectory,
-    signal,
-    log: (text) => output.log(text),
-    spawn: (command, words, options) => life.spawn(command, words, options ?? {}),
-    mayStart: life.mayStart,
-    lastOutputLine: life.lastOutputLine,
-    progress: life.progress,
-    stillWaiting: life.stillWaiting,
-    signalFailure: life.fail,
-    reportCopy: ({ processId, startTicks }) => life.reportCopy({ processId, startTicks }),
-    setStatus: (status) => onStatus(checkStatus(status), null),
-    ownAddress: life.own,
-    disownAddress: life.disown,
-    noteRemainder: (remedy) => {
-      const { directory, clusterId, nodeId: node } = monitor;
-      noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy);
-    },
-    signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
-  };
-}
-
-const STATUS_NAMES: readonly string[] = ["locked", "networkFailure", "osHeartbeat", "applicationReady", "busy"];
-
-/** What a module written elsewhere hands over. @throws Error naming what is wrong */
-function checkStatus(status: Omit<ReportedStatus, "embeddedFailure">): ReportedStatus {
-  for (const [name, value] of Object.entries(status)) {
-    if (!STATUS_NAMES.includes(name)) throw new Error(`setStatus: '${name}' is not one of ${STATUS_NAMES.join(", ")}`);
-    if (typeof value !== "boolean") throw new Error(`setStatus: '${name}' must be true or false`);
-  }
-  return status;
 }

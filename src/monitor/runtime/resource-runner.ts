@@ -1,10 +1,11 @@
 import type { EffectId, Generation, ResourceId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
-import type { ExceededLimit, ReportedState, ReportedStatus } from "../../model/inputs.ts";
+import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
+import type { Failure } from "../resource-type.ts";
 import type { IncarnationOptions } from "./resource-lifecycle.ts";
 import { ResourceLifecycle } from "./resource-lifecycle.ts";
 import { StartNews } from "./start-news.ts";
@@ -12,7 +13,10 @@ import { StartNews } from "./start-news.ts";
 export type OnlineOrder = Extract<MonitorOrder, { kind: "online" }>;
 
 /** What a life needs beside the ears of its runner. */
-export type LifeOfOrder = Omit<IncarnationOptions, "onFailure" | "onLingering" | "onStatus" | "onWaiting">;
+export type LifeOfOrder = Omit<
+  IncarnationOptions,
+  "onFailure" | "onLingering" | "onStatus" | "onWaiting" | "onWarning"
+>;
 
 export interface RunnerOptions {
   readonly resource: ResourceId;
@@ -33,6 +37,7 @@ interface End {
   readonly permitEnded?: boolean;
   readonly exceeded?: ExceededLimit | null;
   readonly copy?: ProcessCopy | null;
+  readonly stopProblem?: string | null;
 }
 
 /** The level of one resource, and the orders that change it. Lives never overlap. */
@@ -46,6 +51,8 @@ export class ResourceRunner {
   #permitEnded = false;
   #exceeded: ExceededLimit | null = null;
   #copy: ProcessCopy | null = null;
+  #stopProblem: string | null = null;
+  #warnings = 0;
   /** What the type of the present life said beside the state, and why. */
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
@@ -90,6 +97,7 @@ export class ResourceRunner {
       ...(this.#startNews.told === null ? {} : { waits: this.#startNews.told }),
       ...(this.#exceeded === null ? {} : { exceeded: this.#exceeded }),
       ...(this.#copy === null ? {} : { copy: this.#copy }),
+      ...(this.#stopProblem === null ? {} : { stopProblem: this.#stopProblem }),
     });
   }
 
@@ -132,6 +140,10 @@ export class ResourceRunner {
     this.#life?.provide(providers);
   }
 
+  holdChanged(): void {
+    this.#life?.holdChanged();
+  }
+
   killNow(): void {
     this.#life?.killNow();
   }
@@ -148,7 +160,8 @@ export class ResourceRunner {
     try {
       life = new ResourceLifecycle({
         ...this.#options.lifeOptions(order),
-        onFailure: (reason) => this.#failed(life, reason, null),
+        onFailure: (failure) => this.#failed(life, failure),
+        onWarning: (warning) => this.#warn(life, warning),
         onLingering: (problem) => this.#lingers(life, problem),
         onStatus: (change, reason) => this.#say(life, change, reason),
         onWaiting: (reason) => {
@@ -170,14 +183,14 @@ export class ResourceRunner {
       if (this.#life !== life || life.isEnding) return;
       this.#set("online", order.reason, this.#effect);
     } catch (error) {
-      this.#failed(life, reasonOf(error), this.#effect);
+      this.#failed(life, { reason: reasonOf(error) });
     }
   }
 
-  /** Terminates a life that failed; it is reported failed only when nothing of it is left. */
-  #failed(life: ResourceLifecycle, reason: string, effect: EffectId | null): void {
+  /** Stops a life that failed; it is reported failed only when nothing of it is left. */
+  #failed(life: ResourceLifecycle, { reason, isFinal }: Failure): void {
     if (this.#life !== life || this.#outcome !== null) return;
-    this.#end(false, { state: "failed", reason, effect });
+    this.#end(isFinal !== true, { state: "failed", reason, effect: null });
   }
 
   #end(graceful: boolean, outcome: Outcome): void {
@@ -193,7 +206,8 @@ export class ResourceRunner {
     this.#status = {};
     this.#statusReason = null;
     const gone = life.end(graceful, outcome.reason);
-    if (first && graceful) this.#set("offlinePending", outcome.reason, outcome.effect);
+    // The core would take a failure that follows "offlinePending" for the end of a stop that it had ordered.
+    if (first && graceful && outcome.state === "offline") this.#set("offlinePending", outcome.reason, outcome.effect);
     if (!first) return;
     // A life that was ended while it waited for the one before it is gone before that one is.
     this.#ended = Promise.all([gone, this.#ended]).then(() => {
@@ -201,13 +215,19 @@ export class ResourceRunner {
       this.#life = null;
       const { state, reason, effect, permitEnded = false } = this.#outcome ?? outcome;
       this.#outcome = null;
-      this.#set(state, reason, effect, { permitEnded, exceeded: life.exceeded, copy: life.copy });
+      const { exceeded, copy, stopProblem } = life;
+      this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem });
     });
   }
 
   #lingers(life: ResourceLifecycle, problem: string): void {
     if (this.#life === life && this.#outcome !== null)
       this.#set("offlinePending", `${this.#outcome.reason}; ${problem}`, this.#outcome.effect);
+  }
+
+  #warn(life: ResourceLifecycle, { source, text }: Omit<ResourceWarning, "number">): void {
+    const warning = { number: ++this.#warnings, source, text };
+    this.#say(life, source === "check" ? { warning, checkFailed: true } : { warning }, null);
   }
 
   /** A level like the state: told when it changes, and with every later report of this life. */
@@ -238,6 +258,7 @@ export class ResourceRunner {
     this.#permitEnded = end.permitEnded ?? false;
     this.#exceeded = end.exceeded ?? null;
     this.#copy = end.copy ?? null;
+    this.#stopProblem = end.stopProblem ?? null;
     this.#startNews.reset();
     this.#reason = reason;
     this.#effect = effect;

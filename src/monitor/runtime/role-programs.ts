@@ -3,6 +3,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { InstanceInfo } from "../contract.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
+import { stopRoleProcesses } from "../processes/role-processes.ts";
 import type { ResourceType, RoleProcess, SpawnOptions } from "../resource-type.ts";
 import type { RoleOutput } from "./role-output.ts";
 import { RoleTree } from "./role-tree.ts";
@@ -82,6 +83,14 @@ export class RolePrograms {
       );
     }
     return child;
+  }
+
+  /** Sends SIGTERM to all and waits until they have exited, or the signal aborts. @returns false after `limitMs` */
+  async stop(limitMs: number, signal: AbortSignal): Promise<boolean> {
+    if (!this.#tree.isUsed) return true;
+    const { monitor, resource, generation } = this.#options;
+    const selector = { clusterId: monitor.clusterId, resource: resource.id, generationMax: generation };
+    return stopRoleProcesses(selector, limitMs, signal);
   }
 
   /** Sends SIGKILL to all; nothing more is started. */

@@ -81,6 +81,8 @@ export class ProcessMonitorHost implements MonitorHost {
   #examinationNumber = 0;
   #listener: MonitorListener | null = null;
   #permitMs: number | null = null;
+  /** null = nothing is on hold. */
+  #hold: MonitorOrder | null = null;
   #processNumber = 0;
   #idleTimer: NodeJS.Timeout | null = null;
   #stopping = false;
@@ -112,8 +114,12 @@ export class ProcessMonitorHost implements MonitorHost {
         this.#permitMs = order.replaces === true ? order.untilMs : Math.max(this.#permitMs ?? 0, order.untilMs);
         for (const monitor of this.#monitors.values()) monitor.deliver(order);
         return;
+      case "hold":
+        this.#hold = order.resources === "all" || order.resources.length > 0 ? order : null;
+        for (const monitor of this.#monitors.values()) monitor.enqueue(order);
+        return;
       case "online":
-        if (!this.#stopping) this.#place(order).enqueue(order);
+        if (!this.#stopping) this.#start(order);
         return;
       case "offline":
       case "terminate":
@@ -172,6 +178,13 @@ export class ProcessMonitorHost implements MonitorHost {
   }
 
   // ---- which monitor -----------------------------------------------------------
+
+  #start(order: Extract<MonitorOrder, { kind: "online" }>): void {
+    const monitor = this.#place(order);
+    // Its process may be newer than the hold.
+    if (this.#hold !== null) monitor.enqueue(this.#hold);
+    monitor.enqueue(order);
+  }
 
   /** A resource that runs stays where it is; its properties count from its next start on. */
   #place({ resource, effect }: Extract<MonitorOrder, { kind: "online" }>): MonitorProcess {

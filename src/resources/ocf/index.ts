@@ -11,7 +11,17 @@ import { LimitExceededError, defineResourceType } from "../../monitor/resource-t
 import { withinMs } from "../../platform/clock.ts";
 import { agentPath, reasonIn } from "./agents.ts";
 import { PATH, environmentOf, extraParameters } from "./environment.ts";
-import { isRefusal, isSilent, judgeCheck, judgeEnd, judgeStart, judgeStop, say, STOPPED_CODES } from "./judgement.ts";
+import {
+  hasStopped,
+  isRefusal,
+  isSilent,
+  judgeCheck,
+  judgeEnd,
+  judgeStart,
+  judgeStop,
+  say,
+  STOPPED_CODES,
+} from "./judgement.ts";
 import type { Answer } from "./judgement.ts";
 import { MainProcesses } from "./mains.ts";
 import { refusePromoted } from "./promoted.ts";
@@ -54,6 +64,7 @@ const ASIDE = { main: false, environment: { PATH } };
 
 /** A probe that takes longer has found nothing. */
 const PROBE_LIMIT_MS = 5_000;
+const WAITS_MS = 500;
 /** Agents write a line for each attempt; more than the last ones is in nobody's interest. */
 const LINES_LOGGED = 10;
 
@@ -95,7 +106,10 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
       context.noteRemainder(remedyOf(context, name, service));
       await stopUnmanagedCopy(context, name, service);
       const limitMs = numberPropertyOf(resourceProperties, context.resource.properties, "PendingTimeout");
-      const answer = await tell(context, name, service, { action: "start", limitMs, isLimited: true });
+      // Otherwise DeadlockTimeout would end a start for which PendingTimeout allows more.
+      const waits = setInterval(() => context.stillWaiting("the start of the agent has not returned"), WAITS_MS);
+      const starting = tell(context, name, service, { action: "start", limitMs, isLimited: true });
+      const answer = await starting.finally(() => clearInterval(waits));
       service.wasRefused = isRefusal(answer);
       const problem = judgeStart(answer);
       if (problem !== null) throw new Error(problem);
@@ -128,11 +142,12 @@ async function stopUnmanagedCopy(context: ResourceContext, name: AgentName, serv
 async function check(context: ResourceContext, name: AgentName, service: Service): Promise<Health> {
   const limitMs = Number(context.values[AgentProperty.CheckTimeout]);
   const answer = await tell(context, name, service, { action: "monitor", limitMs });
-  const { problem, doubt } = judgeCheck(answer, { processes: service.mains.evidence(), wasSilent: service.isSilent });
+  const processes = service.mains.evidence();
+  const { problem, doubt } = judgeCheck(answer, { processes, wasSilent: service.isSilent });
   service.isSilent = isSilent(answer);
   if (doubt !== null && doubt !== service.doubt) context.log(doubt);
   service.doubt = doubt;
-  if (problem !== null) return { reason: problem };
+  if (problem !== null) return { reason: problem, isFinal: hasStopped(answer, processes) };
   if (answer?.code === 0 && !(service.isKnown && service.mains.areThere())) {
     service.mains.find();
     service.isKnown = true;

@@ -91,6 +91,11 @@ export function judgeCheck(answer: Answer | null, { processes, wasSilent }: Evid
   return { problem: judgeStart(answer), doubt: null };
 }
 
+/** Whether a failed check shows that nothing of it runs any more, so that there is no point in asking again. */
+export function hasStopped(answer: Answer | null, processes: Evidence["processes"]): boolean {
+  return processes === "gone" || (processes === "none" && answer?.code === NOT_RUNNING);
+}
+
 /** What is there after a stop. Processes are no part of it: they have been ended, and that was proven. */
 export interface Remains {
   /** Addresses, mounts and sockets that it had and that are still there, in words. */

@@ -3,7 +3,7 @@ import { isAbsolute } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import type { Health, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { defineResourceType, describeExit } from "../../monitor/resource-type.ts";
-import { withinMs } from "../../platform/clock.ts";
+import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
 import { Probe } from "../../platform/probe.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { SystemUser } from "../../platform/users.ts";
@@ -19,6 +19,8 @@ interface Script {
   /** How its process ended, as a clause. */
   end: Promise<string> | null;
   has: ReadonlySet<ScriptEntry>;
+  /** A check has not returned. */
+  isChecking: boolean;
   /** It went offline in good order. */
   isTidy: boolean;
 }
@@ -30,6 +32,8 @@ const OF_PROGRAMS: ReadonlySet<ScriptEntry> = new Set(["Online", "Offline", "Ter
 const WAITS_MS = 2_000;
 const NOT_RETURNED = "'online' of the script has not returned; it must start its program in the background";
 const TERMINATE_LIMIT_MS = 10_000;
+/** How long a stop waits for a check that is under way. */
+const CHECK_WAIT_MS = 5_000;
 const PROGRESS_MS = 100;
 /** Between the end of the line to a process and its own. */
 const END_KNOWN_MS = 1_000;
@@ -66,6 +70,7 @@ export const genericScript = defineResourceType<Script>({
     channel: null,
     end: null,
     has: OF_PROGRAMS,
+    isChecking: false,
     isTidy: false,
   }),
 
@@ -84,6 +89,7 @@ export const genericScript = defineResourceType<Script>({
   isAlive: (context, script) => ask(context, script, "IsAlive"),
 
   async offline(context, script) {
+    if (script.channel !== null && !(await becomesIdle(script))) throw new Error("the script hangs in a check");
     await mustSucceed(context, script, "Offline");
     await mustSucceed(context, script, "Close");
     script.isTidy = true;
@@ -120,7 +126,7 @@ async function load(context: ResourceContext, script: Script): Promise<void> {
   script.end = child.exited.then(({ code, signal }) => `the process of the script ${describeExit(code, signal)}`);
   void script.end.then((how) => {
     channel.close();
-    if (!context.signal.aborted) context.signalFailure(how);
+    if (!context.signal.aborted) context.signalFailure({ reason: how, isFinal: true });
   });
   script.has = await unlessEnded(script, channel.entries);
   const missing = REQUIRED.filter((entry) => !script.has.has(entry));
@@ -149,8 +155,16 @@ async function mustSucceed(context: ResourceContext, script: Script, entry: Scri
 }
 
 async function ask(context: ResourceContext, script: Script, entry: ScriptEntry): Promise<Health> {
-  const value = await call(context, script, entry);
+  script.isChecking = true;
+  const value = await call(context, script, entry).finally(() => (script.isChecking = false));
   return value === true ? true : { reason: `${entry} returned ${value === null ? "nothing" : value}` };
+}
+
+/** A module handles one call at a time. */
+async function becomesIdle(script: Script): Promise<boolean> {
+  const deadlineMs = monotonicMs() + CHECK_WAIT_MS;
+  while (script.isChecking && monotonicMs() < deadlineMs) await sleepMs(PROGRESS_MS);
+  return !script.isChecking;
 }
 
 async function call(context: ResourceContext, script: Script, entry: ScriptEntry): Promise<boolean | number | null> {

@@ -62,6 +62,7 @@ interface Service {
 export const genericService = defineResourceType<Service>({
   ...builtIn("Generic Service"),
   lockHolder: "processes",
+  stopsWhileStarting: true,
 
   validate(values) {
     const problem = unitNameProblem(unitNameOf(text(values, SERVICE_NAME)));
@@ -108,7 +109,7 @@ export const genericService = defineResourceType<Service>({
     const startedMs = monotonicMs();
     await start(context, service, manager, family);
     const { health } = service;
-    const isOver = (): boolean => service.hasEnded;
+    const isOver = (): boolean => service.hasEnded || service.isStopping;
     if (health.areWanted) await health.untilWell(startedMs, isOver);
     else if (service.mainProcess > 0) await untilSettled(service.mainProcess, startedMs, context.signal, isOver);
     const now = await look(context, service);
@@ -126,11 +127,17 @@ export const genericService = defineResourceType<Service>({
 
   async offline(context, service) {
     service.isStopping = true;
-    const manager = await connectSystemd();
+    if (service.unit === "") return;
     const units = unitsOf(service, service.parts);
-    await stopUnits(context, manager, units);
+    try {
+      const manager = await connectSystemd();
+      await stopUnits(context, manager, units);
+      await forget(manager, service);
+    } catch (error) {
+      context.log(`D-Bus does not answer (${String(error)}), so systemctl stops ${service.unit}`);
+      await stopWithoutBus(context, units);
+    }
     tellStrays(context, service);
-    await forget(manager, service);
   },
 
   async terminate(_context, service) {
@@ -168,6 +175,12 @@ async function stopUnits(context: ResourceContext, manager: UnitManager, units: 
   for (const { name, result } of views)
     if (result === "timeout")
       context.log(`${name} did not end within the time that its unit allows (TimeoutStopSec=), and was killed`);
+}
+
+/** Root's systemctl talks to systemd directly, so it works while D-Bus restarts or after it has been stopped. */
+async function stopWithoutBus(context: ResourceContext, units: readonly string[]): Promise<void> {
+  const child = context.spawn("systemctl", ["stop", "--", ...units], { main: false, capture: true });
+  if ((await child.exited).code !== 0) throw new Error(`systemctl stop failed: ${await child.lastLine()}`);
 }
 
 /** A copy that runs already has neither token nor lifeline, so an expired lease would not stop it. It is restarted. */
@@ -210,7 +223,8 @@ async function claim(
   const holder = context.spawn("setpriv", ["--pdeathsig", "KILL", "--", "sleep", "infinity"], { main: false });
   service.lifeline = holder;
   void holder.exited.then(() => {
-    if (!service.isStopping) context.signalFailure(`the process that ties ${service.unit} to the cluster was ended`);
+    const reason = `the process that ties ${service.unit} to the cluster was ended`;
+    if (!service.isStopping) context.signalFailure({ reason, isFinal: true });
   });
   const made = await manager.createScope(lifeline, holder.processId, `${service.unit} in the role ${groupName}`);
   if (made !== "done") throw new Error(`systemd did not make ${lifeline} (${made})`);
@@ -290,11 +304,13 @@ async function attach(context: ResourceContext, service: Service): Promise<UnitM
   return manager;
 }
 
-/** Something has changed: a failure is told at once, and not at the next poll. */
+/** Something has changed: an exit is reported at once, and not at the next poll. */
 async function notice(context: ResourceContext, service: Service): Promise<void> {
   if (!service.isStarted || service.isStopping || service.hasEnded) return;
   const health = await look(context, service);
-  if (health !== true && !service.isStopping) context.signalFailure(reasonOf(health));
+  if (typeof health !== "object" || service.isStopping) return;
+  // On hold, the polls report a part that has exited, and notice when it is back.
+  if (health.isFinal === true || (service.hasEnded && !context.isOnHold)) context.signalFailure(health);
 }
 
 async function look(context: ResourceContext, service: Service): Promise<Health> {
@@ -306,7 +322,7 @@ async function look(context: ResourceContext, service: Service): Promise<Health>
     // The service does not fail because systemd is busy, or D-Bus restarts.
     const entry = service.mainProcess > 0 ? readProcess(service.mainProcess) : null;
     if (service.mainProcess === 0 || (entry !== null && !hasEnded(entry))) return true;
-    return { reason: `its process ${service.mainProcess} is gone, and systemd does not answer` };
+    return { reason: `its process ${service.mainProcess} is gone, and systemd does not answer`, isFinal: true };
   }
   const ended = views.filter((view) => judgeUnit(view).kind === "ended");
   const changing = views.find((view) => judgeUnit(view).kind !== "running");
@@ -315,7 +331,10 @@ async function look(context: ResourceContext, service: Service): Promise<Health>
   if (ended.length === 0 || !isSettled) service.stoppedSinceMs = null;
   if (!ended.every(wasStopped) || (ended.length > 0 && isSettled && !mayComeBack(context, service))) {
     service.hasEnded = true;
-    return ended.map(judgeUnit).find((one) => one.kind === "ended")!;
+    const { reason } = ended.map(judgeUnit).find((one) => one.kind === "ended")!;
+    // Units of the same service that still run get their orderly stop.
+    const isAlone = views.every((view) => ended.includes(view) || view.mainProcess === 0);
+    return { reason, isFinal: isAlone };
   }
   if (changing !== undefined) {
     service.changingSinceMs ??= monotonicMs();
@@ -325,6 +344,7 @@ async function look(context: ResourceContext, service: Service): Promise<Health>
   if (service.changingSinceMs !== null)
     context.log(`${service.unit} was restarted, and not by the cluster. It runs again`);
   service.changingSinceMs = null;
+  service.hasEnded = false;
   service.mainProcess = mainProcessOf(views);
   const frozen = views.find(({ mainProcess }) => readProcess(mainProcess)?.state === "T");
   if (frozen === undefined) return true;

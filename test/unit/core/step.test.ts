@@ -284,7 +284,7 @@ test("deleting by force ends what runs and remembers it until it is gone", () =>
   const { id } = core.describeResource(driver.state, "web-program");
   const { generation } = core.describeGroup(driver.state, "web");
   assert.deepEqual(ordersOf(driver.command({ verb: "group.delete", group: "web", force: true })), [
-    "1 terminate web-program",
+    "1 offline web-program",
   ]);
   const order = driver.orders.splice(0)[0];
   driver.view({ inventories: false });

@@ -89,6 +89,7 @@ describe("a resource that takes its time to end", () => {
           guard,
           addresses: new OwnedAddresses(false, () => undefined),
           notes: { make: (_entry, call) => call(), over: () => undefined },
+          isOnHold: () => false,
           refusal: () => null,
           onDeadlock: () => undefined,
         };

@@ -108,7 +108,8 @@ describe("what a type says beside the state", () => {
       ["s4", "embeddedFailure", /setStatus: 'embeddedFailure' /],
       ["s5", "number", /setStatus: 'number'/],
     ] as const) {
-      await node.bringOnline(bench.online(resource(id)));
+      const properties = { ...resource(id).properties, HealthCheckThreshold: 1 };
+      await node.bringOnline(bench.online({ ...resource(id), properties }));
       put(id, word);
       assert.match((await node.reaches(id, "failed")).reason, problem);
     }

@@ -211,7 +211,7 @@ describe("resource types of users", () => {
     );
     assert.match((await node.reaches("u6", "failed")).reason, /IsAlive/);
     await until("close", () => journal("u6").includes("close"));
-    assert.deepEqual(journal("u6").slice(2), ["looksAlive", "isAlive", "terminate", "close"]);
+    assert.deepEqual(journal("u6").slice(2), ["looksAlive", "isAlive", "isAlive", "isAlive", "offline", "close"]);
   });
 
   test("a poll that does not answer in time is a failure, and no other poll is made beside it", async () => {

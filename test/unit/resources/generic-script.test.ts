@@ -89,7 +89,7 @@ describe("Generic Script", () => {
       const failed = await node.reaches(id, "failed");
       assert.match(failed.reason, /the pump is dry/);
       await untilGone(childIn(id));
-      const inOrder = kind === "module" ? /child \d+\nOpen .*\nTerminate\nClose\n$/ : /child \d+\nTerminate\n$/;
+      const inOrder = kind === "module" ? /child \d+\nOffline \d+\nClose\n$/ : /child \d+\nOffline\n$/;
       await until(`${id} to tidy up`, () => inOrder.test(notes(id)));
     });
   }

@@ -211,7 +211,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     assert.match(await failure(record({ Address: ADDRESS, EnableDhcp: 1 })), /EnableDhcp/);
   });
 
-  test("the loss of the link, and of the address, are noticed without a poll", async () => {
+  test("the loss of the link is a failure, and a removed address is added again; both without a poll", async () => {
     const patient = {
       ...record({ Address: ADDRESS }),
       properties: { LooksAlivePollInterval: 60_000, IsAlivePollInterval: 60_000 },
@@ -226,8 +226,15 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     await until("the link", () => lab.on(1, ["cat", "/sys/class/net/eth0/operstate"]).trim() === "up");
     const again = { ...patient, id: "again" };
     await online(again);
-    lab.on(1, ["ip", "addr", "del", `${ADDRESS}/24`, "dev", "eth0"]);
-    assert.match((await node.ask<{ reason: string }>("reaches", "again", "failed")).reason, /eth0/);
+    const remove = (): string => lab.on(1, ["ip", "addr", "del", `${ADDRESS}/24`, "dev", "eth0"]);
+    for (let repairs = 0; repairs < 3; repairs++) {
+      remove();
+      await until("the repair", () => onAdapter().includes(ADDRESS));
+      assert.ok(lab.pings(2, ADDRESS));
+    }
+    assert.match(await node.ask<string>("output", "again"), /warning: .* was added again/);
+    remove();
+    assert.match((await node.ask<{ reason: string }>("reaches", "again", "failed")).reason, /eth0.* 3 times/);
   });
 
   test("when the monitor is killed nothing is owned at once, and the next one removes what was left", async () => {

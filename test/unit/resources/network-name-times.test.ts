@@ -51,6 +51,7 @@ describe("a Network Name as time passes", { skip: CANNOT }, () => {
       generation: 1,
       signal: new AbortController().signal,
       log: (text) => void lines.push(text),
+      warn: (text) => void lines.push(text),
       setStatus: ({ networkFailure }) => void troubles.push(networkFailure === true),
     };
     return {

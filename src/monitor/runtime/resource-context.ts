@@ -1,0 +1,105 @@
+import type { Generation } from "../../model/identifiers.ts";
+import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
+import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
+import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
+import type { MonitorOptions } from "../options.ts";
+import { noteRemainder } from "../processes/remainders.ts";
+import type {
+  Failure,
+  PrivateValues,
+  ResourceContext,
+  RoleProcess,
+  SpawnOptions,
+  TypeStatus,
+} from "../resource-type.ts";
+import type { RoleOutput } from "./role-output.ts";
+
+interface ContextOptions {
+  readonly monitor: MonitorOptions;
+  readonly groupName: string;
+  readonly generation: Generation;
+  readonly isHandover: boolean;
+  readonly isOnHold: () => boolean;
+  readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
+}
+
+/** What one life of a resource does for its type. What can change while it runs is asked for each time. */
+interface ContextHost {
+  readonly resource: () => ResourceRecord;
+  readonly values: () => PrivateValues;
+  readonly providers: () => readonly ProviderRecord[];
+  readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
+  readonly mayStart: () => void;
+  readonly isRestart: () => boolean;
+  readonly reportCopy: (copy: ProcessCopy) => void;
+  readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
+  readonly progress: (how?: string) => void;
+  readonly stillWaiting: (reason: string) => void;
+  readonly fail: (failure: Failure, exceeded?: ExceededLimit) => void;
+  readonly warn: (text: string) => void;
+  readonly own: (address: string) => Promise<void>;
+  readonly disown: (address: string) => Promise<void>;
+}
+
+/** What a resource type sees of Muster. */
+export function resourceContext(
+  { monitor, groupName, generation, isHandover, isOnHold, onStatus }: ContextOptions,
+  output: RoleOutput,
+  signal: AbortSignal,
+  life: ContextHost,
+): ResourceContext {
+  return {
+    get resource() {
+      return life.resource();
+    },
+    get values() {
+      return life.values();
+    },
+    get providers() {
+      return life.providers();
+    },
+    groupName,
+    clusterName: monitor.clusterName,
+    clusterId: monitor.clusterId,
+    nodeName: monitor.nodeName,
+    generation,
+    isHandover,
+    get isRestart() {
+      return life.isRestart();
+    },
+    get isOnHold() {
+      return isOnHold();
+    },
+    workingDirectory: monitor.workingDirectory,
+    signal,
+    log: (text) => output.log(text),
+    warn: life.warn,
+    spawn: (command, words, options) => life.spawn(command, words, options ?? {}),
+    mayStart: life.mayStart,
+    lastOutputLine: life.lastOutputLine,
+    progress: life.progress,
+    stillWaiting: life.stillWaiting,
+    signalFailure: (failure, exceeded) =>
+      life.fail(typeof failure === "string" ? { reason: failure } : failure, exceeded),
+    reportCopy: ({ processId, startTicks }) => life.reportCopy({ processId, startTicks }),
+    setStatus: (status) => onStatus(checkStatus(status), null),
+    ownAddress: life.own,
+    disownAddress: life.disown,
+    noteRemainder: (remedy) => {
+      const { directory, clusterId, nodeId: node } = monitor;
+      noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy);
+    },
+    signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
+  };
+}
+
+const STATUS_NAMES: readonly string[] = ["locked", "networkFailure", "osHeartbeat", "applicationReady", "busy"];
+
+/** What a module written elsewhere hands over. @throws Error naming what is wrong */
+function checkStatus(status: TypeStatus): ReportedStatus {
+  for (const [name, value] of Object.entries(status)) {
+    if (!STATUS_NAMES.includes(name)) throw new Error(`setStatus: '${name}' is not one of ${STATUS_NAMES.join(", ")}`);
+    if (typeof value !== "boolean") throw new Error(`setStatus: '${name}' must be true or false`);
+  }
+  return status;
+}
