@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { objects } from "../src/automation/declaration.ts";
 import type { Collection, Method, ObjectDeclaration, Value } from "../src/automation/declaration.ts";
 import { queries } from "../src/client/queries.ts";
-import { STEADY_MS } from "../src/client/steady.ts";
+import { CHECKED_STEADY_MS, STEADY_MS } from "../src/client/steady.ts";
 import { PUBLIC_SOCKET } from "../src/host/credentials.ts";
 import { DIRECTORY_DEFAULT } from "../src/host/settings.ts";
 import { pathFields } from "../src/model/commands/declaration.ts";
@@ -153,6 +153,7 @@ export function pythonTables(): string {
     `DIRECTORY = ${python(DIRECTORY_DEFAULT)}`,
     "# A program that cannot work ends within this time.",
     `STEADY_MS = ${STEADY_MS}`,
+    `CHECKED_STEADY_MS = ${CHECKED_STEADY_MS}`,
     "",
     "# Question: path.",
     ...table(

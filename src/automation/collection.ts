@@ -52,6 +52,7 @@ export class Items<One extends object> {
   async CreateItem(...values: readonly unknown[]): Promise<One> {
     const { creates } = this.#declaration;
     if (creates === undefined) throw cannot("CreateItem", "create nothing in it");
+    if (values.length > creates.fields.length) throw invalid("CreateItem", `it takes ${creates.fields.join(", ")}`);
     await this.#owner.change(
       creates.command,
       Object.fromEntries(creates.fields.map((field, at) => [field, values[at]])),

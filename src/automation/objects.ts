@@ -47,14 +47,15 @@ export function createCluster(client: ClusterClient): object {
     },
     Changes: (filter = {}) => client.changes(filter),
   };
-  return Object.assign(cluster, everything);
+  return Object.preventExtensions(Object.assign(cluster, everything));
 }
 
 function createObject({ client, cluster }: Place, kind: ObjectName, name: () => Promise<string>): object {
   const object = Object.create(prototypes.get(kind)!) as object;
   let known: Promise<string> | null = null;
   places.set(object, { client, cluster, declaration: objects[kind], name: () => (known ??= name()) });
-  return object;
+  // An assignment such as `role.Priority = 1` would change nothing in the cluster, so it throws.
+  return Object.preventExtensions(object);
 }
 
 function prototypeOf(kind: string, { values, bags, collections, methods, asks }: ObjectDeclaration): object {
@@ -164,9 +165,13 @@ async function send({ client, declaration, name }: Place, command: NameOfCommand
 async function call(place: Place, method: Method, given: readonly unknown[]): Promise<boolean | void> {
   const { command, fields, settles } = method;
   const values = Object.fromEntries(fields.map((field, position) => [field, given[position]]));
+  const most = fields.length + (settles === undefined ? 0 : 1);
+  if (given.length > most) throw invalid(command, `it takes at most ${most} arguments`);
+  const waitS = given[fields.length] ?? WAIT_DEFAULT_S;
+  if (typeof waitS !== "number" || Number.isNaN(waitS)) throw invalid("timeout", "a number of seconds is required");
   await send(place, command, values);
   if (settles === undefined) return;
-  const untilMs = monotonicMs() + Number(given[fields.length] ?? WAIT_DEFAULT_S) * 1_000;
+  const untilMs = monotonicMs() + waitS * 1_000;
   for (;;) {
     const now = await describe(place);
     if (hasSettled(now, settles) && (await isSteady(place, now))) {

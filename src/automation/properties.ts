@@ -16,6 +16,8 @@ export class Properties extends Map<string, PropertyValue> {
   private constructor(source: Source) {
     super();
     this.#source = source;
+    // `properties.Priority = 1` would never be saved.
+    Object.preventExtensions(this);
   }
 
   static async read(source: Source): Promise<Properties> {
@@ -33,11 +35,13 @@ export class Properties extends Map<string, PropertyValue> {
   async Refresh(): Promise<void> {
     this.#before = await this.#source.read();
     this.clear();
-    for (const [name, value] of Object.entries(this.#before)) this.set(name, value);
+    for (const [name, value] of Object.entries(this.#before)) this.set(name, structuredClone(value));
   }
 
   /** @throws MusterError naming the property that the cluster refuses; then none was changed */
   async SaveChanges(): Promise<void> {
+    const deleted = Object.keys(this.#before).find((name) => !this.has(name));
+    if (deleted !== undefined) throw invalid(deleted, "a property cannot be deleted: set it to its default");
     if (!this.Modified) return;
     if (this.#source.write === null) throw invalid("SaveChanges", "these properties cannot be changed");
     await this.#source.write(this.#changed());

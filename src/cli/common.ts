@@ -145,3 +145,12 @@ export async function until<Value>(
     await new Promise((resolve) => setTimeout(resolve, 40));
   }
 }
+
+/** What follows "--" is the program; null = nothing does. */
+export function wordsAfterDashes(command: Program): readonly string[] | null {
+  let root = command;
+  while (root.parent !== null) root = root.parent;
+  const words = (root as Program & { readonly rawArgs: readonly string[] }).rawArgs;
+  const at = words.indexOf("--");
+  return at < 0 || at === words.length - 1 ? null : words.slice(at + 1);
+}

@@ -24,6 +24,18 @@ export function answersAreLastKnown(): boolean {
   return isLastKnown;
 }
 
+let Client = ClusterClient;
+
+/** Runs a command whose connections are of another class. */
+export async function withClient(kind: typeof ClusterClient, work: () => Promise<void>): Promise<void> {
+  Client = kind;
+  try {
+    await work();
+  } finally {
+    Client = ClusterClient;
+  }
+}
+
 interface Probed {
   readonly client: ClusterClient;
   readonly view: ClusterAnswer;
@@ -57,7 +69,7 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     }
     const some = answered.find((result) => result.status === "fulfilled");
     // Nobody can say how the cluster is: let the first say why.
-    if (some === undefined) return { client: new ClusterClient(first), view: null };
+    if (some === undefined) return { client: new Client(first), view: null };
     const { node, phase, reason } = some.value.view.answeredBy;
     isLastKnown = true;
     // A command that changes something is refused, and says all this itself.
@@ -94,7 +106,7 @@ export async function connectBeside(options: ConnectOptions, node: string): Prom
 
 function probe(endpoints: readonly Endpoint[], timeoutMs: number): readonly Promise<Probed>[] {
   return endpoints.map(async (endpoint) => {
-    const client = new ClusterClient(endpoint);
+    const client = new Client(endpoint);
     return { client, view: await client.get<ClusterAnswer>("/v1/cluster", { timeoutMs }) };
   });
 }
@@ -134,7 +146,7 @@ export async function askNodeItself(options: ConnectOptions, node: string): Prom
   );
   if (endpoint === undefined) return null;
   try {
-    const { answeredBy } = await new ClusterClient(endpoint).get<ClusterAnswer>("/v1/cluster", {
+    const { answeredBy } = await new Client(endpoint).get<ClusterAnswer>("/v1/cluster", {
       timeoutMs: OWN_WORDS_TIMEOUT_MS,
     });
     return answeredBy.phase === "active" ? null : answeredBy.reason;

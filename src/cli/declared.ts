@@ -4,9 +4,11 @@ import type { ClusterClient, Done } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
 import type { QueryName } from "../client/queries.ts";
 import { parseAgentName, wholeTypeName } from "../model/agents.ts";
+import { quoteCommandLine } from "../model/command-line.ts";
 import { NAME_LENGTH_MAX } from "../model/commands/field.ts";
 import type { Field, JsonSchema } from "../model/commands/field.ts";
 import type { Command } from "../model/commands/index.ts";
+import { findProperty, splitPair } from "../model/commands/property-words.ts";
 import {
   NO_TYPES,
   bagsOf,
@@ -19,10 +21,13 @@ import {
 } from "../model/commands/words.ts";
 import type { KnownTypes, NamedCommand } from "../model/commands/words.ts";
 import { MusterError } from "../model/errors.ts";
+import { groupProperties } from "../model/properties.ts";
+import { changeText, pendingLines } from "../model/restart-pending.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { changing, printPlan, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
+import { same } from "./outcome.ts";
 import { data, json, talk } from "./output.ts";
 import { placesBefore, settle } from "./settle.ts";
 
@@ -113,7 +118,26 @@ export async function runWords(one: NamedCommand, words: readonly string[], opti
   const client = await connect(options);
   const needsTypes = words.some(isPair) && one.named.name.startsWith("resource ");
   const types = needsTypes ? await knownTypes(client, options["type"]) : NO_TYPES;
+  if (one.named.name === "role set") await refuseResourceProperties(client, words);
   await runCommands(client, one, commandsFor(one, words, options, types), options);
+}
+
+/** `role create` takes the properties of its program, so people try them with `role set`. */
+async function refuseResourceProperties(client: ClusterClient, words: readonly string[]): Promise<void> {
+  const role = words.find((word) => !isPair(word));
+  const pair = words.find((word) => isPair(word) && findProperty(splitPair(word).name, groupProperties) === undefined);
+  if (role === undefined || pair === undefined) return;
+  const { name } = splitPair(pair);
+  const { resources } = await client.ask("role show", role);
+  const owners = (await Promise.all(resources.map((one) => client.ask("resource show", one))))
+    .filter((one) => Object.keys({ ...one.properties, ...one.privateProperties }).some((key) => same(key, name)))
+    .map((one) => one.name);
+  if (owners.length === 0) return;
+  throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+    field: name,
+    problem: `it is a property of ${owners.map((one) => `'${one}'`).join(" and ")}, not of the role`,
+    next: `Next: muster resource set ${quoteCommandLine([...owners, pair])}`,
+  });
 }
 
 /** One command for each name that the words hold. @throws MusterError for what is missing or too much */
@@ -155,14 +179,25 @@ export async function knownTypes(client: ClusterClient, wanted?: unknown): Promi
     isAgent ? client.ask("type show", wanted) : null,
   ]);
   const types = agent === null ? known : [agent, ...known];
-  const same = (a: string, b: string): boolean => a.toLowerCase() === wholeTypeName(b).toLowerCase();
   return {
-    privateProperties: (type) => types.find((one) => same(one.name, type))?.privateProperties,
+    privateProperties: (type) => types.find((one) => same(one.name, wholeTypeName(type)))?.privateProperties,
     typeOf: (resource) => resources.find((one) => same(one.name, resource) || one.id === resource)?.type,
   };
 }
 
-/** Sends all, then waits for all; one that is refused does not keep the others from being sent. */
+/** More steps than that are not rehearsed in one request. */
+export const REHEARSED_MAX = 64;
+
+/** @throws MusterError the refusal of any of the commands, before the first is sent */
+async function refuseTogether(client: ClusterClient, commands: readonly Command[], limitMs: number): Promise<void> {
+  // Each alone meets the checks of the service; together they can conflict, as two new objects with one name do.
+  for (const command of commands) await client.command(command, { dryRun: true, timeoutMs: limitMs });
+  const mayConflict = commands.every((command) => /\.(create|set)$/.test(command.verb));
+  if (mayConflict)
+    await client.whatIf(commands.slice(0, REHEARSED_MAX).map((command) => ({ what: "command", command })));
+}
+
+/** Sends all, then waits for all. If one would be refused, none is sent. */
 export async function runCommands(
   client: ClusterClient,
   one: NamedCommand,
@@ -179,9 +214,7 @@ export async function runCommands(
         : await client.whatIf(commands.map((command) => ({ what: "command", command })));
     return printPlan(options, plan);
   }
-  // Of several that are made, none is left when another one cannot be.
-  if (subjectOf(one.declaration) === "name" && commands.length > 1)
-    for (const command of commands) await client.command(command, { dryRun: true, timeoutMs: limitMs });
+  if (commands.length > 1) await refuseTogether(client, commands, limitMs);
   const failures: MusterError[] = [];
   const attempt = async <Value>(work: () => Promise<Value>): Promise<Value | null> => {
     try {
@@ -248,11 +281,25 @@ async function finish(
     if (options.output === "name") data(name);
     else if (ended !== "") data(`${ended}.`);
     const said = settles !== undefined && !waits ? "The cluster has the command." : fill(named.said, values);
-    if (done.note !== null || ended === "") talk(done.note ?? said);
+    if (done.changes !== undefined) await reportChanges(client, command, done, said);
+    else if (done.note !== null || ended === "") talk(done.note ?? said);
   }
   // Who does not wait is answered with what the cluster did; the object is still on its way.
   if (isGone(declaration.api) || options.wait === false) return done;
   return (await viewOf(client, noun, String(values["name"] ?? name))) ?? done;
+}
+
+/** Old and new values of a `set`, and which of them wait for a restart. */
+export async function reportChanges(client: ClusterClient, command: Command, done: Done, said: string): Promise<void> {
+  const { changes = [], note } = done;
+  talk(changes.length === 0 ? "Nothing was changed: it has these values already." : said);
+  for (const change of changes) talk(`  ${changeText(change)}`);
+  if (command.verb === "resource.set")
+    for (const line of pendingLines(
+      (await client.ask("resource show", command.name ?? command.resource)).restartPending,
+    ))
+      talk(line);
+  if (note !== null) talk(note);
 }
 
 function isGone(api: string | null): boolean {

@@ -1,9 +1,12 @@
+import type { Command as Program } from "commander";
+import { ClusterClient } from "../client/cluster-client.ts";
 import type { Command } from "../model/commands/index.ts";
-import { NO_TYPES, namedCommands, readCommands } from "../model/commands/words.ts";
-import type { KnownTypes } from "../model/commands/words.ts";
-import { MusterError } from "../model/errors.ts";
+import { namedCommands } from "../model/commands/words.ts";
+import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
+import { withClient } from "./connect.ts";
 import { todaysWords } from "./former-words.ts";
+import { run } from "./run.ts";
 
 /** What may be assumed, in the words of the command line; several follow each other with "then". */
 export const HYPOTHESES: readonly (readonly [string, string])[] = [
@@ -14,17 +17,42 @@ export const HYPOTHESES: readonly (readonly [string, string])[] = [
   ["any command, for example: role move web --to n2", "an administrator runs it"],
 ];
 
-/** @throws MusterError naming the part that is not understood */
-export function parseHypotheses(words: readonly string[], types: KnownTypes = NO_TYPES): Hypothesis[] {
+/** What a command is run with. */
+export interface Rehearsing {
+  /** Creates the muster command: its own parser reads each step. */
+  readonly create: () => Program;
+  /** Those of `what-if` itself, such as which cluster to ask. */
+  readonly options: object;
+}
+
+/**
+ * @returns null if the only step is a command that concerns a machine or load balancing, and has shown its own dry run
+ * @throws MusterError naming the part that is not understood
+ */
+export async function parseHypotheses(words: readonly string[], rehearsing: Rehearsing): Promise<Hypothesis[] | null> {
+  const steps = splitSteps(words);
+  const all: Hypothesis[] = [];
+  for (const step of steps) {
+    const found = assumedEvents(step) ?? (await commandsOf(inTodaysOrder(step), rehearsing));
+    if (found === null && steps.length === 1) return null;
+    if (found === null) throw invalid("what-if", `'${step.join(" ")}' cannot be combined with other steps`);
+    all.push(...found);
+  }
+  return all;
+}
+
+/** The words of each step. */
+export function splitSteps(words: readonly string[]): string[][] {
   const steps: string[][] = [[]];
   for (const word of words) {
     if (word.toLowerCase() === "then") steps.push([]);
     else steps.at(-1)?.push(word);
   }
-  return steps.flatMap((step) => parseStep(step, types));
+  return steps;
 }
 
-function parseStep(words: readonly string[], types: KnownTypes): Hypothesis[] {
+/** @returns null if the words are not about something that happens to the cluster */
+export function assumedEvents(words: readonly string[]): Hypothesis[] | null {
   const [noun = "", name = "", what = ""] = words;
   if (words.length === 2 && noun === "witness" && (name === "lost" || name === "back"))
     return [{ what: "witness", state: name }];
@@ -37,19 +65,59 @@ function parseStep(words: readonly string[], types: KnownTypes): Hypothesis[] {
       return [nodes.length === 1 ? { what: "nodeDown", node: name } : { what: "nodesDown", nodes }];
     if (noun.startsWith("node") && what === "up") return nodes.map((node) => ({ what: "nodeUp", node }));
   }
-  const command = asCommand(words);
-  if (command === null)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-      field: "what-if",
-      problem: `'${words.join(" ")}' is not understood; write ${HYPOTHESES.map(([form]) => form).join("; ")}`,
-    });
-  return readCommands(command, types).map((one: Command) => ({ what: "command", command: one }));
+  return null;
 }
 
-/** Words of a command, also in the order of former releases: "group web online", "set group web Priority=1". */
-function asCommand(words: readonly string[]): string[] | null {
+/** Earlier releases also took "group web online" and "set group web Priority=1". */
+export function inTodaysOrder(words: readonly string[]): readonly string[] {
   const [first = "", second = "", third = "", ...rest] = words;
   const former = first === "set" ? [second, first, third, ...rest] : [first, third, second, ...rest];
   const orders = [words, ...(first === "set" || third === "move" || rest.length === 0 ? [former] : [])];
-  return orders.map(todaysWords).find(([noun = "", verb = ""]) => namedCommands.has(`${noun} ${verb}`)) ?? null;
+  return orders.map(todaysWords).find(([noun = "", verb = ""]) => namedCommands.has(`${noun} ${verb}`)) ?? words;
+}
+
+/** Ends a command at the point where it would ask for its plan. */
+class Collected extends Error {
+  readonly steps: readonly Hypothesis[];
+
+  constructor(steps: readonly Hypothesis[]) {
+    super("the steps of a what-if");
+    this.steps = steps;
+  }
+}
+
+class CollectingClient extends ClusterClient {
+  override command(command: Command): Promise<never> {
+    return this.whatIf([{ what: "command", command }]);
+  }
+
+  override whatIf(steps: readonly Hypothesis[]): Promise<never> {
+    return Promise.reject(new Collected(steps));
+  }
+}
+
+/** Runs the command as a dry run. @returns what it would send; null if it has ended without sending anything */
+async function commandsOf(
+  words: readonly string[],
+  { create, options }: Rehearsing,
+): Promise<readonly Hypothesis[] | null> {
+  const notUnderstood = invalid(
+    "what-if",
+    `'${words.join(" ")}' is not understood; write ${HYPOTHESES.map(([form]) => form).join("; ")}`,
+  );
+  if (words.length === 0) throw notUnderstood;
+  // Not as a word: after an option that lacks its value, --dry-run would be taken for that value.
+  const asDryRun = (): Program =>
+    create().hook("preAction", (_program, command) => {
+      if (!command.options.some(({ long }) => long === "--dry-run")) throw notUnderstood;
+      for (const [name, value] of Object.entries({ ...options, dryRun: true })) command.setOptionValue(name, value);
+    });
+  try {
+    await withClient(CollectingClient, () => run(words, asDryRun));
+    return null;
+  } catch (error) {
+    const { cause, details } = MusterError.from(error);
+    if (cause instanceof Collected) return cause.steps;
+    throw String(details["problem"]).startsWith("there is no such command") ? notUnderstood : error;
+  }
 }

@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import { version } from "../model/version.ts";
 import { alertCommands } from "./commands/alerts.ts";
 import { auditCommands } from "./commands/audit.ts";
 import { clusterCreateCommand } from "./commands/cluster-create.ts";
@@ -25,6 +26,8 @@ import { topCommand } from "./commands/top.ts";
 import { tryCommands } from "./commands/try.ts";
 import { userCommands } from "./commands/users.ts";
 import { witnessCommands } from "./commands/witness.ts";
+import { print, printing } from "./common.ts";
+import type { CommonOptions } from "./common.ts";
 import { exitCodesText } from "./exit-codes.ts";
 import { createFrame, inheritSettings } from "./frame.ts";
 import { data } from "./output.ts";
@@ -50,7 +53,7 @@ export function createProgram(): Program {
   statusCommand(program);
   topCommand(program);
   consoleCommand(program);
-  explainingCommands(program);
+  explainingCommands(program, createProgram);
   eventCommands(program);
   auditCommands(program);
   historyCommands(program);
@@ -73,6 +76,9 @@ export function createProgram(): Program {
   labCommands(program);
   leaseCommands(program);
   completionCommands(program);
+  printing(program.command("version").description("the version of this command")).action((options: CommonOptions) =>
+    print(options, { version }, () => version),
+  );
   program
     .command("exit-codes")
     .description("what the exit codes mean")

@@ -93,7 +93,7 @@ function kindOf(options: PartOptions, hasProgram: boolean): Kind | "program" | n
   if (others.length > 0)
     throw invalid(
       "--type",
-      `${first} or ${others.join(" or ")}: add what else the role runs with: muster resource create`,
+      `${first} or ${others.join(" or ")}: add what else the role runs with: muster resource create --help`,
     );
   if (first === "program" && !hasProgram) throw invalid("--type", "a program follows after --");
   return first;
@@ -122,6 +122,11 @@ export async function withPairs(
     options,
     await knownTypes(client, part.type),
   ) as unknown as FieldsOf<"resource create">[];
+  // The directory of a program is a default, not an option.
+  const twice = Object.keys(read!.privateProperties ?? {}).find(
+    (name) => name !== "CurrentDirectory" && name in part.privateProperties,
+  );
+  if (twice !== undefined) throw invalid(twice, "it is given twice: as a property, and by an option or after --");
   return {
     ...part,
     properties: { ...part.properties, ...read!.properties },

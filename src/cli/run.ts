@@ -24,9 +24,22 @@ export async function run(typed: readonly string[], create: () => Program): Prom
       process.exitCode = USAGE_EXIT_CODE;
       return;
     }
+    if (error instanceof CommanderError && error.code === "commander.unknownCommand") refuseBareVerb(program, words);
     const known = error instanceof CommanderError ? usageError(error) : MusterError.from(error);
     throw withHelp(known, typedCommand(program, words));
   }
+}
+
+/** `muster drain n1`: the verb exists, and its noun is missing. */
+function refuseBareVerb(program: Program, [verb = ""]: readonly string[]): void {
+  const has = (parent: Program): boolean => parent.commands.some((one) => one.name() === verb);
+  const meant = has(program) ? [] : program.commands.filter(has).map((noun) => `'${noun.name()} ${verb}'`);
+  if (meant.length > 0)
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: verb,
+      problem: `there is no such command; did you mean ${meant.slice(0, 3).join(" or ")}?`,
+      next: `How to write it: muster ${meant[0]!.slice(1, -1)} --help`,
+    });
 }
 
 /** The command that was typed, as far as its words are commands: "muster role move". */

@@ -29,6 +29,7 @@ export interface Sent {
 const ASK_EVERY_MS = 40;
 /** Who waits for long wants to know how far it is. */
 const TELL_EVERY_MS = 10_000;
+const FAILURES_EVERY_MS = 1_000;
 /** A hold begins on each node by itself, a moment later. */
 const HOLD_BEGINS_MS = 1_000;
 
@@ -71,10 +72,12 @@ async function untilSettled(
   const begunMs = monotonicMs();
   let tellMs = begunMs + TELL_EVERY_MS;
   let isLate = false;
+  const failures = new Failures(client, sent, tell);
   for (;;) {
     const isToldNow = monotonicMs() >= tellMs;
     const { kind, text } = await look(client, sent, isLate || isToldNow);
     const { noun, name } = sent;
+    await failures.report(kind !== "pending");
     if (kind === "done") {
       if (sent.settled === "onHold") await sleepMs(HOLD_BEGINS_MS);
       return text;
@@ -97,6 +100,46 @@ async function untilSettled(
     isLate = monotonicMs() >= untilMs;
     if (!isLate) await sleepMs(ASK_EVERY_MS);
   }
+}
+
+/** Reports each failure since the command, once: the final state alone may hide that the first attempts failed. */
+class Failures {
+  readonly #client: ClusterClient;
+  readonly #sent: Sent;
+  readonly #tell: (text: string) => void;
+  readonly #reported = new Set<string>();
+  #askMs = monotonicMs() + FAILURES_EVERY_MS;
+
+  constructor(client: ClusterClient, sent: Sent, tell: (text: string) => void) {
+    this.#client = client;
+    this.#sent = sent;
+    this.#tell = tell;
+  }
+
+  /** @param isLast the command has ended, so it asks even if it has just asked */
+  async report(isLast: boolean): Promise<void> {
+    if (!isLast && monotonicMs() < this.#askMs) return;
+    // The outcome of the command must not depend on the event log.
+    const events = await eventsSince(this.#client, this.#sent, "warning").catch(() => []);
+    this.#askMs = monotonicMs() + FAILURES_EVERY_MS;
+    for (const { id, code, text } of events) {
+      if (code !== EventCatalogue.ResourceFailed.code || this.#reported.has(id)) continue;
+      this.#reported.add(id);
+      this.#tell(text);
+    }
+  }
+}
+
+/** Those of the role that the command is about; of all roles if it is about a node or the cluster. */
+async function eventsSince(
+  client: ClusterClient,
+  { noun, name, at }: Sent,
+  level: string,
+): Promise<readonly ClusterEvent[]> {
+  if (at === null) return [];
+  const role = noun === "resource" ? (await client.ask("resource show", name)).group : noun === "role" ? name : null;
+  const group = role === null ? undefined : (await client.ask("role show", role)).name;
+  return client.get("/v1/events", { query: { after: `${at.epoch}.${at.index}.0`, group, level } });
 }
 
 function nextOf({ noun, name }: Sent): string {
@@ -145,17 +188,15 @@ async function lookAtNode(client: ClusterClient, settled: Settled, name: string,
 }
 
 /** Why it came otherwise: the last failure since the command, which ends with the last line of the program. */
-async function cause(client: ClusterClient, { settled, noun, name, at }: Sent): Promise<string> {
+async function cause(client: ClusterClient, sent: Sent): Promise<string> {
+  const { settled, noun, at } = sent;
   if (at === null || (noun !== "role" && noun !== "resource")) return "";
-  const role = noun === "role" ? name : (await client.ask("resource show", name)).group;
-  const { name: group } = await client.ask("role show", role);
-  const query = { after: `${at.epoch}.${at.index}.0`, group, level: "warning" };
-  const events = await client.get<readonly ClusterEvent[]>("/v1/events", { query });
+  const events = await eventsSince(client, sent, "warning");
   const { ResourceFailed, GroupMoveGivenUp, GroupMoving } = EventCatalogue;
   const last =
     events.findLast(({ code }) => code === ResourceFailed.code || code === GroupMoveGivenUp.code) ??
     (settled === "moved"
-      ? (await client.get<readonly ClusterEvent[]>("/v1/events", { query: { ...query, level: "information" } }))
+      ? (await eventsSince(client, sent, "information"))
           // Another command took its place, or called it off.
           .findLast(({ code, id }) => code === GroupMoving.code && !id.startsWith(`${at.epoch}.${at.index}.`))
       : undefined);

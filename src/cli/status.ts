@@ -4,6 +4,7 @@ import type { ClusterAnswer, NodeAnswer } from "../client/queries.ts";
 import { quoteWord } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthView } from "../model/health.ts";
+import { pendingLines } from "../model/restart-pending.ts";
 import type { GroupView, HoldView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { CommonOptions } from "./common.ts";
@@ -116,12 +117,18 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
           duration(group.reason.forMs),
           group.state === "Online" && group.reason.rule === "online" && group.reason.command === null
             ? ""
-            : group.reason.text,
+            : health.broken.some(({ text }) => text.includes(group.reason.text))
+              ? "See below."
+              : group.reason.text,
         ]),
       ),
     );
   const outdated = nodes.flatMap(outdatedLines);
   if (outdated.length > 0) parts.push(["Updated, but not restarted:", ...outdated].join("\n"));
+  const pending = groups.flatMap((group) =>
+    pendingLines(group.restartPending).map((line) => `  ${group.name}: ${line}`),
+  );
+  if (pending.length > 0) parts.push(["Changed, but not restarted:", ...pending].join("\n"));
   return [...parts, ...healthParts(health)].join("\n\n");
 }
 

@@ -1,7 +1,6 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { invalid } from "../model/errors.ts";
 import type { UnitFix } from "../model/findings.ts";
-import type { PropertyValue } from "../model/property-definition.ts";
 import { print } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { list, table, talk } from "./output.ts";
@@ -26,10 +25,14 @@ export async function fixUnits(
 }
 
 /** A package that was just installed has its service started on every node. @throws MusterError when that stays so */
-export async function leaveToCluster(client: ClusterClient, unit: PropertyValue | undefined): Promise<void> {
-  if (unit === undefined) throw invalid("--fix", "it goes with --unit");
-  const nodes = await fixUnits(client, false, [String(unit)]);
+export async function leaveToCluster(client: ClusterClient, unit: string): Promise<void> {
+  refuseProblems(await fixUnits(client, true, [unit]));
+  const nodes = await fixUnits(client, false, [unit]);
   for (const { node, commands } of nodes) for (const command of commands) talk(`${node}: ${command}`);
+  refuseProblems(nodes);
+}
+
+function refuseProblems(nodes: readonly UnitFix[]): void {
   const [problem] = nodes.flatMap(({ node, problems }) => problems.map((text) => `on ${node}, ${text}`));
   if (problem !== undefined) throw invalid("--fix", problem);
 }

@@ -3,8 +3,13 @@ import type { ResourceView } from "../model/views.ts";
 /** A program that nothing asks is online as soon as it runs: one that cannot work ends within this time. */
 export const STEADY_MS = 2_000;
 
-/** Whether a program without a health check has only just been started. */
-export function mayBeShortLived({ state, processId, reason, privateProperties }: ResourceView): boolean {
+/** One that has passed a health check may have answered once and exited, as a daemon does that forks. */
+export const CHECKED_STEADY_MS = 500;
+
+/** Whether a program has only just been started. After a recent failure, a passed check does not shorten the wait. */
+export function mayBeShortLived({ state, processId, reason, failures, privateProperties }: ResourceView): boolean {
   const { HealthCheckUrl: url, HealthCheckCommand: command } = privateProperties;
-  return state === "Online" && processId !== null && reason.forMs < STEADY_MS && url === "" && command === "";
+  if (state !== "Online" || processId === null || url === undefined) return false;
+  const isChecked = (url !== "" || command !== "") && failures.count === 0;
+  return reason.forMs < (isChecked ? CHECKED_STEADY_MS : STEADY_MS);
 }

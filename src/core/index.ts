@@ -110,3 +110,7 @@ export function nextDeadline(state: ClusterState): number | null {
 }
 export { shownLine, withStoredValues } from "./answers/command-values.ts";
 export { withoutUnits, withUnits } from "./answers/document-units.ts";
+export { pendingOfRole } from "./answers/restart-pending.ts";
+export { watchSettings } from "./answers/setting-changes.ts";
+export { runningAddressOf } from "./state/started-values.ts";
+export { withAdvice } from "./answers/advice.ts";

@@ -2,7 +2,7 @@ import { hostname, networkInterfaces } from "node:os";
 import { MusterError, invalid } from "../model/errors.ts";
 import { PROFILES } from "../model/heartbeat.ts";
 import type { Profile } from "../model/heartbeat.ts";
-import { isInside, parseSubnet } from "../model/subnets.ts";
+import { isInside, parseSubnet, refuseReservedAddress } from "../model/subnets.ts";
 import { machineAdapters } from "../network/adapters.ts";
 import type { Adapter } from "../network/adapters.ts";
 import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
@@ -108,6 +108,8 @@ export function checkClusterAddress(address: string, adapters: readonly Adapter[
       address,
       holder: `this machine itself, on its adapter ${holder.adapter}`,
     });
+  for (const { subnet } of own)
+    if (subnet !== null && isInside(address, subnet.prefix)) refuseReservedAddress(address, subnet.length, "--address");
   if (!own.some(({ subnet }) => subnet !== null && isInside(address, subnet.prefix)))
     throw new MusterError("MUSTER_ADDRESS_NO_ADAPTER", {
       address,

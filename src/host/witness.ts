@@ -62,7 +62,7 @@ async function identityIn(directory: string): Promise<KeyPair> {
       paths.certificate,
       paths.key,
       `Restore it from a file system backup. Or delete ${paths.certificate}, start the daemon, ` +
-        "and give its new fingerprint to each cluster: muster witness set",
+        "and give its new fingerprint to each cluster: muster witness set --help",
     );
   const identity = await createIdentity(hostname());
   writeWhole(paths.key, identity.key);

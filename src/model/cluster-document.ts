@@ -2,6 +2,7 @@ import type { Subscription } from "./alerts.ts";
 import type { Command } from "./commands/index.ts";
 import type { EventLevel } from "./events.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import type { PendingChange } from "./restart-pending.ts";
 import type { Access, AffinityRuleType, FaultDomainType, WitnessKind } from "./states.ts";
 
 /**
@@ -27,6 +28,9 @@ export interface ClusterDocument {
 
 /** From this version on, durations need a unit. */
 export const DOCUMENT_VERSION = 2;
+
+/** Properties that are stored but describe the present state, so they are not part of the configuration. */
+export const OF_THE_MOMENT: readonly string[] = ["DefaultOwner", "OnHold", "PersistentState"];
 
 export type ByName<Value> = Readonly<Record<string, Value>>;
 
@@ -100,6 +104,8 @@ export interface DocumentChanges {
   readonly commands: readonly { readonly command: Command; readonly words: string }[];
   /** What is there and not in the document, such as "role web". It stays, unless it is to be deleted. */
   readonly others: readonly string[];
+  /** Of the roles that the document names: what is configured already, and not in force yet. */
+  readonly restartPending?: readonly PendingChange[];
   /** About values that may not mean what their author thinks. */
   readonly warnings?: readonly string[];
 }

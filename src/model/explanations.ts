@@ -3,6 +3,7 @@ import type { ErrorBody } from "./errors.ts";
 import type { ClusterEvent } from "./events.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { ObstacleCode } from "./reasons.ts";
+import type { SettingChange } from "./restart-pending.ts";
 import { GroupState, NodeState, ResourceState } from "./states.ts";
 import type { KnownView, QuorumNodeView, QuorumWitnessView } from "./views.ts";
 
@@ -141,6 +142,8 @@ export interface Done {
   readonly at: { readonly epoch: number; readonly index: number } | null;
   /** Of a dry run: what would happen. */
   readonly plan: Plan | null;
+  /** Of a `set`: what differs now. */
+  readonly changes?: readonly SettingChange[];
 }
 
 export type DryRun = { readonly plan: Plan; readonly error: null } | { readonly plan: null; readonly error: ErrorBody };

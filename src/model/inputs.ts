@@ -4,6 +4,7 @@ import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { ReadinessReport } from "./readiness.ts";
+import type { PropertyBag } from "./property-definition.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
 import type { Divergence } from "./version.ts";
 import type { TakeoverWait, Weights } from "./votes.ts";
@@ -237,6 +238,8 @@ export interface InventoryItem {
   /** Absent = its type has said nothing beside the state. */
   readonly status?: ReportedStatus;
   readonly permitEnded?: true;
+  /** Values of its start that have been changed since, for a state that is rebuilt while it runs. */
+  readonly startedWith?: PropertyBag;
 }
 
 /** A deadline of the state has passed; the clock is in the stamp. */

@@ -1,6 +1,7 @@
 import { quoteCommandLine } from "./command-line.ts";
 import type { Command } from "./commands/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
 
 /** What a role runs beside its address: a resource to be. */
 export interface RolePart {
@@ -9,8 +10,8 @@ export interface RolePart {
   readonly type: string;
   readonly properties?: PropertyBag;
   readonly privateProperties: PropertyBag;
-  /** More of them, which depend on where it serves. */
-  readonly settings?: ((host: string) => PropertyBag) | undefined;
+  /** More of them, from what is known of a service. */
+  readonly settings?: PropertyBag | undefined;
 }
 
 /** A role made of an address and one thing that it runs, as most are. */
@@ -65,21 +66,15 @@ export function newRole(role: NewRole): readonly Command[] {
       type: part.type,
       properties: part.properties,
       dependency: own === null ? "" : `[${addressName}]`,
-      privateProperties: valuesOf(role, part, own),
+      privateProperties: valuesOf(role, part),
       ...force,
     });
   return commands;
 }
 
-/** With where it serves: for its health check, and in the environment of a program. */
-function valuesOf({ port }: NewRole, part: RolePart, address: string | null): PropertyBag {
-  const host = address?.includes(":") === true ? `[${address}]` : (address ?? "127.0.0.1");
-  const health: PropertyBag = port === null ? {} : { HealthCheckUrl: `tcp://${host}:${port}` };
-  if (part.word !== "program") return { ...health, ...part.settings?.(host), ...part.privateProperties };
-  const environment = [
-    ...(address === null ? [] : [`MUSTER_ADDRESS=${address}`]),
-    ...(port === null ? [] : [`PORT=${port}`]),
-  ];
-  const more = (part.privateProperties["Environment"] ?? []) as readonly string[];
-  return { ...health, ...part.privateProperties, Environment: [...environment, ...more] };
+/** With a health check where it serves. */
+function valuesOf({ port }: NewRole, part: RolePart): PropertyBag {
+  const health: PropertyBag =
+    port === null ? {} : { [PORT]: port, HealthCheckUrl: `tcp://${ADDRESS_REFERENCE}:${PORT_REFERENCE}` };
+  return { ...health, ...part.settings, ...part.privateProperties };
 }

@@ -23,6 +23,8 @@ export interface PropertyDefinition {
   readonly computed?: boolean;
   /** Kept and shown, but nothing acts on it in this release. */
   readonly stored?: boolean;
+  /** For private properties of users' types: it is read while the resource runs, so a change needs no restart. */
+  readonly live?: boolean;
   /** For private properties: must be given when a resource of the type is made. */
   readonly required?: boolean;
   /** The record keeps the value even when it equals the default, because "absent" means something else. */

@@ -4,6 +4,7 @@ import { ipAddressProperties, ipv6AddressProperties } from "./properties/address
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { healthCheckProperties } from "./properties/health-checks.ts";
 import { networkNameProperties } from "./properties/network-name.ts";
+import { portProperties } from "./properties/port.ts";
 import { programLimitProperties } from "./properties/program-limits.ts";
 import { programPlaceProperties } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
@@ -44,6 +45,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
         description: "Program and arguments; quotes and backslashes as in a shell, nothing is expanded.",
       },
       ...programPlaceProperties,
+      ...portProperties,
       ...healthCheckProperties,
       {
         name: "StopTimeout",
@@ -93,7 +95,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     name: "Generic Service",
     description: "A service of systemd that runs on the owner only; it fails when the service ends.",
     properties: { IsAlivePollInterval: 10_000 },
-    privateProperties: genericServiceProperties,
+    privateProperties: [...genericServiceProperties, ...portProperties],
     protection: "process",
   },
   {

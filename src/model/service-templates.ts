@@ -1,27 +1,28 @@
 import type { PropertyBag } from "./property-definition.ts";
+import { ADDRESS_REFERENCE } from "./references.ts";
 
 /** What is known of services that are often roles: for whoever makes a role from the name of a unit alone. */
 export interface ServiceTemplate {
   /** As `systemctl` has it, without `.service`; other distributions may call it by another of these names. */
   readonly units: readonly string[];
-  /** Private properties of the resource. @param host where it serves, as in a URL */
-  readonly settings: (host: string) => PropertyBag;
+  /** Private properties of the resource. */
+  readonly settings: PropertyBag;
   /** It has data that a role on another node needs, and Muster knows where they are. */
   readonly keepsData: boolean;
   /** What only an administrator can decide, as whole sentences. */
   readonly advice: readonly string[];
 }
 
-const web = (host: string): PropertyBag => ({ HealthCheckUrl: `http://${host}/` });
+const web: PropertyBag = { HealthCheckUrl: `http://${ADDRESS_REFERENCE}/` };
 
 export const serviceTemplates: readonly ServiceTemplate[] = [
   {
     units: ["redis-server", "redis"],
-    settings: (host) => ({
-      HealthCheckUrl: `tcp://${host}:6379`,
+    settings: {
+      HealthCheckUrl: `tcp://${ADDRESS_REFERENCE}:6379`,
       // The kernel accepts connections also for one that hangs.
-      HealthCheckCommand: `redis-cli -h ${host.replace(/[[\]]/g, "")} ping`,
-    }),
+      HealthCheckCommand: `redis-cli -h ${ADDRESS_REFERENCE} ping`,
+    },
     keepsData: true,
     advice: [
       "Redis refuses clients on other machines until it has a password. " +
@@ -32,13 +33,13 @@ export const serviceTemplates: readonly ServiceTemplate[] = [
   { units: ["apache2", "httpd"], settings: web, keepsData: false, advice: [] },
   {
     units: ["kea-dhcp4-server", "kea-dhcp4"],
-    settings: (host) => ({ HealthCheckUrl: `udp://${host}:67` }),
+    settings: { HealthCheckUrl: `udp://${ADDRESS_REFERENCE}:67` },
     keepsData: true,
     advice: ["Kea serves the subnets in /etc/kea/kea-dhcp4.conf. Keep this file the same on every node."],
   },
   {
     units: ["cups"],
-    settings: (host) => ({ HealthCheckUrl: `http://${host}:631/` }),
+    settings: { HealthCheckUrl: `http://${ADDRESS_REFERENCE}:631/` },
     keepsData: true,
     advice: ["Machines in the networks of the nodes can print. To change that, edit <Location /> in cupsd.conf."],
   },

@@ -1,5 +1,6 @@
 import ipaddr from "ipaddr.js";
 import { parseAddress } from "./addresses.ts";
+import { invalid } from "./errors.ts";
 
 /** Subnets and masks. What two nodes write differently becomes the same here. */
 
@@ -60,4 +61,23 @@ export function lengthOfMask(mask: string): number | null {
 /** 24 -> 255.255.255.0 */
 export function maskOf(length: number): string {
   return ipaddr.IPv4.subnetMaskFromPrefixLength(length).toString();
+}
+
+/**
+ * The first address of a subnet names the subnet, and the last one of IPv4 is for broadcasts. Point-to-point subnets
+ * (/31, /127) and single addresses have neither.
+ *
+ * @param field what to name in the error
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if the address is one of the two in its subnet of that length
+ */
+export function refuseReservedAddress(address: string, length: number, field: string): void {
+  const subnet = parseSubnet(`${address}/${length}`);
+  if (subnet === null || length >= (subnet.version === 4 ? 31 : 127)) return;
+  const isBroadcast =
+    subnet.version === 4 && ipaddr.IPv4.broadcastAddressFromCIDR(subnet.text).toString() === subnet.address;
+  if (isBroadcast || subnet.text === subnet.prefix)
+    throw invalid(
+      field,
+      `${address} is the ${isBroadcast ? "broadcast" : "network"} address of ${subnet.prefix}. Choose another one`,
+    );
 }

@@ -3,6 +3,7 @@ import type { HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./property-definition.ts";
 import type { ReasonRule } from "./reasons.ts";
+import type { PendingChange } from "./restart-pending.ts";
 import type {
   AffinityRuleType,
   FaultDomainType,
@@ -155,6 +156,8 @@ export interface GroupView {
   readonly instances: readonly InstanceView[];
   readonly generation: number;
   readonly reason: ReasonView;
+  /** Configured values that are not in force until a restart; absent = none. */
+  readonly restartPending?: readonly PendingChange[];
   /** Failovers by failure inside FailoverPeriod. */
   readonly failovers: { readonly count: number; readonly threshold: number; readonly periodHours: number };
   readonly properties: Readonly<Record<string, PropertyValue>>;
@@ -179,6 +182,8 @@ export interface ResourceView {
   readonly possibleOwners: readonly string[] | null;
   readonly processId: number | null;
   readonly reason: ReasonView;
+  /** Configured values that are not in force until a restart; absent = none. */
+  readonly restartPending?: readonly PendingChange[];
   /** Failures inside RestartPeriod. */
   readonly failures: { readonly count: number; readonly threshold: number; readonly periodMs: number };
   /** Cluster time of the next attempt, null = none is planned. */

@@ -2,6 +2,7 @@ import type { CallFigures } from "../model/calls.ts";
 import type { EffectId, Generation, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
+import type { PropertyBag } from "../model/property-definition.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
@@ -29,6 +30,8 @@ export type MonitorOrder =
       readonly type?: ResourceTypeRecord;
       /** What it depends on; absent = nothing. */
       readonly providers?: readonly ProviderRecord[];
+      /** What %ADDRESS% stands for in its values; absent = it depends on no address. */
+      readonly address?: string;
       readonly groupName: string;
       /** Absent = its role runs on one node. */
       readonly instance?: InstanceInfo;
@@ -60,7 +63,12 @@ export type MonitorOrder =
   /** What is on hold now: everything, or these resources. A failed check does not stop them. */
   | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
   /** New poll intervals and the like, for a resource that runs. */
-  | { readonly kind: "update"; readonly resource: ResourceRecord }
+  | {
+      readonly kind: "update";
+      readonly resource: ResourceRecord;
+      /** To be kept for the inventory. */
+      readonly startedWith?: PropertyBag;
+    }
   /** What a resource that runs depends on is not as it was. */
   | { readonly kind: "providers"; readonly resource: ResourceId; readonly providers: readonly ProviderRecord[] }
   /** End everything at once, then answer `ended`. */

@@ -2,6 +2,7 @@ import type { ExceededLimit, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import { requireProperties, validateProperties } from "../model/properties.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "../model/property-definition.ts";
+import { resolveReferences } from "../model/references.ts";
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
@@ -338,19 +339,22 @@ export function toResourceTypeRecord(type: ResourceType): ResourceTypeRecord {
 /**
  * The values in force of a resource's private properties, checked.
  *
+ * @param address what %ADDRESS% stands for
  * @throws MusterError naming the property, or the type's own Error
  */
 export function privateValuesOf(
   type: ResourceType,
   bag: PropertyBag,
   surroundings: Surroundings = { isGated: false },
+  address: string | null = null,
 ): PrivateValues {
   validateProperties(type.privateProperties, bag, `a resource of type ${type.name}`);
   requireProperties(type.privateProperties, bag, type.name);
   const values: Record<string, PropertyValue> = {};
   for (const definition of type.privateProperties) values[definition.name] = bag[definition.name] ?? definition.default;
-  type.validate?.(values, surroundings);
-  return values;
+  const resolved = resolveReferences(type.name, values, address);
+  type.validate?.(resolved, surroundings);
+  return resolved;
 }
 
 function checkTable(type: string, table: PropertyTable): void {

@@ -1,8 +1,9 @@
-import { agentTypeOf, heldResourcesOn, instanceInfo } from "../core/index.ts";
+import { agentTypeOf, heldResourcesOn, instanceInfo, runningAddressOf } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import type { NodeId, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../model/inputs.ts";
 import type { ResourceRecord } from "../model/objects.ts";
+import { PORT } from "../model/references.ts";
 import type { MonitorOrder } from "../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
 
@@ -62,7 +63,9 @@ export class MonitorOrders {
       return;
     }
     const type = agentTypeOf(this.#way.state(), resource.type);
+    const address = runningAddressOf(this.#way.state(), resource);
     const optional = {
+      ...(address === null ? {} : { address }),
       ...(type === undefined ? {} : { type }),
       ...(providers === undefined ? {} : { providers }),
       ...(handover === undefined ? {} : { handover }),
@@ -87,7 +90,7 @@ export class MonitorOrders {
     for (const { table, key, value } of result.changes) {
       if (table !== "resources" || value === null || !this.#way.inventory().some((item) => item.resource === key))
         continue;
-      this.#way.order({ kind: "update", resource: JSON.parse(value) as ResourceRecord });
+      this.#update(JSON.parse(value) as ResourceRecord);
       this.#reportProviders(key);
     }
   }
@@ -100,6 +103,15 @@ export class MonitorOrders {
     if (String(resources) === this.#held) return;
     this.#held = String(resources);
     this.#way.order({ kind: "hold", resources });
+  }
+
+  /** Health checks go on asking the port that the program was started with. */
+  #update(resource: ResourceRecord): void {
+    const startedWith = this.#way.state().tables.resourceRuntime.get(resource.id)?.startedWith;
+    if (startedWith === undefined) return this.#way.order({ kind: "update", resource });
+    const port = startedWith[PORT];
+    const privateProperties = { ...resource.privateProperties, ...(port === undefined ? {} : { [PORT]: port }) };
+    this.#way.order({ kind: "update", resource: { ...resource, privateProperties }, startedWith });
   }
 
   /**

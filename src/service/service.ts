@@ -410,7 +410,12 @@ export class ClusterService implements ServiceFacade {
   async whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan> {
     const complete = mayExamine ? await this.agents.withRegistrations(steps) : steps;
     const plan = await run(whatIfSliced(this.state(), complete, checkOfSteps(this.configuration)));
-    if (mayExamine) for (const step of steps) if (step.what === "command") await this.#refuseNowhere(step.command);
+    for (const step of steps) {
+      if (!mayExamine || step.what !== "command") continue;
+      if (/^(alert|node|cluster|quorum)\./.test(step.command.verb))
+        this.#check(openCommand(this.state(), this.secrets, step.command));
+      await this.#refuseNowhere(step.command);
+    }
     return plan;
   }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { readYaml, writeYaml } from "../../src/cli/cluster-yaml.ts";
-import { parseHypotheses } from "../../src/cli/hypotheses.ts";
+import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import { parseTime } from "../../src/cli/times.ts";
 import { parseDependency } from "../../src/core/state/dependency.ts";
 import { parseCommandLine, quoteCommandLine } from "../../src/model/command-line.ts";
@@ -48,7 +48,7 @@ const parsers: Readonly<Record<string, { readonly right: readonly string[]; read
   },
   "what if": {
     right: ["node n1,n2 down", "witness lost then role move web --to n3"],
-    read: (text) => parseHypotheses(text.split(" ")),
+    read: (text) => splitSteps(text.split(" ")).map(assumedEvents),
   },
 };
 

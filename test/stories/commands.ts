@@ -1,7 +1,9 @@
+import { assumedEvents, inTodaysOrder, splitSteps } from "../../src/cli/hypotheses.ts";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
-import { readCommands } from "../../src/model/commands/words.ts";
+import { NO_TYPES, readCommands } from "../../src/model/commands/words.ts";
 import type { KnownTypes } from "../../src/model/commands/words.ts";
+import type { Hypothesis } from "../../src/model/explanations.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
@@ -31,6 +33,15 @@ export function parseCommand(words: readonly string[], state: ClusterState): Com
       return command!.verb === "resource.create" ? withDefaults(command as CommandOf<"resource.create">) : command!;
     }
   }
+}
+
+/** The steps of a what-if. The command line needs a cluster to read commands, so they are read as in stories. */
+export function parseHypotheses(words: readonly string[]): Hypothesis[] {
+  return splitSteps(words).flatMap(
+    (step) =>
+      assumedEvents(step) ??
+      readCommands(inTodaysOrder(step), NO_TYPES).map((command): Hypothesis => ({ what: "command", command })),
+  );
 }
 
 function pairsOf(words: readonly string[]): (readonly [string, string])[] {

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { parseHypotheses } from "../../src/cli/hypotheses.ts";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
 import { MusterError } from "../../src/model/errors.ts";
@@ -18,7 +17,7 @@ import type {
 } from "../../src/model/inputs.ts";
 import type { PropertyValue } from "../../src/model/property-definition.ts";
 import type { ReadinessProblem } from "../../src/model/readiness.ts";
-import { parseCommand } from "./commands.ts";
+import { parseCommand, parseHypotheses } from "./commands.ts";
 
 /**
  * Plays a story: lines of inputs in, a golden log out. The nodes are played here, with what

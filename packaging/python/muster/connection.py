@@ -65,6 +65,8 @@ class Connection:
         body = {name: value for name, value in {**sets, **fields}.items() if name not in in_path}
         if method != "DELETE":
             return self.call(method, path, body)
+        for name in body.keys() - {"force"}:
+            raise error("MUSTER_INVALID_ARGUMENT", field=name, problem="the command has no such field")
         return self.call(method, path + ("?force=true" if body.get("force") else ""))
 
     def call(self, method, path, body=None, timeout=TIMEOUT_S):

@@ -7,12 +7,21 @@ import time
 
 from . import connection as _connection
 from .errors import error
-from .tables import STEADY_MS
+from .tables import CHECKED_STEADY_MS, STEADY_MS
 
 ASK_EVERY_S = 0.1
 
 
-class Thing:
+class _Closed:
+    """An assignment to an unknown attribute would change nothing in the cluster, so it is refused."""
+
+    def __setattr__(self, name, value):
+        if not name.startswith("_") and not isinstance(getattr(type(self), name, None), property):
+            raise AttributeError(f"{type(self).__name__} has no attribute {name} that can be set")
+        super().__setattr__(name, value)
+
+
+class Thing(_Closed):
     """It keeps nothing but its name: whatever is read is asked for at that moment."""
 
     _asks = ""
@@ -163,6 +172,8 @@ class Collection(collections.abc.Sequence):
     def CreateItem(self, *values, **fields):
         """Makes a new object and returns it; the collection says with which values."""
         command, names = self._creates or self._cannot("CreateItem", "create nothing in it")
+        if len(values) > len(names):
+            raise error("MUSTER_INVALID_ARGUMENT", field="CreateItem", problem=f"it takes {', '.join(names)}")
         self._owner._run(command, {**dict(zip(names, values)), **fields})
         self.Refresh()
         return self[(values or [fields.get("name")])[0]]
@@ -238,7 +249,7 @@ class Collection(collections.abc.Sequence):
         raise error("MUSTER_INVALID_ARGUMENT", field=method, problem=f"scripts can {what}")
 
 
-class Properties(dict):
+class Properties(_Closed, dict):
     """Properties as they were when they were read. SaveChanges writes those that were set since, all or none."""
 
     def __init__(self, read, write):
@@ -261,6 +272,9 @@ class Properties(dict):
 
     def SaveChanges(self):
         """Raises an error that names the property that the cluster refuses; then none was changed."""
+        for name in self._before.keys() - self.keys():
+            problem = "a property cannot be deleted: set it to its default"
+            raise error("MUSTER_INVALID_ARGUMENT", field=name, problem=problem)
         if not self.Modified:
             return
         if self._write is None:
@@ -275,10 +289,12 @@ class Properties(dict):
 
 
 def _may_be_short_lived(resource):
-    """Whether a program without a health check has only just been started."""
+    """Whether a program has only just been started."""
     own = resource["privateProperties"]
-    is_new = resource["processId"] is not None and resource["reason"]["forMs"] < STEADY_MS
-    return resource["state"] == "Online" and is_new and own.get("HealthCheckUrl") == own.get("HealthCheckCommand") == ""
+    if resource["state"] != "Online" or resource["processId"] is None or "HealthCheckUrl" not in own:
+        return False
+    is_checked = (own["HealthCheckUrl"] or own.get("HealthCheckCommand")) and resource["failures"]["count"] == 0
+    return resource["reason"]["forMs"] < (CHECKED_STEADY_MS if is_checked else STEADY_MS)
 
 
 def _at(answer, path):

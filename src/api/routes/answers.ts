@@ -1,9 +1,11 @@
 import type { FastifyRequest } from "fastify";
+import { watchSettings } from "../../core/index.ts";
 import { mutable } from "../../http/answers.ts";
 import type { Mutable } from "../../http/answers.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
+import type { SettingChange } from "../../model/restart-pending.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { requesterOf } from "../audit.ts";
 import { checkEffects, runnerOf } from "../callers.ts";
@@ -23,6 +25,7 @@ export interface Done {
   note: string | null;
   at: { epoch: number; index: number } | null;
   plan: Mutable<Plan> | null;
+  changes?: SettingChange[];
 }
 
 /** Carries a command out, or plans it when asked for a dry run. */
@@ -39,8 +42,9 @@ export async function change(
     if (error !== null) throw MusterError.fromBody(error);
     return { done: false, note: null, at: null, plan: mutable(plan) };
   }
+  const changesIn = watchSettings(facade.state(), command);
   const { note, at } = await facade.command(command, timeoutOf(query), requester);
-  return { done: true, note, at: { ...at }, plan: null };
+  return { done: true, note, at: { ...at }, plan: null, ...(changesIn && { changes: changesIn(facade.state()) }) };
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { TSchema } from "typebox";
-import { withStoredValues } from "../../core/index.ts";
+import { withAdvice, withStoredValues } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
@@ -89,7 +89,13 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
           ...(hasBody ? body : {}),
           ...(isForced ? { force: query.force === "true" } : {}),
         } as Command);
-        return withHeartbeat(facade, command, await change(facade, request, command, query));
+        return withHeartbeat(
+          facade,
+          command,
+          await change(facade, request, command, query).catch((error: unknown) =>
+            Promise.reject(withAdvice(() => facade.state(), error)),
+          ),
+        );
       },
     });
   }

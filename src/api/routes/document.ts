@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { changesToSliced, fork, shownLine, withoutUnits } from "../../core/index.ts";
+import { changesToSliced, fork, pendingOfRole, shownLine, withoutUnits } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
@@ -25,6 +25,15 @@ export const ChangesQuerySchema = Type.Object({
   ),
 });
 
+const DiffQuerySchema = Type.Object({
+  ...ChangesQuerySchema.properties,
+  check: Type.Optional(
+    Type.Union([Type.Literal("true"), Type.Literal("false")], {
+      description: "For administrators: fail if one of the commands would be refused.",
+    }),
+  ),
+});
+
 /** What has to be done for the cluster to be as a document says. Whoever wants it does it, command by command. */
 export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
@@ -36,7 +45,7 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         operationId: "clusterDiff",
         tags: ["cluster"],
         summary: "The commands that make the cluster what a document says",
-        querystring: ChangesQuerySchema,
+        querystring: DiffQuerySchema,
         body: ref(ClusterDocumentSchema),
         response: { 200: DocumentChangesSchema, ...failures },
       },
@@ -52,7 +61,17 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       const isKept = (command: Command): boolean =>
         isAdministrator(request) && setsWhatIsKept(state, facade.secrets, command);
       const needed = await run(flatMapSliced(commands, (command) => (isKept(command) ? [] : [command])));
-      return mutable({ ...(await run(inWords(state, { commands: needed, others }))), warnings });
+      if (query.check === "true" && isAdministrator(request))
+        await facade.whatIf(
+          needed.map((command) => ({ what: "command", command })),
+          run,
+          true,
+        );
+      const restartPending = Object.keys(document.roles ?? {}).flatMap((name) => {
+        const role = state.tables.groups.get(state.groupIdNamed(name) ?? "");
+        return role === undefined ? [] : (pendingOfRole(state, role).restartPending ?? []);
+      });
+      return mutable({ ...(await run(inWords(state, { commands: needed, others }))), restartPending, warnings });
     },
   );
 }

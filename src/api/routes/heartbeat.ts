@@ -20,7 +20,7 @@ export function withHeartbeat(facade: ServiceFacade, command: Command, done: Don
   const { plan } = done;
   return {
     ...done,
-    note: plan === null ? `${done.note ?? "Changed the cluster."} ${text}` : null,
+    note: plan === null ? `${done.note ?? ""} ${text}`.trim() : null,
     plan: plan === null ? null : { ...plan, notes: [...plan.notes, text], heartbeat },
   };
 }

@@ -56,3 +56,13 @@ export const ChangeQuerySchema = Type.Object(
 
 /** Whether a type of the model and a schema say the same, but for "readonly". */
 export type Same<A, B> = [Mutable<A>] extends [Mutable<B>] ? true : never;
+
+const settingChange = { name: Type.String(), from: Type.String(), to: Type.String() };
+
+export const SettingChangesSchema = Type.Array(Type.Object(settingChange), {
+  description: "Old and new values, as they are written on the command line. Secrets are hidden.",
+});
+
+export const PendingChangesSchema = Type.Array(Type.Object({ resource: Type.String(), ...settingChange }), {
+  description: "Values that running resources were started with (from), and that their next start will use (to).",
+});

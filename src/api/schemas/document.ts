@@ -12,7 +12,7 @@ import type { DatabaseValue } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { Access, AffinityRuleType, FaultDomainType, WitnessKinds } from "../../model/states.ts";
 import { SubscriptionSchema } from "./alerts.ts";
-import { NameSchema } from "./common.ts";
+import { NameSchema, PendingChangesSchema } from "./common.ts";
 
 /** The configuration of a cluster as a document, as it crosses the API. What is not known in it is refused. */
 
@@ -138,5 +138,6 @@ export const DocumentChangesSchema = Type.Object({
     }),
   ),
   others: Type.Array(text("What is there and not in the document, such as 'role web'.")),
+  restartPending: Type.Optional(PendingChangesSchema),
   warnings: Type.Optional(Type.Array(text("About a value that may not mean what its author thinks."))),
 });

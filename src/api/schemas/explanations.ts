@@ -7,7 +7,7 @@ import { obstacleCodes } from "../../model/reasons.ts";
 import { GroupState, NodeState, ResourceState } from "../../model/states.ts";
 import { HeartbeatSchema } from "./cluster.ts";
 import type { Same } from "./common.ts";
-import { KnownSchema, NameSchema } from "./common.ts";
+import { KnownSchema, NameSchema, SettingChangesSchema } from "./common.ts";
 import { EventSchema } from "./events.ts";
 import { FailuresSchema } from "./roles.ts";
 
@@ -158,6 +158,7 @@ export const DoneSchema = component(
     note: orNull(Type.String()),
     at: orNull(Type.Object({ epoch: Type.Number(), index: Type.Number() })),
     plan: orNull(ref(PlanSchema)),
+    changes: Type.Optional(SettingChangesSchema),
   }),
 );
 

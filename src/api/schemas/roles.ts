@@ -5,7 +5,7 @@ import type { ResourceTypeAnswer } from "../../model/calls.ts";
 import { GroupState, ResourceState } from "../../model/states.ts";
 import type { GroupView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import type { Same } from "./common.ts";
-import { KnownSchema, PropertyBagSchema, PropertyValueSchema, ReasonSchema } from "./common.ts";
+import { KnownSchema, PendingChangesSchema, PropertyBagSchema, PropertyValueSchema, ReasonSchema } from "./common.ts";
 
 /** Roles, resources and their types as they cross the API. */
 
@@ -38,6 +38,7 @@ export const GroupSchema = component(
         reason: ref(ReasonSchema),
       }),
     ),
+    restartPending: Type.Optional(PendingChangesSchema),
     generation: Type.Number(),
     reason: ref(ReasonSchema),
     failovers: Type.Object({ count: Type.Number(), threshold: Type.Number(), periodHours: Type.Number() }),
@@ -62,6 +63,7 @@ export const ResourceSchema = component(
     possibleOwners: orNull(Type.Array(Type.String())),
     processId: orNull(Type.Number()),
     reason: ref(ReasonSchema),
+    restartPending: Type.Optional(PendingChangesSchema),
     failures: FailuresSchema,
     nextAttemptMs: orNull(Type.Number()),
     properties: PropertyBagSchema,

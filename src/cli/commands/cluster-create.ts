@@ -100,7 +100,7 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
   );
   if (witness === null)
     talk(
-      "With an even number of nodes, configure a witness: muster witness set. Without one, if two nodes lose each " +
+      "With an even number of nodes, configure a witness: muster witness set --help. Without one, if two nodes lose each " +
         "other, only the node with the vote continues ('muster quorum show' names it).",
     );
 }

@@ -3,17 +3,18 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import { MusterError } from "../../model/errors.ts";
+import { changeText, pendingLines } from "../../model/restart-pending.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { readYaml, withLine, writeYaml } from "../cluster-yaml.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
+import { REHEARSED_MAX } from "../declared.ts";
 import { data, json, talk } from "../output.ts";
+import { restartPending } from "../restart-pending.ts";
 
 /** As `diff` says it. */
 const DIFFERS_EXIT_CODE = 1;
-/** More steps than that are not rehearsed at once. */
-const REHEARSED_MAX = 64;
 const FILE = "a YAML file; - is the standard input";
 
 /** The configuration of the cluster as a file. */
@@ -28,6 +29,7 @@ export function documentCommands(cluster: Program): void {
   changing(cluster.command("apply").argument("<file>", FILE))
     .description("make the cluster what a file says")
     .option("--delete", "also delete what the file does not name, and end what runs of it")
+    .option("--restart", "then restart the resources of the file's roles that still run with former values")
     .action(apply);
 }
 
@@ -47,16 +49,27 @@ export interface DeleteOptions {
 
 type DiffOptions = CommonOptions & DeleteOptions;
 
-async function changesOf(client: ClusterClient, file: string, options: DiffOptions): Promise<DocumentChanges> {
-  const text = readInput(file);
-  const changes = await client
+/** @param checkMs fail if a command would be refused, and wait so long for that check */
+function changesOf(
+  client: ClusterClient,
+  text: string,
+  options: DiffOptions,
+  checkMs?: number,
+): Promise<DocumentChanges> {
+  return client
     .send<DocumentChanges>("POST", "/v1/document/changes", {
       body: readYaml(text),
-      query: { delete: options.delete === true ? "true" : undefined },
+      query: {
+        delete: options.delete === true ? "true" : undefined,
+        check: checkMs === undefined ? undefined : "true",
+      },
+      ...(checkMs === undefined ? {} : { timeoutMs: checkMs }),
     })
     .catch((error: unknown) => Promise.reject(withLine(text, error)));
-  for (const warning of changes.warnings ?? []) talk(`Warning: ${warning}`);
-  return changes;
+}
+
+function warn({ warnings = [] }: DocumentChanges): void {
+  for (const warning of warnings) talk(`Warning: ${warning}`);
 }
 
 /** @param file "-" is the standard input @throws MusterError MUSTER_INVALID_ARGUMENT */
@@ -73,12 +86,18 @@ export function readInput(file: string): string {
 }
 
 async function diff(file: string, options: DiffOptions): Promise<void> {
-  const changes = await changesOf(await connect(options), file, options);
+  const changes = await changesOf(await connect(options), readInput(file), options);
+  warn(changes);
   if (options.json === true) json(changes);
   else for (const { words } of changes.commands) data(words);
   talkOfOthers(changes, options);
+  for (const line of pendingLines(changes.restartPending)) talk(line);
   if (changes.commands.length > 0) process.exitCode = DIFFERS_EXIT_CODE;
-  else talk("The cluster is as the file says.");
+  else talk(unchangedText(changes));
+}
+
+function unchangedText({ restartPending: pending = [] }: DocumentChanges): string {
+  return pending.length === 0 ? "The cluster is as the file says." : "The configuration is as the file says.";
 }
 
 function talkOfOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
@@ -86,10 +105,28 @@ function talkOfOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOp
     talk(`Not in the file, and left alone: ${others.join(", ")}. To delete them, add --delete.`);
 }
 
-async function apply(file: string, options: DiffOptions & ChangeOptions): Promise<void> {
+async function apply(
+  file: string,
+  options: DiffOptions & ChangeOptions & { readonly restart?: boolean },
+): Promise<void> {
   const limitMs = timeoutMs(options);
   const client = await connect(options);
-  await carryOut(client, await changesOf(client, file, options), { ...options, limitMs });
+  const text = readInput(file);
+  const changes = await changesOf(client, text, options);
+  warn(changes);
+  if (changes.commands.length > REHEARSED_MAX) await changesOf(client, text, options, limitMs);
+  // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
+  const commands = changes.commands.toSorted((one, other) => Number(isWitness(other)) - Number(isWitness(one)));
+  await carryOut(client, { ...changes, commands }, { ...options, limitMs });
+  const { restartPending: pending = [] } =
+    options.dryRun === true || commands.length === 0 ? changes : await changesOf(client, text, options);
+  if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, limitMs);
+  for (const line of pendingLines(pending)) talk(line);
+  if (pending.length > 0 && options.restart !== true) talk("To restart them all, repeat the command with --restart.");
+}
+
+function isWitness({ command }: DocumentChanges["commands"][number]): boolean {
+  return command.verb === "quorum.set";
 }
 
 /** One command after the other; all of them are rehearsed first. */
@@ -116,8 +153,9 @@ export async function carryOut(
   }
   for (const { command, words } of commands) {
     talk(words);
-    await client.command(command, { timeoutMs: options.limitMs });
+    const done = await client.command(command, { timeoutMs: options.limitMs });
+    for (const change of done.changes ?? []) talk(`  ${changeText(change)}`);
   }
   if (options.json === true) json(changes);
-  talk(commands.length === 0 ? "The cluster is as the file says." : "Done. How it is: muster status");
+  talk(commands.length === 0 ? unchangedText(changes) : "Done. How it is: muster status");
 }

@@ -1,6 +1,9 @@
+import { quoteWord } from "../../model/quote.ts";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { resolveReferences } from "../../model/references.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
 import type { GroupView } from "../../model/views.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { asking } from "../common.ts";
@@ -32,7 +35,7 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
   const role = await (await connect(options)).ask("role show", name);
   const owner = role.ownerNode;
   if (role.state !== "Online" || owner === null)
-    throw invalid(name, `it must be online, and is ${role.state}. See why: muster role why ${name}`);
+    throw invalid(name, `it must be online, and is ${role.state}. See why: muster why ${quoteWord(name)}`);
   const client = await connectBeside(options, owner);
   const target = await targetOf(client, role, options.url);
   if (!(await isAnswering(target)))
@@ -60,7 +63,9 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
 
 async function targetOf(client: ClusterClient, role: GroupView, given: string | undefined): Promise<URL> {
   const resources = await Promise.all(role.resources.map((resource) => client.ask("resource show", resource)));
-  const found = given ?? resources.map(({ privateProperties }) => privateProperties["HealthCheckUrl"]).find(Boolean);
+  const address = resources.map(clientAddressOf).find(Boolean);
+  const urls = resources.map((one) => resolveReferences(one.type, one.privateProperties, address)["HealthCheckUrl"]);
+  const found = given ?? urls.find(Boolean);
   const text = String(found ?? "");
   if (!/^(https?|tcp):\/\//i.test(text) || !URL.canParse(text))
     throw invalid("--url", `say what clients of '${role.name}' ask: http://ADDRESS:PORT/ or tcp://ADDRESS:PORT`);

@@ -1,10 +1,9 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { MusterError } from "../../model/errors.ts";
-import { asking, planText, print } from "../common.ts";
+import { asking, planText, print, wordsAfterDashes } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { knownTypes } from "../declared.ts";
 import { HYPOTHESES, parseHypotheses } from "../hypotheses.ts";
 import { data, json } from "../output.ts";
 import { parseTime } from "../times.ts";
@@ -12,7 +11,7 @@ import { partText, pastWhyText, whyText } from "../why-text.ts";
 import { pastOf } from "./history.ts";
 import { explanationText } from "./quorum.ts";
 
-export function explainingCommands(program: Program): void {
+export function explainingCommands(program: Program, create: () => Program): void {
   asking(
     program
       .command("why")
@@ -43,11 +42,18 @@ export function explainingCommands(program: Program): void {
       "after",
       `\nWhat may be assumed:\n${HYPOTHESES.map(([form, meaning]) => `  ${form}\n      ${meaning}`).join("\n")}`,
     )
-    .action(async (words: string[], options: CommonOptions) => {
-      const client = await connect(options);
-      const plan = await client.whatIf(parseHypotheses(words, await knownTypes(client)));
+    .action(async (words: string[], options: CommonOptions, command: Program) => {
+      const steps = await parseHypotheses(withDashes(words, wordsAfterDashes(command)), { create, options });
+      if (steps === null) return;
+      const plan = await (await connect(options)).whatIf(steps);
       print(options, plan, () => planText(plan));
     });
+}
+
+/** Commander drops the "--" before a program, unless an unknown option precedes it. */
+function withDashes(words: readonly string[], program: readonly string[] | null): readonly string[] {
+  const at = words.length - (program?.length ?? 0);
+  return program === null || words[at - 1] === "--" ? words : words.toSpliced(at, 0, "--");
 }
 
 /** The kinds of things that have a name, in the order in which a name is looked for. */

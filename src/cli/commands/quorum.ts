@@ -4,6 +4,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { QuorumExplanation } from "../../model/explanations.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { changeText } from "../../model/restart-pending.ts";
 import { WitnessKinds } from "../../model/states.ts";
 import type { WitnessKind } from "../../model/states.ts";
 import type { QuorumView, QuorumWitnessView } from "../../model/views.ts";
@@ -65,6 +66,7 @@ async function setWitness(witness: NewWitness | null, options: ChangeOptions): P
       ? "Removed the witness. The nodes alone decide."
       : "Configured the witness. It votes once it has answered: muster witness show",
   );
+  if (options.json !== true) for (const change of done.changes ?? []) talk(`  ${changeText(change)}`);
 }
 
 /**

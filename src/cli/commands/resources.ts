@@ -6,6 +6,7 @@ import { MusterError } from "../../model/errors.ts";
 import { resourceProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/property-definition.ts";
 import { writeValue } from "../../model/property-text.ts";
+import { pendingLines } from "../../model/restart-pending.ts";
 import type { NodeTypes, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { asking, print, printing } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -57,6 +58,7 @@ function resourceText(one: ResourceView, ofType: PropertyTable): string {
       `Needed by: ${list(one.dependents)}.`,
       `Possible owners: ${one.possibleOwners === null ? "every node" : list(one.possibleOwners)}.`,
     ].join(" "),
+    ...pendingLines(one.restartPending),
     ...filesText(one),
     `Failures: ${failures.count} of ${failures.threshold} restarts in ${duration(failures.periodMs)}.`,
     propertyTables([...ofType, ...resourceProperties], { ...one.privateProperties, ...one.properties }),

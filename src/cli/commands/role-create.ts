@@ -9,9 +9,9 @@ import { newRole } from "../../model/new-role.ts";
 import type { NewRole, RolePart } from "../../model/new-role.ts";
 import { DATA_DIRECTORY, SERVICE_NAME } from "../../model/properties/generic-service.ts";
 import { serviceTemplateOf } from "../../model/service-templates.ts";
-import { parseSubnet } from "../../model/subnets.ts";
+import { isInside, parseSubnet } from "../../model/subnets.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import { print, printPlan, timeoutMs, waiting } from "../common.ts";
+import { print, printPlan, timeoutMs, waiting, wordsAfterDashes } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { commandsFor, runWords } from "../declared.ts";
@@ -71,6 +71,7 @@ export function createCommand(role: Program): void {
       const part = await partOf(options, program);
       if (options.port !== undefined && part?.word !== "program" && part?.word !== "service")
         throw invalid("--port", "it is the port of a program, which follows after --, or of a service");
+      if (options.fix === true && part?.word !== "service") throw invalid("--fix", "it goes with --unit");
       if (options.address === undefined && part === null) return runWords(create, given, { ...options });
       return createWhole(given, part, options);
     });
@@ -85,11 +86,12 @@ async function createWhole(words: readonly string[], part: RolePart | null, opti
   const client = await connect(options);
   const whole: NewRole = {
     ...role!,
-    address: addressOf(options.address),
+    address: await addressOf(client, options.address),
     part: part === null ? null : await withPairs(client, name, part, ofPart),
     port: options.port === undefined ? null : portOf(options.port),
     force: options.force === true,
   };
+  const limitMs = timeoutMs(options);
   const start: Command = { verb: "group.online", group: name };
   if (options.dryRun === true)
     return printPlan(
@@ -106,7 +108,10 @@ async function createWhole(words: readonly string[], part: RolePart | null, opti
   });
   const undo = `muster role delete ${quoteWord(name)} --force`;
   const sent: Sent = { settled: "online", noun: "role", name, node: null, before: [], at, undo };
-  const ended = options.wait === false ? null : await settle(client, sent, monotonicMs() + timeoutMs(options));
+  const ended =
+    options.wait === false
+      ? null
+      : await settle(client, sent, monotonicMs() + limitMs, options.json === true ? undefined : talk);
   if (options.json === true || options.output === "name")
     print(options, await client.ask("role show", name), () => name);
   await warnOfUnreadyNodes(client, name);
@@ -117,7 +122,14 @@ async function createWhole(words: readonly string[], part: RolePart | null, opti
 /** Whole or not at all. */
 async function make(client: ClusterClient, role: NewRole, isFixing: boolean, signal: AbortSignal): Promise<void> {
   const unit = role.part?.privateProperties[SERVICE_NAME];
-  if (isFixing) await leaveToCluster(client, unit);
+  if (isFixing) {
+    // A service that still runs on every node is refused until the fix, so only that check has to wait.
+    const commands = newRole(role).map((command, at, all) =>
+      at === all.length - 1 ? { ...command, force: true } : command,
+    );
+    await client.whatIf(commands.map((command) => ({ what: "command", command })));
+    await leaveToCluster(client, String(unit));
+  }
   try {
     await createRole(client, role, signal);
   } catch (error) {
@@ -127,6 +139,7 @@ async function make(client: ClusterClient, role: NewRole, isFixing: boolean, sig
     }
     if (
       unit !== undefined &&
+      !isFixing &&
       (await fixUnits(client, true, [String(unit)])).some(({ commands }) => commands.length > 0)
     )
       talk("To do that on all nodes at once, repeat the command with --fix.");
@@ -148,18 +161,15 @@ function adviceOn({ name, part }: NewRole): readonly string[] {
   ];
 }
 
-/** What follows "--" is the program; null = nothing does. */
-function wordsAfterDashes(command: Program): readonly string[] | null {
-  let root = command;
-  while (root.parent !== null) root = root.parent;
-  const words = (root as Program & { readonly rawArgs: readonly string[] }).rawArgs;
-  const at = words.indexOf("--");
-  return at < 0 || at === words.length - 1 ? null : words.slice(at + 1);
-}
-
-/** Its length is that of the network it is in. */
-function addressOf(text: string | undefined): string | null {
-  return text === undefined ? null : (parseSubnet(text)?.address ?? text);
+/** An address has the length of its network, so another length is refused rather than dropped. */
+async function addressOf(client: ClusterClient, text: string | undefined): Promise<string | null> {
+  const subnet = text === undefined ? null : parseSubnet(text);
+  if (subnet === null) return text ?? null;
+  const prefixes = (await client.ask("network list")).flatMap((network) => network.prefixes);
+  const own = prefixes.filter((prefix) => isInside(subnet.address, prefix));
+  if (own.length > 0 && !own.includes(subnet.prefix))
+    throw invalid("--address", `${subnet.address} is in the network ${own[0]}. Leave out /${subnet.length}`);
+  return subnet.address;
 }
 
 function portOf(text: string): number {

@@ -1,4 +1,9 @@
 import type { Command as Program } from "commander";
+import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
+import { quoteCommandLine } from "../../model/command-line.ts";
+import { definitionOf, groupProperties } from "../../model/properties.ts";
+import { writeValue } from "../../model/property-text.ts";
+import { pendingLines } from "../../model/restart-pending.ts";
 import type { GroupView, ResourceView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
@@ -27,6 +32,15 @@ export function roleCommands(program: Program): void {
   crashTestCommand(role);
 }
 
+/** What says most about a role, by the private properties that hold it. */
+const FACTS = { Address: "Address", Port: "Port", CommandLine: "Command", ServiceName: "Service", User: "User" };
+
+function factsOf({ privateProperties }: ResourceView): string[] {
+  return Object.entries(FACTS).flatMap(([name, label]) =>
+    privateProperties[name] ? [`${label}: ${String(privateProperties[name])}`] : [],
+  );
+}
+
 function roleText(one: GroupView, resources: readonly ResourceView[]): string {
   const { failovers } = one;
   const parts = [
@@ -38,6 +52,14 @@ function roleText(one: GroupView, resources: readonly ResourceView[]): string {
       `Failovers: ${failovers.count} of ${failovers.threshold} in ${failovers.periodHours} h.`,
     ].join(" "),
   ];
+  const facts = [...resources.flatMap(factsOf), ...pendingLines(one.restartPending)];
+  if (facts.length > 0) parts.push(facts.join("\n"));
+  const own = Object.entries(one.properties).flatMap(([name, value]) => {
+    const definition = definitionOf(groupProperties, name);
+    const isSet = definition?.readOnly !== true && String(value) !== String(definition?.default);
+    return isSet && !OF_THE_MOMENT.includes(name) ? [`${name}=${writeValue(value, definition)}`] : [];
+  });
+  if (own.length > 0) parts.push(`Properties: ${quoteCommandLine(own)}`);
   if (one.instances.length > 0)
     parts.push(
       table(

@@ -10,6 +10,7 @@ import type { OutputLine } from "../../model/history.ts";
 import { programPart } from "../../model/new-role.ts";
 import type { RolePart } from "../../model/new-role.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { ADDRESS_REFERENCE, PORT_REFERENCE } from "../../model/references.ts";
 import type { ConsoleLink } from "../../model/session.ts";
 import type { GroupView } from "../../model/views.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -128,7 +129,7 @@ function demonstration(options: TryOptions): Role {
   return {
     group: "web",
     part: program([process.execPath, programPath("demonstration")], {
-      HealthCheckUrl: `http://${options.address}:${port}/`,
+      HealthCheckUrl: `http://${ADDRESS_REFERENCE}:${PORT_REFERENCE}/`,
     }),
     address: options.address,
     port,
@@ -140,7 +141,7 @@ function own(words: readonly string[], options: TryOptions): Role {
   return {
     group: asName(nameOf(words)),
     formerGroup: asName(basename(words[0]!)),
-    part: program(words, port === null ? {} : { HealthCheckUrl: `tcp://${options.address}:${port}` }),
+    part: program(words, {}),
     address: options.address,
     port,
   };

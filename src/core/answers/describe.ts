@@ -42,6 +42,7 @@ import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
 import { nowOf } from "./looking.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
+import { pendingOfResource, pendingOfRole } from "./restart-pending.ts";
 import { groupAsSeen, nodeAsSeen, resourceAsSeen } from "./sight.ts";
 
 /** The state as people see it: names instead of ids, values in force, reasons. Reads only. */
@@ -153,6 +154,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
       .map(({ record }) => record.name)
       .sort(compareText),
     instances: [],
+    ...pendingOfRole(state, group),
     generation: row.generation,
     reason: withHold(state, group, viewOfReason(state, reason)),
     failovers: { count: failoversMs.length, threshold, periodHours: hours },
@@ -244,6 +246,7 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
     },
     privateProperties: shownProperties(type?.privateProperties ?? [], resource.privateProperties),
     checkpoints: describeCheckpoints(state, resource),
+    ...pendingOfResource(state, resource),
   };
   return resourceAsSeen(state, view, nameOfLastOwner(state, group));
 }

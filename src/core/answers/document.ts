@@ -1,3 +1,4 @@
+import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
 import type {
   AlertDocument,
   ByName,
@@ -34,9 +35,6 @@ import { describeAlerts } from "./alerts.ts";
 import { nameOfProvider, nodeName } from "./describe.ts";
 
 /** The configuration as a document; see the model for what is in it. */
-
-/** They say what is so at the moment, although they are kept. */
-const OF_THE_MOMENT: readonly string[] = ["DefaultOwner", "OnHold", "PersistentState"];
 
 /** What stands in a document for a bag of properties that may hold secrets. */
 type Show = (table: PropertyTable, bag: PropertyBag) => PropertyBag;

@@ -2,11 +2,13 @@ import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { DryRun, Hypothesis, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
+import { changeText } from "../../model/restart-pending.ts";
 import { finish } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { Rehearsal } from "./rehearsal.ts";
+import { watchSettings } from "./setting-changes.ts";
 
 /** More would take too long to send. */
 const PLAN_EVENTS_MAX = 10_000;
@@ -23,7 +25,8 @@ export function whatIf(state: ClusterState, steps: readonly Hypothesis[], check?
 export function whatIfSliced(live: ClusterState, steps: readonly Hypothesis[], check?: Check): Sliced<Plan> {
   const state = frozen(live);
   return (function* () {
-    return yield* withAnyway(state, (yield* rehearsed(state, steps, check)).plan());
+    const commands = steps.flatMap((step) => (step.what === "command" ? [step.command] : []));
+    return yield* withAnyway(state, withSettings(state, yield* rehearsed(state, steps, check), commands));
   })();
 }
 
@@ -55,7 +58,7 @@ export function dryRunSliced(live: ClusterState, command: Command, before: reado
       if (error !== null) return { plan: null, error };
     }
     yield* rehearsal.settle();
-    return { plan: yield* withAnyway(state, rehearsal.plan()), error: null };
+    return { plan: yield* withAnyway(state, withSettings(state, rehearsal, [command])), error: null };
   })();
 }
 
@@ -103,6 +106,13 @@ function* leftAlone(state: ClusterState): Sliced<Rehearsal> {
   const rehearsal = new Rehearsal(state);
   yield* rehearsal.settle();
   return rehearsal;
+}
+
+/** The plan, with the old and new values if it is about one `set`. */
+function withSettings(before: ClusterState, rehearsal: Rehearsal, commands: readonly Command[]): Plan {
+  const plan = rehearsal.plan();
+  const changes = commands.length === 1 ? (watchSettings(before, commands[0]!)?.(rehearsal.after) ?? []) : [];
+  return changes.length === 0 ? plan : { ...plan, notes: [...plan.notes, `${changes.map(changeText).join("; ")}.`] };
 }
 
 /** The plan as it is shown. */

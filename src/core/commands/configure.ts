@@ -23,6 +23,7 @@ import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
+import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
 
 /** What carries out each command. The compiler asks for a handler for every verb there is. */
@@ -73,8 +74,10 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     handler(configuring, one as CommandOf<Verb>),
   );
   const follow = followRoles(configuring.state);
+  const noteStartedValues = followStartedValues(configuring.state);
   forgetCheckpoints(configuring.state);
   return (context) => {
+    noteStartedValues(context);
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
     return notes.includes(null) ? null : (notes[0] ?? null);

@@ -3,6 +3,8 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { ADDRESS_REFERENCE } from "../../model/references.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/words.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";
@@ -160,14 +162,26 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
     );
     leaveForbiddenNode(context, group, cause);
     context.touched.add(group.id);
-    const running =
-      context.resource(resource.id).state !== "Offline" &&
-      JSON.stringify(privateProperties) !== JSON.stringify(before.privateProperties);
-    const later = running
-      ? "Health checks use the new values now. Values for its start apply the next time it is brought online."
-      : null;
-    return joined(later, command.privateProperties === undefined ? null : oddAddressNetwork(context.state, resource));
+    if (command.privateProperties === undefined) return null;
+    return joined(copiesOfAddress(context.state, before, resource), oddAddressNetwork(context.state, resource));
   };
+}
+
+/** A warning if other resources of the role have the former address written out, as earlier releases created them. */
+function copiesOfAddress(state: ClusterState, before: ResourceRecord, after: ResourceRecord): string | null {
+  const address = clientAddressOf(before);
+  if (address === null || address === clientAddressOf(after)) return null;
+  const hasIt = (text: string): boolean => text.split(address.includes(":") ? /[^\w:]/ : /[^\w.]/).includes(address);
+  const copies = state.resourceIdsOf(after.group).flatMap((id) => {
+    const { name, privateProperties } = state.tables.resources.get(id)!;
+    const stale = Object.entries(privateProperties).filter(([, value]) => hasIt(String(value)));
+    return stale.map(([property]) => `${property} of '${name}'`);
+  });
+  if (copies.length === 0) return null;
+  return (
+    `The former address ${address} is still in ${copies.join(", ")}. ` +
+    `Write ${ADDRESS_REFERENCE} in health checks and commands, and remove MUSTER_ADDRESS from Environment.`
+  );
 }
 
 function joined(...sentences: readonly (string | null)[]): string | null {

@@ -124,6 +124,8 @@ function adopt(context: StepContext, item: InventoryItem, node: NodeId): void {
   const resource = context.state.tables.resources.get(item.resource) as ResourceRecord;
   const row = context.resource(item.resource);
   context.touched.add(resource.group);
+  if (row.startedWith === undefined && item.startedWith !== undefined)
+    context.setResource(row.id, { startedWith: item.startedWith });
   const unheard =
     row.pendingEffect !== null && (item.effect === null || compareOrdinalIds(item.effect, row.pendingEffect) < 0);
   if (unheard && row.pendingEffect !== null) {

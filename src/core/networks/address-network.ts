@@ -1,9 +1,9 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import type { PropertyValue } from "../../model/property-definition.ts";
+import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { fitsSubnet, isInside, parseSubnet } from "../../model/subnets.ts";
+import { fitsSubnet, isInside, lengthOfMask, parseSubnet, refuseReservedAddress } from "../../model/subnets.ts";
 import { quote } from "../context/words.ts";
 import type { ClusterState } from "../state/state.ts";
 import { areMachines, holderText, nodeWithAddress, resourceWithAddress } from "./address-holders.ts";
@@ -51,6 +51,7 @@ export function checkNewAddress(
   const other = resourceWithAddress(state, address, before?.id);
   const holder = nodeWithAddress(state, address) ?? (other === null ? null : holderText(state, other));
   if (holder !== null) throw new MusterError("MUSTER_ADDRESS_IN_USE", { field: "Address", address, holder });
+  checkPlaceInSubnet(state, address, resource.privateProperties);
   if (isForced || resource.privateProperties["OverrideAddressMatch"] === 1) return;
   const prefixes = knownPrefixes(state);
   const length = Number(resource.privateProperties["PrefixLength"] ?? 0) || null;
@@ -60,6 +61,14 @@ export function checkNewAddress(
       `no node has an adapter for ${address}. The cluster's networks: ${prefixes.join(", ")}. ` +
         "If a node will have one later, add --force",
     );
+}
+
+/** In the subnet that it names itself, or else in each network that holds it. */
+function checkPlaceInSubnet(state: ClusterState, address: string, values: PropertyBag): void {
+  const own = lengthOfMask(String(values["SubnetMask"] ?? "")) || Number(values["PrefixLength"] ?? 0);
+  const holding = allNetworks(state).flatMap(({ prefixes }) => prefixes.filter((prefix) => isInside(address, prefix)));
+  for (const length of own > 0 ? [own] : holding.map((prefix) => parseSubnet(prefix)!.length))
+    refuseReservedAddress(address, length, "Address");
 }
 
 /** What nodes send to each other must not depend on a role. */

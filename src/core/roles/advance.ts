@@ -320,6 +320,7 @@ function startResource(
     pendingEffect: effect,
     lastEffect: effect,
     pendingAction: "online",
+    ...(before.startedWith === undefined ? {} : { startedWith: {} }),
     isRestarting: false,
     waitsFor: null,
     processId: null,

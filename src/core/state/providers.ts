@@ -1,5 +1,6 @@
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { initialResourceRow } from "./records.ts";
+import { asRunning } from "./started-values.ts";
 import type { ClusterState } from "./state.ts";
 
 /**
@@ -11,7 +12,8 @@ export function providersOf(state: ClusterState, resource: ResourceRecord): Prov
   for (const id of new Set(resource.dependencies.flat())) {
     const provider = state.tables.resources.get(id);
     const row = state.tables.resourceRuntime.get(id) ?? initialResourceRow(id);
-    if (provider !== undefined) providers.push({ resource: provider, isOnline: row.state === "Online" });
+    if (provider !== undefined)
+      providers.push({ resource: asRunning(state, provider), isOnline: row.state === "Online" });
   }
   return providers;
 }

@@ -5,6 +5,7 @@ import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId
 import type { ConnectivityInput, Effect, MoveFlags } from "../../model/inputs.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
 import type { ReadinessProblem } from "../../model/readiness.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 
@@ -204,6 +205,8 @@ export interface ResourceRow extends ResourceRuntime {
   readonly isAddition: boolean;
   /** Number of the newest warning of this start that has become an event; absent = none. */
   readonly lastWarning?: number;
+  /** Private properties that were changed since its last start, with the values of that start. */
+  readonly startedWith?: PropertyBag;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { invalid } from "../errors.ts";
 import { bodyFields, pathFields } from "./declaration.ts";
 import type { Declaration } from "./declaration.ts";
 import { commands } from "./index.ts";
@@ -11,12 +12,17 @@ export interface CommandRequest {
   readonly body: unknown;
 }
 
-/** @throws Error for a command that only services send */
+/** @throws Error for a command that only services send; MusterError for a field that it does not have */
 export function requestOf(command: Command): CommandRequest {
   const declaration: Declaration = commands[command.verb];
   if (declaration.api === null) throw new Error(`${command.verb} is not for clients`);
   const [method, route] = declaration.api.split(" ") as [CommandRequest["method"], string];
   const values = command as unknown as Readonly<Record<string, unknown>>;
+  const unknown = Object.keys(values).find(
+    (name) => name !== "verb" && values[name] !== undefined && !Object.hasOwn(declaration.fields, name),
+  );
+  if (unknown !== undefined)
+    throw invalid(unknown, `the command has no such field. Its fields: ${Object.keys(declaration.fields).join(", ")}`);
   const path = pathFields(declaration).reduce(
     (before, name) => before.replace(`:${name}`, () => encodeURIComponent(String(values[name]))),
     route,

@@ -149,7 +149,7 @@ export const clusterErrors = {
   MUSTER_NODE_NOT_READY_TO_EVICT: {
     httpStatus: 409,
     exitCode: 113,
-    message: "Node {name} may still run roles.",
+    message: "Node {name} has not been drained.",
     next: "Drain it first: muster node drain {name}. To remove it anyway, add --force.",
   },
   MUSTER_LAST_NODE: {

@@ -170,6 +170,7 @@ export class Monitor {
       type,
       resource: order.resource,
       providers: order.providers ?? [],
+      address: order.address,
       groupName: order.groupName,
       generation: order.generation,
       instance: order.instance ?? null,

@@ -38,6 +38,8 @@ export interface IncarnationOptions {
   readonly resource: ResourceRecord;
   /** What it depends on, as it was when the order was given. */
   readonly providers: readonly ProviderRecord[];
+  /** What %ADDRESS% stands for in its values; absent = it depends on no address. */
+  readonly address?: string | undefined;
   readonly groupName: string;
   readonly instance: InstanceInfo | null;
   readonly generation: Generation;
@@ -154,7 +156,12 @@ export class ResourceLifecycle {
    */
   async start(): Promise<void> {
     const { monitor, type, generation, reason } = this.#options;
-    this.#values = privateValuesOf(type, this.#resource.privateProperties, { isGated: monitor.isGated });
+    this.#values = privateValuesOf(
+      type,
+      this.#resource.privateProperties,
+      { isGated: monitor.isGated },
+      this.#options.address,
+    );
     this.#refuseStart(false);
     this.#output = new RoleOutput(monitor.directory, this.#resource.id, monitor.nodeName);
     this.#output.onProgress = (how) => this.#progress.goesOn(how);
@@ -206,9 +213,14 @@ export class ResourceLifecycle {
   /** New intervals and values for a resource that runs. Values that do not hold together are not taken over. */
   update(resource: ResourceRecord): void {
     try {
-      this.#values = privateValuesOf(this.#options.type, resource.privateProperties, {
-        isGated: this.#options.monitor.isGated,
-      });
+      this.#values = privateValuesOf(
+        this.#options.type,
+        resource.privateProperties,
+        {
+          isGated: this.#options.monitor.isGated,
+        },
+        this.#options.address,
+      );
     } catch (error) {
       this.#output?.log(`new properties are not used: ${reasonOf(error)}`);
       return;

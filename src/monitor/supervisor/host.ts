@@ -125,8 +125,12 @@ export class ProcessMonitorHost implements MonitorHost {
       case "terminate":
       case "providers":
         return this.#monitorOf(order.resource).enqueue(order);
-      case "update":
+      case "update": {
+        const level = this.#levels.get(order.resource.id);
+        if (level !== undefined && order.startedWith !== undefined)
+          this.#levels.set(level.resource, { ...level, startedWith: order.startedWith });
         return this.#monitorOf(order.resource.id).enqueue(order);
+      }
       default:
         for (const monitor of this.#monitors.values()) monitor.deliver(order);
     }
@@ -328,6 +332,8 @@ export class ProcessMonitorHost implements MonitorHost {
       // It was started elsewhere since: what its former monitor says is out of date.
       if ((this.#placed.get(report.resource)?.name ?? COMMON) !== name) return;
       const { resource, generation, state, effect, processId, status, permitEnded } = report;
+      const startedWith =
+        state === "failed" || state === "offline" ? undefined : this.#levels.get(resource)?.startedWith;
       if (state === "offline" && permitEnded !== true) this.#levels.delete(resource);
       else
         this.#levels.set(resource, {
@@ -338,6 +344,7 @@ export class ProcessMonitorHost implements MonitorHost {
           processId,
           ...(status === undefined ? {} : { status }),
           ...(permitEnded === undefined ? {} : { permitEnded }),
+          ...(startedWith === undefined ? {} : { startedWith }),
         });
     }
     this.#listener?.onReport(report);

@@ -86,7 +86,7 @@ function whyConverging(state: NlbState, nowMs: number): Reason {
           "It receives heartbeats, but cannot get the map from the other hosts. It tries again at growing intervals.",
         next:
           "check that no firewall blocks TCP between the dedicated addresses. " +
-          `To try at once: muster nlb host stop ${state.self.host}, then muster nlb host start ${state.self.host}`,
+          `To try at once: muster nlb host stop ${state.self.host} && muster nlb host start ${state.self.host}`,
       };
     default:
       return state.map === null ? whyNoMap(state) : whyNotConverged(state, nowMs);

@@ -35,7 +35,7 @@ function changed(before: ClusterParameters, change: ClusterChange): ClusterParam
         throw invalid(
           "address",
           `${address} is the primary address, which identifies the cluster, and cannot be replaced. ` +
-            "Add the new address instead: muster nlb address add",
+            "Add the new address instead: muster nlb address add ADDRESS",
         );
       const other = normalAddress(change.to, "to");
       return {
@@ -89,8 +89,8 @@ function refuseRemoval({ primaryAddress, additionalAddresses, rules }: ClusterPa
   if (naming.length > 0)
     throw refusal(
       `${address} is used by the port rule ${naming.join(", ")}. ` +
-        `First delete the rule (muster nlb rule delete ${naming[0]}), ` +
-        `or change its address (muster nlb rule set ${naming[0]} --address ADDRESS)`,
+        `First delete the rule (muster nlb rule delete '${naming[0]}'), ` +
+        `or change its address (muster nlb rule set '${naming[0]}' --address ADDRESS)`,
     );
 }
 

@@ -37,7 +37,7 @@ function brokenHost(host: HostView): HealthLine[] {
 }
 
 function brokenRule(hosts: readonly HostView[], { key, shares }: RuleView): HealthLine[] {
-  const command = `muster nlb why ${key}`;
+  const command = `muster nlb why '${key}'`;
   if (shares.every(({ parts }) => parts === 0)) return [{ text: `No host serves the rule ${key}.`, command }];
   const failing = shares.filter(({ isHealthy }) => !isHealthy).map(({ host }) => named(hosts, host));
   return failing.length === 0
@@ -61,7 +61,7 @@ function risksOf(hosts: readonly HostView[], rules: readonly RuleView[]): Health
       ({ state, isHealthy, weight, capacity }) => state === "enabled" && isHealthy && weight !== 0 && capacity > 0,
     );
     const text = `If ${named(hosts, able[0]?.host)} is lost, nobody serves the rule ${key}: no other host does.`;
-    return able.length === 1 ? [{ text, command: `muster nlb rule show ${key}` }] : [];
+    return able.length === 1 ? [{ text, command: `muster nlb rule show '${key}'` }] : [];
   });
 }
 

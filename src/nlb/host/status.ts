@@ -80,6 +80,9 @@ export function statusOf(
   };
 }
 
+/** A host that is silent for less may only be rebooting, so its removal is not suggested. */
+const GONE_AFTER_MS = 3_600_000;
+
 /** What is missing is shown: a host that is dead says nothing itself. */
 function silentView(
   { id, name, address, heardAtWallMs, hasStopped }: KnownHost,
@@ -93,10 +96,16 @@ function silentView(
     address,
     state: "notHeard",
     reason: "none",
-    why: {
-      text: `${what} for ${inWords(heardAgoMs)}. Check its machine and its network. If it will not come back:`,
-      next: `muster nlb host remove ${id}`,
-    },
+    why:
+      heardAgoMs < GONE_AFTER_MS
+        ? {
+            text: `${what} for ${inWords(heardAgoMs)}. Check its machine and its network. It rejoins by itself.`,
+            next: "muster nlb events",
+          }
+        : {
+            text: `${what} for ${inWords(heardAgoMs)}. Check its machine and its network. If it will not come back:`,
+            next: `muster nlb host remove ${id}`,
+          },
     heardAgoMs,
   };
 }

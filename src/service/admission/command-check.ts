@@ -14,6 +14,7 @@ import { nodeProperties, requireProperties, validateProperties } from "../../mod
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
+import { resolveReferences } from "../../model/references.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
 import { HIDDEN } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
@@ -224,7 +225,7 @@ function checkValues(
     ...Object.fromEntries(Object.entries(before).filter(([name, value]) => value !== HIDDEN || !name.endsWith("Url"))),
     ...change,
   };
-  type.validate(values, surroundings);
+  type.validate(resolveReferences(type.name, values), surroundings);
   refuseSameValue(state, type.name, values, self);
   refuseSameAddress(state, type.name, before, values, self);
 }

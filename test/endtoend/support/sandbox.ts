@@ -1,3 +1,4 @@
+import { noteAdvice } from "../../support/advice.ts";
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
@@ -80,7 +81,7 @@ export class Sandbox {
 
   /** Runs the muster command to its end. */
   muster(words: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
-    return this.run(process.execPath, [MUSTER, ...words], options);
+    return this.run(process.execPath, [MUSTER, ...words], options).then(noteAdvice);
   }
 
   run(program: string, words: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {

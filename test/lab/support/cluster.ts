@@ -1,3 +1,4 @@
+import { noteAdvice } from "../../support/advice.ts";
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -78,7 +79,7 @@ export class LabCluster {
   try(host: string, ...words: readonly string[]): ReturnType<LabHost["run"]> {
     return this.host(host).run([process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...words], {
       timeoutMs: PATIENCE_MS,
-    });
+    }).then(noteAdvice);
   }
 
   async json<Value>(host: string, ...words: readonly string[]): Promise<Value> {

@@ -1,3 +1,4 @@
+import { noteAdvice } from "../../support/advice.ts";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -224,6 +225,7 @@ export class Balanced {
       timeout: PATIENCE_MS * 2,
       killSignal: "SIGKILL",
     });
+    noteAdvice({ stdout, stderr });
     return { code: status, out: stdout, error: stderr };
   }
 

@@ -109,7 +109,7 @@ describe("commands, as a cluster answers them", () => {
     await run("role", "create", "cache2", ...words, "--port", "7000");
     const urlOf = async (name: string): Promise<string> =>
       (await answer("resource", "show", `${name} service`)).privateProperties.HealthCheckUrl;
-    assert.deepEqual([await urlOf("cache"), await urlOf("cache2")], ["tcp://127.0.0.1:6379", "tcp://127.0.0.1:7000"]);
+    assert.deepEqual([await urlOf("cache"), await urlOf("cache2")], ["tcp://%ADDRESS%:6379", "tcp://%ADDRESS%:%PORT%"]);
   });
 
   test("role create leaves nothing half-made when one of its words is no name", async () => {

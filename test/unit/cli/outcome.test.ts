@@ -94,7 +94,10 @@ describe("a role", () => {
     assert.equal(look(young), "pending");
     assert.equal(look({ ...young, reason: because("online", 2_000) }), "done");
     const asked = { ...young, privateProperties: { ...young.privateProperties, HealthCheckUrl: "http://:80/" } };
-    assert.equal(look(asked), "done");
+    assert.equal(look(asked), "pending", "one answer is not enough");
+    const answering = { ...asked, reason: because("online", 600) };
+    assert.equal(look(answering), "done");
+    assert.equal(look({ ...answering, failures: { ...app.failures, count: 1 } }), "pending");
   });
 
   test("the rest of a role works, and one resource never has", () => {

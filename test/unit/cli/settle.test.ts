@@ -8,7 +8,7 @@ import { Driver } from "../core/driver.ts";
 
 /** Who waits for a move is told why it came otherwise, also when that was no failure. */
 
-async function whatIsSaid(meanwhile: (driver: Driver) => void): Promise<string> {
+async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: string) => void): Promise<string> {
   const driver = Driver.started(3);
   driver.role("web", { preferred: ["node1"] });
   const events: ClusterEvent[] = [];
@@ -38,7 +38,7 @@ async function whatIsSaid(meanwhile: (driver: Driver) => void): Promise<string> 
     before: ["node1"],
     at: { epoch, index },
   } as const;
-  return settle(client, sent, Number.POSITIVE_INFINITY).then(String, (error: Error) => error.message);
+  return settle(client, sent, Number.POSITIVE_INFINITY, tell).then(String, (error: Error) => error.message);
 }
 
 test("a move that another one replaced says which", async () => {
@@ -55,4 +55,18 @@ test("a move that was cancelled says so", async () => {
     said,
     /web is not on node2\. It is online on node1\. .*starts again on node1: the move to node2 was cancelled/,
   );
+});
+
+test("a failure on the way is reported, although the move succeeds", async () => {
+  const reported: string[] = [];
+  const said = await whatIsSaid(
+    (driver) => {
+      driver.settle();
+      driver.fails(core.describeRole(driver.state, "web").resources[0]!, "it went to the background");
+    },
+    (text) => reported.push(text),
+  );
+  assert.equal(said, "web is online on node2");
+  assert.equal(reported.length, 1);
+  assert.match(reported[0]!, /it went to the background/);
 });

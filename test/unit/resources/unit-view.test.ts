@@ -111,7 +111,7 @@ describe("how a unit of systemd is", () => {
   test("what is known of services fits the type", () => {
     for (const template of serviceTemplates)
       for (const unit of template.units) {
-        const values = privateValuesOf(genericService, { ...template.settings("10.0.0.1"), ServiceName: unit });
+        const values = privateValuesOf(genericService, { ...template.settings, ServiceName: unit });
         genericService.validate?.(values, { isGated: true });
         assert.equal(serviceTemplateOf(`${unit}.service`), template);
         assert.equal(knownServiceOf(`${unit}.service`) !== null, template.keepsData);

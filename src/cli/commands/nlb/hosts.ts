@@ -1,3 +1,4 @@
+import { differences } from "../../../nlb/core/document.ts";
 import type { Command as Program } from "commander";
 import { addressBytes, addressText } from "../../../model/addresses.ts";
 import { MusterError } from "../../../model/errors.ts";
@@ -99,13 +100,14 @@ async function setHost(text: string | undefined, options: HostSetOptions): Promi
   const host = hostOf(text ?? String(status.self), status);
   const query = hostQuery(host.id, status);
   const { id, name, dedicated, engine, initialState, retainSuspended } = options;
+  const { host: before } = await ask<BalancedHost>(options, "configuration", query);
   const change = given({
     id: id === undefined ? undefined : wholeNumber(id, "--id", 1, 64),
     name,
     dedicatedAddresses:
       dedicated === undefined
         ? undefined
-        : dedicatedAfter((await ask<BalancedHost>(options, "configuration", query)).host.dedicatedAddresses, dedicated),
+        : dedicatedAfter(before.dedicatedAddresses, dedicated),
     engine: engine === undefined ? undefined : wordOf(engine, "--engine", ENGINES),
     initialState: initialState === undefined ? undefined : wordOf(initialState, "--initial-state", INITIAL_STATES),
     retainsSuspended: retainSuspended === undefined ? undefined : yesOrNo(retainSuspended, "--retain-suspended"),
@@ -118,6 +120,7 @@ async function setHost(text: string | undefined, options: HostSetOptions): Promi
     () => [after.name],
   );
   talk(options.dryRun === true ? "Nothing was changed." : `The parameters of host ${after.name} were changed.`);
+  if (options.json !== true) for (const line of differences(before, after)) talk(`  ${line}`);
 }
 
 /**

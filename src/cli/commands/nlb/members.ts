@@ -3,7 +3,7 @@ import { createBalancingCluster, joinBalancingCluster, startHost } from "../../.
 import type { NewHost } from "../../../host/balanced-host.ts";
 import { ownName } from "../../../host/settings.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { maskOf, parseSubnet } from "../../../model/subnets.ts";
+import { maskOf, parseSubnet, refuseReservedAddress } from "../../../model/subnets.ts";
 import { DEFAULT_RULE, HEARTBEAT_PROFILES } from "../../../nlb/core/parameters.ts";
 import type { ClusterParameters } from "../../../nlb/core/parameters.ts";
 import { NLB_API_PORT, NLB_HEARTBEAT_PORT } from "../../../nlb/host/files.ts";
@@ -141,6 +141,7 @@ function newCluster({ address, fullName, mode, profile, rules }: CreateOptions):
         field: "--address",
         problem: `'${text}' is not ADDRESS/LENGTH, such as 192.0.2.10/24`,
       });
+    refuseReservedAddress(subnet.address, subnet.length, "--address");
     return subnet;
   });
   if (primary === undefined)

@@ -49,7 +49,7 @@ async function addHosts(machines: readonly string[], options: NewHostOptions & S
     const plan = {
       facts: { cluster: cluster.name, machine, machines, ssh: sshArguments(machine, words, options) },
       steps: machines.map((one) => `A token would be made, and ${one} would be told over ssh: ${line}`),
-      notes: ["The machine checks the rest when it joins. On it: muster nlb join TOKEN --dry-run"],
+      notes: [`The machine checks the rest when it joins. On it: ${BY_HAND} --dry-run`],
     };
     return showMachinePlan(plan, options);
   }

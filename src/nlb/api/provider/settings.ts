@@ -107,7 +107,7 @@ export const nodeSetting: CimClass<View> = {
     {
       name: "HostPriority",
       type: "uint32",
-      about: "The number of the host. To change it: muster nlb host set --id",
+      about: "The number of the host. To change it: muster nlb host set --id NUMBER",
       read: ({ configuration }) => configuration.host.id,
     },
     writable({

@@ -1,0 +1,32 @@
+import type { ClusterClient } from "../client/cluster-client.ts";
+import { quoteWord } from "../model/quote.ts";
+import type { PendingChange } from "../model/restart-pending.ts";
+import { monotonicMs } from "../platform/clock.ts";
+import { talk } from "./output.ts";
+import { settle } from "./settle.ts";
+
+/**
+ * Restarts the resources one after the other, each with its dependents, and waits until its role is online again.
+ *
+ * @param limitMs for each restart
+ * @throws MusterError as {@link settle}; the remaining resources are not touched then
+ */
+export async function restartPending(
+  client: ClusterClient,
+  changes: readonly PendingChange[],
+  limitMs: number,
+): Promise<void> {
+  const names = [...new Set(changes.map(({ resource }) => resource))];
+  const views = await Promise.all(names.map((name) => client.ask("resource show", name)));
+  // A restart includes the dependents, which then need none of their own.
+  for (const { name } of views.sort((one, other) => other.dependents.length - one.dependents.length)) {
+    const { restartPending: left, group } = await client.ask("resource show", name);
+    if (left === undefined) continue;
+    talk(`muster resource restart ${quoteWord(name)}`);
+    const { at } = await client.command({ verb: "resource.restart", resource: name }, { timeoutMs: limitMs });
+    const sent = { settled: "online", node: null, before: [], at } as const;
+    const untilMs = monotonicMs() + limitMs;
+    await settle(client, { ...sent, noun: "resource", name }, untilMs, talk);
+    talk(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, talk)}.`);
+  }
+}

@@ -1,0 +1,45 @@
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import type { PendingChange } from "../../model/restart-pending.ts";
+import { idOfInstance, primaryOf } from "../state/instances.ts";
+import { staleValuesOf } from "../state/started-values.ts";
+import type { ClusterState } from "../state/state.ts";
+import { keptProperties } from "./kept-properties.ts";
+import { propertyChanges } from "./setting-changes.ts";
+
+/** Configured values that running resources do not use yet, as fields of their views. */
+
+interface Pending {
+  readonly restartPending?: readonly PendingChange[];
+}
+
+/** Of the resource on all instances of its role. */
+export function pendingOfResource(state: ClusterState, resource: ResourceRecord): Pending {
+  const { groups, resources } = state.tables;
+  const copies = state.placement.instances
+    .of(resource.group)
+    .flatMap((id) => resources.get(idOfInstance(resource.id, groups.get(id)!.instance!.number)) ?? []);
+  const changes = [resource, ...copies].flatMap((one) => {
+    const stale = staleValuesOf(state, one);
+    if (Object.keys(stale).length === 0) return [];
+    const { table, kept } = keptProperties(state, { verb: "resource.set", resource: one.id });
+    return propertyChanges(table, { ...kept, ...stale }, kept).map((change) => ({
+      resource: resource.name,
+      ...change,
+    }));
+  });
+  return fieldOf([...new Map(changes.map((change) => [JSON.stringify(change), change])).values()]);
+}
+
+/** Of all resources of the role, including those that only its primary has. */
+export function pendingOfRole(state: ClusterState, { id }: GroupRecord): Pending {
+  const primary = primaryOf(state, id);
+  return fieldOf(
+    [id, ...(primary === undefined ? [] : [primary.id])]
+      .flatMap((group) => state.resourceIdsOf(group))
+      .flatMap((resource) => pendingOfResource(state, state.tables.resources.get(resource)!).restartPending ?? []),
+  );
+}
+
+function fieldOf(restartPending: readonly PendingChange[]): Pending {
+  return restartPending.length === 0 ? {} : { restartPending };
+}

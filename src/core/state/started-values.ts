@@ -1,0 +1,53 @@
+import type { ResourceRecord } from "../../model/objects.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { needsRestart } from "../../model/restart-pending.ts";
+import { allProviders } from "./dependency.ts";
+import { typeNamed } from "./resolve.ts";
+import type { ClusterState } from "./state.ts";
+
+/**
+ * The values that a running resource was started with. Only those that were changed since are recorded, in its row:
+ * for all others the configuration has them.
+ */
+
+/** Of a resource that runs: the values of its start that differ from the configuration. */
+export function staleValuesOf(state: ClusterState, resource: ResourceRecord): PropertyBag {
+  const row = state.tables.resourceRuntime.get(resource.id);
+  if (row?.startedWith === undefined || row.state === "Offline" || row.state === "Failed") return {};
+  return differing(state, row.startedWith, resource, (name) => name in row.startedWith!);
+}
+
+/** What its row must record when a command has turned `before` into `after`. */
+export function startedWithAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
+  return differing(state, asRunning(state, before).privateProperties, after, () => true);
+}
+
+function differing(
+  state: ClusterState,
+  running: PropertyBag,
+  { type, privateProperties }: ResourceRecord,
+  isCompared: (name: string) => boolean,
+): PropertyBag {
+  return Object.fromEntries(
+    (typeNamed(state, type)?.privateProperties ?? [])
+      .filter((one) => isCompared(one.name) && needsRestart(type, one))
+      .map((one) => [one.name, running[one.name] ?? one.default, privateProperties[one.name] ?? one.default] as const)
+      .filter(([, then, now]) => JSON.stringify(then) !== JSON.stringify(now))
+      .map(([name, then]) => [name, then]),
+  );
+}
+
+/** The record with the values that are in force. */
+export function asRunning(state: ClusterState, resource: ResourceRecord): ResourceRecord {
+  const stale = staleValuesOf(state, resource);
+  if (Object.keys(stale).length === 0) return resource;
+  return { ...resource, privateProperties: { ...resource.privateProperties, ...stale } };
+}
+
+/** The address that the resource depends on, directly or not: the first that is online. null = there is none. */
+export function runningAddressOf(state: ClusterState, resource: ResourceRecord): string | null {
+  const addresses = allProviders(state, resource).filter((provider) => clientAddressOf(provider) !== null);
+  const chosen = addresses.find(({ id }) => state.tables.resourceRuntime.get(id)?.state === "Online") ?? addresses[0];
+  return chosen === undefined ? null : clientAddressOf(asRunning(state, chosen));
+}

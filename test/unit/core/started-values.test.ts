@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as core from "../../../src/core/index.ts";
+import { MusterError } from "../../../src/model/errors.ts";
+import { newRole, programPart } from "../../../src/model/new-role.ts";
+import { resolveReferences } from "../../../src/model/references.ts";
+import type { MonitorOrder } from "../../../src/monitor/contract.ts";
+import { MonitorOrders } from "../../../src/node/monitor-orders.ts";
+import { Driver } from "./driver.ts";
+
+const program = programPart(["/srv/app"], "/");
+
+function configured(instances?: number): Driver {
+  const driver = Driver.started(3);
+  const role = { name: "app", address: "127.0.0.63", port: 8080, part: program, preferredOwners: ["node1"] };
+  for (const command of newRole({ ...role, ...(instances === undefined ? {} : { instances }) })) driver.do(command);
+  return driver;
+}
+
+function running(instances?: number): Driver {
+  const driver = configured(instances);
+  driver.do({ verb: "group.online", group: "app" });
+  return driver;
+}
+
+const newAddress = { verb: "resource.set", resource: "app address", privateProperties: { Address: "127.0.0.73" } } as const;
+const pendingOf = ({ state }: Driver): string[] =>
+  (core.describeRole(state, "app").restartPending ?? []).map(({ name, from, to }) => `${name} ${from} ${to}`);
+const recordOf = ({ state }: Driver, name: string) => state.tables.resources.get(state.resourceIdNamed(name)!)!;
+
+test("a program refers to the address that is in force, not to the one that is pending", () => {
+  const driver = running();
+  const valuesNow = () => {
+    const resource = recordOf(driver, "app program");
+    const address = core.runningAddressOf(driver.state, resource);
+    const { HealthCheckUrl, Environment } = resolveReferences(resource.type, resource.privateProperties, address);
+    return [HealthCheckUrl, Environment];
+  };
+  driver.do(newAddress);
+  assert.deepEqual(valuesNow(), ["tcp://127.0.0.63:8080", ["MUSTER_ADDRESS=127.0.0.63", "PORT=8080"]]);
+  driver.down(1);
+  driver.wait(60_000);
+  assert.equal(driver.groupState("app"), "Online");
+  assert.deepEqual(pendingOf(driver), []);
+  assert.deepEqual(valuesNow(), ["tcp://127.0.0.73:8080", ["MUSTER_ADDRESS=127.0.0.73", "PORT=8080"]]);
+});
+
+test("a second change keeps the value of the start, and an offline resource has nothing pending", () => {
+  const driver = running();
+  driver.do(newAddress);
+  driver.do({ ...newAddress, privateProperties: { Address: "127.0.0.83" } });
+  assert.deepEqual(pendingOf(driver), ["Address 127.0.0.63 127.0.0.83"]);
+  driver.do({ verb: "group.offline", group: "app" });
+  assert.deepEqual(pendingOf(driver), []);
+});
+
+test("a role is pending until its last instance has restarted", () => {
+  const driver = running(2);
+  driver.do({ verb: "resource.set", resource: "app program", privateProperties: { Port: 9090 } });
+  driver.do({ verb: "group.restart", group: "app#1" });
+  assert.deepEqual(pendingOf(driver), ["Port 8080 9090"]);
+  driver.do({ verb: "group.restart", group: "app#2" });
+  assert.deepEqual(pendingOf(driver), []);
+});
+
+test("the monitor is given the values of the start, and a rebuilt state learns them from its inventory", () => {
+  const driver = running();
+  const newPort = { verb: "resource.set", resource: "app program", privateProperties: { Port: 9090 } } as const;
+  const { id } = recordOf(driver, "app program");
+  const item = { resource: id, generation: 1, state: "online", effect: null, processId: 7 } as const;
+  const orders: MonitorOrder[] = [];
+  const way = { nowMs: () => 0, state: () => driver.state, inventory: () => [item], order: (one: MonitorOrder) => orders.push(one) };
+  new MonitorOrders(1, way).followConfiguration(driver.do(newPort));
+  const update = orders.find((order) => order.kind === "update")!;
+  assert.equal(update.resource.privateProperties["Port"], 8080, "the health check goes on asking the old port");
+
+  const rebuilt = configured();
+  rebuilt.do(newPort);
+  rebuilt.command({ verb: "group.online", group: "app" });
+  rebuilt.settle();
+  assert.deepEqual(pendingOf(rebuilt), []);
+  const { generation } = core.describeRole(rebuilt.state, "app");
+  const address = { ...item, generation, resource: recordOf(rebuilt, "app address").id };
+  rebuilt.inventory(1, [address, { ...item, generation, startedWith: update.startedWith! }]);
+  assert.deepEqual(pendingOf(rebuilt), ["Port 8080 9090"]);
+});
+
+test("a copy of the former address, as earlier releases made it, is pointed out", () => {
+  const driver = running();
+  driver.do({ verb: "resource.set", resource: "app program", privateProperties: { HealthCheckUrl: "tcp://127.0.0.63:80" } });
+  assert.match(driver.do(newAddress).outcome!.note!, /127\.0\.0\.63 is still in HealthCheckUrl of 'app program'/);
+});
+
+test("the advice for removing a node depends on whether it is down", () => {
+  const driver = Driver.started(3);
+  const advice = (): string => {
+    const { error } = driver.command({ verb: "node.evict", node: "node3" }).outcome!;
+    return (core.withAdvice(() => driver.state, MusterError.fromBody(error!)) as MusterError).next;
+  };
+  assert.match(advice(), /muster node drain node3/);
+  driver.down(3);
+  assert.match(advice(), /^It is down.*muster node remove node3 --force$/);
+});
