@@ -13,7 +13,7 @@ const PROBE_MS = 10_000;
 const MINUTE_MS = 60_000;
 const RECORDS_MISSING =
   "its records are missing. It votes again when they are back. " +
-  "If they are lost, configure it again: muster witness set";
+  "If they are lost, configure it again: muster witness set --help";
 
 /**
  * The orderer looks after the witness (docs/safety.md, rule 5): writes its first record when it was configured, looks

@@ -6,7 +6,9 @@
 const lines = new Set<string>();
 
 /** Notes "Next:" lines, the line after an error, and the same in JSON. @returns the result that it was given */
-export function noteAdvice<Result extends { readonly stdout: string; readonly stderr: string }>(result: Result): Result {
+export function noteAdvice<Result extends { readonly stdout: string; readonly stderr: string }>(
+  result: Result,
+): Result {
   for (const printed of [result.stdout, result.stderr]) {
     for (const [, json] of printed.matchAll(/"(?:next|command|accept)": ?("(?:[^"\\\n]|\\.)*")/g))
       lines.add(JSON.parse(json!) as string);

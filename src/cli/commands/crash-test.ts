@@ -1,7 +1,7 @@
-import { quoteWord } from "../../model/quote.ts";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { resolveReferences } from "../../model/references.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { GroupView } from "../../model/views.ts";

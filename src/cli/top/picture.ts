@@ -156,7 +156,8 @@ function roleLines(roles: readonly GroupView[], look: Look, columns: number, mos
     const why = worry === "plain" ? "" : role.reason.text;
     return [span(text, worry), span(`${cell(duration(role.reason.forMs), 13)} ${why}`, "dim")];
   });
-  const nothing = roles.length === 0 ? "There is no role yet: muster role create --help" : `No role fits '${look.filter}'.`;
+  const nothing =
+    roles.length === 0 ? "There is no role yet: muster role create --help" : `No role fits '${look.filter}'.`;
   return [[span(cell(title, columns), "strong")], ...(lines.length === 0 ? [[span(`  ${nothing}`, "dim")]] : lines)];
 }
 

@@ -74,7 +74,10 @@ export function halt(turn: Turn, mode: "stopped" | "suspended"): void {
     name: "NlbHostInactive",
     cause: null,
     text: `Load balancing is ${mode} on host ${turn.state.self.host}.`,
-    next: mode === "stopped" ? `muster nlb host start ${turn.state.self.host}` : `muster nlb host resume ${turn.state.self.host}`,
+    next:
+      mode === "stopped"
+        ? `muster nlb host start ${turn.state.self.host}`
+        : `muster nlb host resume ${turn.state.self.host}`,
   });
   giveUp(turn);
 }

@@ -80,7 +80,7 @@ export function statusOf(
   };
 }
 
-/** A host that is silent for less may only be rebooting, so its removal is not suggested. */
+/** A host that is silent for less may only be rebooting, so its removal is not the next step. */
 const GONE_AFTER_MS = 3_600_000;
 
 /** What is missing is shown: a host that is dead says nothing itself. */
@@ -99,7 +99,9 @@ function silentView(
     why:
       heardAgoMs < GONE_AFTER_MS
         ? {
-            text: `${what} for ${inWords(heardAgoMs)}. Check its machine and its network. It rejoins by itself.`,
+            text:
+              `${what} for ${inWords(heardAgoMs)}. Check its machine and its network: it rejoins when it is back. ` +
+              `Only if it is gone for good: muster nlb host remove ${id}.`,
             next: "muster nlb events",
           }
         : {

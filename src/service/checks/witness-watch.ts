@@ -103,7 +103,7 @@ function problemOf(node: string, { kind, properties }: WitnessRecord, answer: Wi
   const next =
     kind === "fileShare"
       ? `Mount the share on all nodes at ${String(properties["SharePath"])}. ` +
-        "If it was not mounted when the witness was configured, configure it again: muster witness set."
+        "If it was not mounted when the witness was configured, configure it again: muster witness set --help."
       : "Check that all nodes use the same place: muster quorum show.";
   return `${node} does not see what other nodes wrote to the witness. ${consequence} ${next}`;
 }

@@ -1,4 +1,3 @@
-import { noteAdvice } from "../../support/advice.ts";
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
@@ -7,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ErrorBody } from "../../../src/model/errors.ts";
+import { noteAdvice } from "../../support/advice.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 import { abstractSockets, commandLine, currentDirectory, environment, kill, listProcesses } from "./processes.ts";
 import { sleep, until } from "./until.ts";

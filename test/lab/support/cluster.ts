@@ -1,4 +1,3 @@
-import { noteAdvice } from "../../support/advice.ts";
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -8,6 +7,7 @@ import { ApiClient } from "../../../src/client/api-client.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { ErrorCatalogue } from "../../../src/model/errors.ts";
 import type { ClusterView, GroupView, NodeView } from "../../../src/model/views.ts";
+import { noteAdvice } from "../../support/advice.ts";
 import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
 
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
@@ -77,9 +77,11 @@ export class LabCluster {
   }
 
   try(host: string, ...words: readonly string[]): ReturnType<LabHost["run"]> {
-    return this.host(host).run([process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...words], {
-      timeoutMs: PATIENCE_MS,
-    }).then(noteAdvice);
+    return this.host(host)
+      .run([process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...words], {
+        timeoutMs: PATIENCE_MS,
+      })
+      .then(noteAdvice);
   }
 
   async json<Value>(host: string, ...words: readonly string[]): Promise<Value> {

@@ -1,4 +1,3 @@
-import { noteAdvice } from "../../support/advice.ts";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,6 +8,7 @@ import { ApiClient } from "../../../src/client/api-client.ts";
 import type { NlbStatus } from "../../../src/nlb/host/facade.ts";
 import { hostPaths } from "../../../src/nlb/host/files.ts";
 import type { BalancerSnapshot } from "../../../src/nlb/host/messages.ts";
+import { noteAdvice } from "../../support/advice.ts";
 import { whenInterrupted } from "../../support/interrupted.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 import { Lab, run, until } from "../../unit/network/lab.ts";

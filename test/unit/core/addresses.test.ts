@@ -61,6 +61,17 @@ describe("addresses in a cluster of machines", () => {
     );
   });
 
+  test("a role does not get the broadcast or network address of its subnet, not even by force", () => {
+    const said = (command: Command): string => refusal(command, "MUSTER_INVALID_ARGUMENT").message;
+    assert.match(
+      said({ ...create("x", "10.0.0.255"), force: true } as Command),
+      /broadcast address of 10\.0\.0\.0\/24/,
+    );
+    assert.match(said(create("x", "10.0.0.0")), /network address/);
+    assert.match(said(create("x", "fd00::")), /network address of fd00::\/64/);
+    driver.do(create("larger", "10.0.0.255", { SubnetMask: "255.255.0.0" }));
+  });
+
   test("two resources do not get the same address, however it is written", () => {
     driver.do(create("first", "10.0.0.50"));
     driver.do(create("sixth", "fd00::50"));

@@ -23,7 +23,11 @@ function running(instances?: number): Driver {
   return driver;
 }
 
-const newAddress = { verb: "resource.set", resource: "app address", privateProperties: { Address: "127.0.0.73" } } as const;
+const newAddress = {
+  verb: "resource.set",
+  resource: "app address",
+  privateProperties: { Address: "127.0.0.73" },
+} as const;
 const pendingOf = ({ state }: Driver): string[] =>
   (core.describeRole(state, "app").restartPending ?? []).map(({ name, from, to }) => `${name} ${from} ${to}`);
 const recordOf = ({ state }: Driver, name: string) => state.tables.resources.get(state.resourceIdNamed(name)!)!;
@@ -40,7 +44,7 @@ test("a program refers to the address that is in force, not to the one that is p
   assert.deepEqual(valuesNow(), ["tcp://127.0.0.63:8080", ["MUSTER_ADDRESS=127.0.0.63", "PORT=8080"]]);
   driver.down(1);
   driver.wait(60_000);
-  assert.equal(driver.groupState("app"), "Online");
+  assert.match(driver.groupState("app"), /^Online node[23]$/);
   assert.deepEqual(pendingOf(driver), []);
   assert.deepEqual(valuesNow(), ["tcp://127.0.0.73:8080", ["MUSTER_ADDRESS=127.0.0.73", "PORT=8080"]]);
 });
@@ -69,7 +73,12 @@ test("the monitor is given the values of the start, and a rebuilt state learns t
   const { id } = recordOf(driver, "app program");
   const item = { resource: id, generation: 1, state: "online", effect: null, processId: 7 } as const;
   const orders: MonitorOrder[] = [];
-  const way = { nowMs: () => 0, state: () => driver.state, inventory: () => [item], order: (one: MonitorOrder) => orders.push(one) };
+  const way = {
+    nowMs: () => 0,
+    state: () => driver.state,
+    inventory: () => [item],
+    order: (one: MonitorOrder) => orders.push(one),
+  };
   new MonitorOrders(1, way).followConfiguration(driver.do(newPort));
   const update = orders.find((order) => order.kind === "update")!;
   assert.equal(update.resource.privateProperties["Port"], 8080, "the health check goes on asking the old port");
@@ -87,7 +96,11 @@ test("the monitor is given the values of the start, and a rebuilt state learns t
 
 test("a copy of the former address, as earlier releases made it, is pointed out", () => {
   const driver = running();
-  driver.do({ verb: "resource.set", resource: "app program", privateProperties: { HealthCheckUrl: "tcp://127.0.0.63:80" } });
+  driver.do({
+    verb: "resource.set",
+    resource: "app program",
+    privateProperties: { HealthCheckUrl: "tcp://127.0.0.63:80" },
+  });
   assert.match(driver.do(newAddress).outcome!.note!, /127\.0\.0\.63 is still in HealthCheckUrl of 'app program'/);
 });
 

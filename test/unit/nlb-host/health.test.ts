@@ -39,7 +39,7 @@ function status(hosts: readonly HostView[], shares: readonly Share[] = hosts.map
     cluster: cluster(),
     self: 1,
     hosts,
-    rules: [{ key: "80/tcp", rule: rule(), shares, health: { reason: null }, openConnections: 0, taken: 0 }],
+    rules: [{ key: "tcp all:80-80", rule: rule(), shares, health: { reason: null }, openConnections: 0, taken: 0 }],
     map: "7 by 1 (3f2a)",
     engine: "nftables",
     counted: "connections",
@@ -61,19 +61,19 @@ const rows: readonly (readonly [what: string, seen: NlbStatus, level: string, co
     "a probe fails",
     status([well(1), well(2)], [share(1), share(2, { isHealthy: false, parts: 0 })]),
     "broken",
-    "muster nlb why 80/tcp",
+    "muster nlb why 'tcp all:80-80'",
   ],
   [
     "nobody serves a rule",
     status([well(1), well(2)], [share(1, { parts: 0 }), share(2, { parts: 0 })]),
     "broken",
-    "muster nlb why 80/tcp",
+    "muster nlb why 'tcp all:80-80'",
   ],
   [
     "only one host takes part in a rule",
     status([well(1), well(2)], [share(1), share(2, { weight: 0, parts: 0 })]),
     "atRisk",
-    "muster nlb rule show 80/tcp",
+    "muster nlb rule show 'tcp all:80-80'",
   ],
 ];
 

@@ -1,9 +1,9 @@
-import { differences } from "../../../nlb/core/document.ts";
 import type { Command as Program } from "commander";
 import { addressBytes, addressText } from "../../../model/addresses.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { parseSubnet } from "../../../model/subnets.ts";
 import type { Mismatch } from "../../../nlb/core/consistency.ts";
+import { differences } from "../../../nlb/core/document.ts";
 import type { HostParameters } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbStatus } from "../../../nlb/host/facade.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
@@ -104,10 +104,7 @@ async function setHost(text: string | undefined, options: HostSetOptions): Promi
   const change = given({
     id: id === undefined ? undefined : wholeNumber(id, "--id", 1, 64),
     name,
-    dedicatedAddresses:
-      dedicated === undefined
-        ? undefined
-        : dedicatedAfter(before.dedicatedAddresses, dedicated),
+    dedicatedAddresses: dedicated === undefined ? undefined : dedicatedAfter(before.dedicatedAddresses, dedicated),
     engine: engine === undefined ? undefined : wordOf(engine, "--engine", ENGINES),
     initialState: initialState === undefined ? undefined : wordOf(initialState, "--initial-state", INITIAL_STATES),
     retainsSuspended: retainSuspended === undefined ? undefined : yesOrNo(retainSuspended, "--retain-suspended"),
