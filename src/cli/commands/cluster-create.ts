@@ -100,8 +100,8 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
   );
   if (witness === null)
     talk(
-      "With an even number of nodes, configure a witness: muster witness set --help. Without one, if two nodes lose each " +
-        "other, only the node with the vote continues ('muster quorum show' names it).",
+      "With an even number of nodes, configure a witness: muster witness set --help. Without one, if two nodes " +
+        "lose each other, only the node with the vote continues ('muster quorum show' names it).",
     );
 }
 
