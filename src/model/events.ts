@@ -89,6 +89,11 @@ export const EventCatalogue = {
     level: "warning",
     title: "a role is started although what it waits for is not ready",
   },
+  RolesWaitForAbsentNode: {
+    code: 20047,
+    level: "information",
+    title: "after a cold start, roles wait until an absent node cannot be running them",
+  },
   GroupStartsByHand: { code: 20019, level: "information", title: "a role is started by hand only" },
   ResourceOnline: { code: 20020, level: "information", title: "a resource is online" },
   ResourceOffline: { code: 20021, level: "information", title: "a resource is offline" },

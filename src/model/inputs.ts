@@ -203,7 +203,19 @@ export interface ReportedStatus {
   readonly checkFailed?: boolean;
   /** The newest warning since it was started. */
   readonly warning?: ResourceWarning;
+  /** The last answer of its ScoreCommand. */
+  readonly score?: Score;
 }
+
+/** How suitable an instance is as the primary. */
+export interface Score {
+  /** A whole number from 0, the higher the better. "no" = it declines; "unknown" = it gave no answer. */
+  readonly value: number | "no" | "unknown";
+  /** Why it has no number, for people; may be empty. At most {@link SCORE_REASON_MAX} characters. */
+  readonly reason: string;
+}
+
+export const SCORE_REASON_MAX = 200;
 
 /** Something went wrong, and the resource keeps running. */
 export interface ResourceWarning {

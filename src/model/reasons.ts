@@ -96,6 +96,7 @@ export const obstacleCodes = [
   "adapterFailed",
   "instance",
   "noInstance",
+  "score",
   "noMajority",
   "affinity",
   "room",

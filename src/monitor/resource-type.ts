@@ -127,6 +127,8 @@ export interface ResourceContext {
    * @throws Error when the resource may no longer start anything
    */
   mayStart(): void;
+  /** Whether processes of this session belong to a run of ScoreCommand, and so are no part of the service. */
+  isScoreCommand(session: number): boolean;
   /** The last line the role's processes wrote that begins so, or matches the pattern; or null. For reasons. */
   lastOutputLine(prefix?: string | RegExp): string | null;
   /**
@@ -247,6 +249,8 @@ export interface ResourceTypeDefinition<State = unknown> {
   whyNotHere?(values: PrivateValues, place: Examining): MaybePromise<string | null>;
   /** Longest time an IsAlive call may take, ms, when the type knows better than the monitor. */
   isAliveLimitMs?(values: PrivateValues): number;
+  /** Where and as whom ScoreCommand runs. Default: as the service. */
+  placeOfPrograms?(context: ResourceContext, state: State): SpawnOptions;
   /** Makes what one start needs; must not start anything. Its result is handed to all others. */
   open?(context: ResourceContext): MaybePromise<State>;
   /** Returns when the resource serves. Bounded by PendingTimeout without {@link ResourceContext.progress}. */
@@ -281,6 +285,7 @@ const entryPoints = [
   "validate",
   "whyNotHere",
   "isAliveLimitMs",
+  "placeOfPrograms",
   "open",
   "online",
   "offline",

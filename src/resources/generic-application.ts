@@ -53,6 +53,8 @@ export const genericApplication = defineResourceType<Application>({
 
   isAliveLimitMs: healthChecksLimitMs,
 
+  placeOfPrograms: (context, { user }) => placeOf(context, user),
+
   async open(context) {
     const user = await userOf(context.values);
     return {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import type { GroupView, NodeView, ResourceView } from "../../src/model/views.ts";
 import { Launcher } from "./support/launcher.ts";
@@ -133,6 +133,50 @@ test("a drained node has no instance, and gets it back", async () => {
   });
   await run("node", "resume", node);
   await until("it has its instance again", async () => (await instances()).some((one) => one.node === node));
+});
+
+test("the primary goes where the program reports the best score, and nowhere while all decline", async () => {
+  const { node: first } = (await until("the primary answers", () => ask(PORT)))!;
+  const [second = "", third = ""] = launcher.nodeNames.filter((name) => name !== first);
+  const answer = (node: string, script: string): void => {
+    writeFileSync(sandbox.path("next"), script);
+    renameSync(sandbox.path("next"), sandbox.path(`score-${node}`));
+  };
+  const isPrimary = (node: string): Promise<unknown> =>
+    until(`${node} is the primary`, async () => (await ask(PORT))?.node === node);
+  const why = (pattern: RegExp): Promise<unknown> =>
+    until(`why says ${pattern}`, async () =>
+      pattern.test((await launcher.muster("why", "farm")).stdout.replaceAll(/\s+/g, " ")),
+    );
+  answer(first, "echo 30");
+  answer(second, "echo 10");
+  answer(third, "echo 20");
+  const command = `ScoreCommand=sh -c '. ${sandbox.path("score-")}$MUSTER_NODE'`;
+  await run("resource", "set", "farm program", command, "ScoreInterval=200ms");
+  await why(/the primary, which is online and reports score 30/);
+
+  answer(first, "echo demoted; exit 1");
+  await isPrimary(third);
+
+  answer(second, "echo 40 s behind; exit 1");
+  await why(/declines to be the primary \(40 s behind\)/);
+  answer(third, "echo ready");
+  await why(/declines to be the primary \(ScoreCommand failed: its last line is not a whole number/);
+  await until("there is no primary", async () => (await farm()).state === "PartialOnline");
+  assert.equal(await ask(PORT), null);
+  assert.equal((await instances()).length, 3);
+
+  answer(second, "true");
+  await isPrimary(second);
+  await run("role", "stop", "farm");
+  answer(first, "echo 1");
+  await run("role", "start", "farm");
+  await isPrimary(first);
+  assert.ok(
+    (await instances()).every(({ primary }) => primary === "0"),
+    "no instance is told that it is the primary before the choice",
+  );
+  await run("resource", "set", "farm program", "ScoreCommand=");
 });
 
 test("with fewer instances some end; those that stay are not interrupted", async () => {

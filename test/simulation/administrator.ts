@@ -176,7 +176,7 @@ const ACTS: readonly Act[] = [
       verb: "affinity.create",
       name: random.pick(RULES),
       type: random.pick(RULE_TYPES),
-      groups: someGroups(random),
+      groups: [...someGroups(random), ...(random.chance(0.4) ? [FARM] : [])],
       soft: random.chance(0.4),
     }),
   },
@@ -186,7 +186,7 @@ const ACTS: readonly Act[] = [
       verb: "affinity.set",
       rule: random.pick(RULES),
       type: random.pick(RULE_TYPES),
-      groups: someGroups(random),
+      groups: [...someGroups(random), ...(random.chance(0.4) ? [FARM] : [])],
       soft: random.chance(0.4),
       enabled: random.chance(0.85),
     }),
@@ -334,10 +334,12 @@ export function firstCommands(random: Random, nodes: number): Command[] {
   }
   commands.push(
     { verb: "group.create", name: FARM, instances: random.pick([2, 3, "all"]) },
-    { ...createProgram(FARM, {}), dependency: "" },
+    { ...createProgram(FARM, random.chance(0.5) ? { ScoreCommand: "score", ScoreInterval: 100 } : {}), dependency: "" },
     ...(random.chance(0.7) ? [createAddressOfPrimary()] : []),
     { verb: "group.online", group: FARM },
   );
+  if (random.chance(0.3))
+    commands.push({ verb: "affinity.create", name: RULES[0]!, type: "SameNode", groups: [random.pick(GROUPS), FARM] });
   return commands;
 }
 
@@ -381,7 +383,7 @@ function createAddressOfPrimary(): Command {
   return { ...createAddress(FARM), primary: true };
 }
 
-export function createProgram(group: string, properties: Record<string, number>): CommandOf<"resource.create"> {
+export function createProgram(group: string, properties: PropertyBag): CommandOf<"resource.create"> {
   return {
     verb: "resource.create",
     name: `${group} program`,

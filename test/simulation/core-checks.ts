@@ -6,7 +6,17 @@ import type { CoreInput, Effect } from "../../src/model/inputs.ts";
 import type { GroupRecord } from "../../src/model/objects.ts";
 import { ResourceStatus } from "../../src/model/states.ts";
 import { BrokenInvariant } from "./checker.ts";
-import { brokenRule, carriersOf, lacksAdapter, isOfPrimary, isServed, otherInstanceOn, wantsOnline } from "./rules.ts";
+import {
+  brokenRule,
+  carriersOf,
+  lacksAdapter,
+  isOfPrimary,
+  isServed,
+  otherInstanceOn,
+  scoreOn,
+  unservedRole,
+  wantsOnline,
+} from "./rules.ts";
 
 /**
  * What must hold of every step of the core, whatever led to it. The rules are written down here a second
@@ -51,6 +61,8 @@ export class CoreChecks {
         const isNew = effect.id.startsWith(`${entry.epoch}.${entry.index}.`);
         const stands = state.tables.resourceRuntime.get(effect.resource.id)?.lastEffect === effect.id;
         if (effect.action === "online" && isNew && stands) this.#primaryIsServed(place, state, effect);
+        if (effect.action === "online" && isNew && stands)
+          this.#followerIsServed(place, state, effect, before.resources);
         if (effect.action === "online") this.#turnHasCome(place, state, input, effect, before.groups.get(effect.group));
       }
     }
@@ -131,6 +143,23 @@ export class CoreChecks {
     const group = state.tables.groups.get(effect.group);
     if (group !== undefined && isOfPrimary(group) && !isServed(state, group, effect.node))
       throw new BrokenInvariant(`${place}: '${effect.resource.name}' starts on n${effect.node} without an instance`);
+    if (group !== undefined && isOfPrimary(group) && scoreOn(state, group, effect.node) === -1)
+      throw new BrokenInvariant(`${place}: '${effect.resource.name}' starts on n${effect.node}, which has no score`);
+  }
+
+  /** A role that is kept with a role on several nodes starts where an instance of that is online. */
+  #followerIsServed(
+    place: string,
+    state: ClusterState,
+    effect: Effect,
+    before: ReadonlyMap<string, ResourceRow>,
+  ): void {
+    const group = state.tables.groups.get(effect.group);
+    // A new rule does not apply to a role that runs already.
+    const ran = state.resourceIdsOf(effect.group).some((id) => before.get(id)?.state.startsWith("Online") === true);
+    const role = group === undefined || ran ? undefined : unservedRole(state, group, effect.node);
+    if (role !== undefined)
+      throw new BrokenInvariant(`${place}: '${group!.name}' starts on n${effect.node} without '${role.name}'`);
   }
 
   #noteFailedInterfaces(state: ClusterState, entry: LogEntry, follows: boolean): void {

@@ -122,6 +122,7 @@ const WELL: ReportedStatus = {
   osHeartbeat: true,
   applicationReady: true,
   busy: false,
+  score: { value: 5, reason: "" },
 };
 
 /** A resource monitor with resources that start, stop and fail as the seed wants. */
@@ -159,7 +160,9 @@ export class SimulatedMonitor {
   inventory(): readonly InventoryItem[] {
     return [...this.#levels.values()]
       .filter((level) => level.state !== "offline" || level.permitEnded === true)
-      .map(({ copy: _copy, status: _status, ...item }) => item);
+      .map(({ copy: _copy, status, ...item }) =>
+        status?.score === undefined ? item : { ...item, status: { score: status.score } },
+      );
   }
 
   order(order: MonitorOrder): void {
@@ -195,6 +198,13 @@ export class SimulatedMonitor {
     ] as const);
     level.status = { ...level.status, [flag]: level.status?.[flag] !== true };
     this.#tell(level, "");
+    for (const one of online.filter(({ copy }) => copy?.resource.properties["ScoreCommand"] !== undefined)) {
+      one.status = {
+        ...one.status,
+        score: { value: random.pick([1, 5, 9, "no", "no", "unknown"] as const), reason: "" },
+      };
+      this.#tell(one, "");
+    }
   }
 
   /** Nothing is locked, nothing is wrong inside. */

@@ -60,10 +60,37 @@ export function isServed(state: ClusterState, group: GroupRecord, node: NodeId |
   });
 }
 
+/** The score of the instance on the node; -1 = it has no number; null = its role has no ScoreCommand. */
+export function scoreOn(state: ClusterState, group: GroupRecord, node: NodeId): number | null {
+  const instance = instancesOf(state, group).find(({ id }) => state.tables.groupRuntime.get(id)?.owner === node);
+  const scored = (instance === undefined ? [] : resourcesOf(state, instance)).find(
+    ({ properties }) => properties["ScoreCommand"] !== undefined && properties["PersistentState"] !== 0,
+  );
+  if (scored === undefined) return null;
+  const value = state.tables.resourceRuntime.get(scored.id)?.score?.value;
+  return typeof value === "number" ? value : -1;
+}
+
 function instancesOf(state: ClusterState, group: GroupRecord): readonly GroupRecord[] {
   const role = group.instance?.of ?? group.id;
   const all = state.tables.groups.keys().map((id) => state.tables.groups.get(id)!);
   return all.filter((other) => (other.instance?.of ?? other.id) === role && !isOfPrimary(other));
+}
+
+function hasInstances(state: ClusterState, group: GroupRecord): boolean {
+  return state.tables.groups.get(group.instance?.of ?? group.id)!.instances !== undefined;
+}
+
+/** A role with several instances that a hard rule keeps this role with, and that is not online on the node. */
+export function unservedRole(state: ClusterState, group: GroupRecord, node: NodeId): GroupRecord | undefined {
+  if (hasInstances(state, group) || state.tables.affinityIgnored.get(group.id)?.node === node) return undefined;
+  const { affinityRules, groups } = state.tables;
+  return affinityRules
+    .keys()
+    .map((key) => affinityRules.get(key)!)
+    .filter((rule) => rule.enabled && !rule.soft && rule.type === "SameNode" && rule.groups.includes(group.id))
+    .flatMap((rule) => rule.groups.map((id) => groups.get(id)!))
+    .find((other) => hasInstances(state, other) && !(wantsOnline(state, other) && isServed(state, other, node)));
 }
 
 /** The hard rule about nodes that a role would break there; null = none. */
@@ -73,10 +100,13 @@ export function brokenRule(state: ClusterState, group: GroupRecord, node: NodeId
   const { affinityRules } = state.tables;
   for (const key of affinityRules.keys()) {
     const rule = affinityRules.get(key)!;
-    if (!rule.enabled || rule.soft || !rule.groups.includes(group.id)) continue;
-    for (const id of rule.groups) {
-      const other = id === group.id ? undefined : state.tables.groups.get(id);
-      if (other === undefined) continue;
+    const role = group.instance?.of ?? group.id;
+    if (!rule.enabled || rule.soft || isOfPrimary(group) || !rule.groups.includes(role)) continue;
+    const others = rule.groups.filter((id) => id !== role).map((id) => state.tables.groups.get(id)!);
+    for (const other of others.flatMap((one) => instancesOf(state, one))) {
+      const { id } = other;
+      // These are tied to no node: see unservedRole.
+      if (rule.type === "SameNode" && (hasInstances(state, group) || hasInstances(state, other))) continue;
       const at = placeOf(state, other);
       // Who is pushed out makes way for it.
       if (at === null || !wantsOnline(state, other) || state.tables.preempted.has(id)) continue;
@@ -114,6 +144,7 @@ export function mayHost(state: ClusterState, group: GroupRecord, node: NodeId): 
     return false;
   if (lacksAdapter(state, group, node)) return false;
   if (inHardRuleOfDomains(state, group) || brokenRule(state, group, node) !== null) return false;
+  if (unservedRole(state, group, node) !== undefined) return false;
   const capacity = Number(state.tables.nodes.get(String(node))!.properties["NodeCapacity"] ?? UNSET);
   if (capacity === UNSET) return true;
   let taken = weightOf(group);
@@ -173,11 +204,12 @@ function subnetOf(address: string): string {
 function inHardRuleOfDomains(state: ClusterState, group: GroupRecord): boolean {
   return state.tables.affinityRules.keys().some((key) => {
     const rule = state.tables.affinityRules.get(key)!;
+    const isTied = rule.groups.filter((id) => !hasInstances(state, state.tables.groups.get(id)!)).length > 1;
     return (
       rule.enabled &&
       !rule.soft &&
-      rule.groups.includes(group.id) &&
-      (rule.type === "SameFaultDomain" || rule.type === "DifferentFaultDomain" || rule.type === "SameNode")
+      rule.groups.includes(group.instance?.of ?? group.id) &&
+      (rule.type === "SameFaultDomain" || rule.type === "DifferentFaultDomain" || (rule.type === "SameNode" && isTied))
     );
   });
 }

@@ -13,6 +13,7 @@ import type {
   ReportInput,
   ReportedState,
   ReportedStatus,
+  Score,
   ViewInput,
 } from "../../src/model/inputs.ts";
 import type { PropertyValue } from "../../src/model/property-definition.ts";
@@ -63,6 +64,7 @@ class Story {
   readonly #names = new Map<string, string>();
   /** Resource -> nodes on which it cannot come online. */
   readonly #broken = new Map<string, Set<string>>();
+  readonly #scores = new Map<string, Score>();
   readonly #requests = new Map<number, number>();
   /** Orders to be answered, and in manual mode those that wait for the story to say how. */
   #answers: Answer[] = [];
@@ -236,6 +238,7 @@ class Story {
     },
     inventory: (first) => this.#inventory(this.#node(first)),
     status: (first, rest) => this.#status(first, rest),
+    score: (first, [value = "", ...reason]) => this.#score(first, value, reason.join(" ")),
     nodes: () => this.#sayNodes(),
     sets: () => this.#saySets(),
     report: (first, rest) => this.#report(this.#node(first), rest[0] ?? "", (rest[1] ?? "online") as ReportedState),
@@ -475,14 +478,23 @@ class Story {
 
   /** What a running resource's type says beside its state: `locked`, `!locked`, `embeddedFailure`… */
   #status(name: string, words: readonly string[]): void {
+    const bits = words.map((word) => [word.replace("!", ""), !word.startsWith("!")]);
+    this.#reportStatus(name, Object.fromEntries(bits), words.join(", "));
+  }
+
+  /** What the ScoreCommand of a resource answers, now if it runs, and whenever it comes online. */
+  #score(name: string, word: string, reason: string): void {
+    const score: Score = { value: word === "no" || word === "unknown" ? word : Number(word), reason };
+    this.#scores.set(name, score);
+    if (this.#nodes.some(({ runs }) => runs.has(this.#id(name)))) this.#reportStatus(name, { score }, `score ${word}`);
+  }
+
+  #reportStatus(name: string, status: ReportedStatus, words: string): void {
     const id = this.#id(name);
     const node = this.#nodes.find((candidate) => candidate.runs.has(id));
     const item = node?.runs.get(id);
     if (node === undefined || item === undefined) throw new Error(`${name} runs nowhere`);
-    this.#say("report", `${node.name}: ${name} says ${words.join(", ")}`);
-    const status: ReportedStatus = Object.fromEntries(
-      words.map((word) => [word.replace("!", ""), !word.startsWith("!")]),
-    );
+    this.#say("report", `${node.name}: ${name} says ${words}`);
     node.runs.set(id, { ...item, status: { ...item.status, ...status } });
     this.#step({
       kind: "report",
@@ -527,7 +539,7 @@ class Story {
     state: ReportedState,
     effect: string | null,
     reason: string,
-    more: Pick<ReportInput, "waits" | "exceeded" | "copy"> = {},
+    more: Pick<ReportInput, "waits" | "exceeded" | "copy" | "status"> = {},
   ): void {
     const name = this.#names.get(item.resource) ?? item.resource;
     const details = [reason, more.waits ?? "", more.exceeded ?? ""].filter((text) => text !== "").join(", ");
@@ -598,9 +610,11 @@ class Story {
       effect: effect.id,
       processId: (this.#processId += 1),
     };
-    if (failure === null) node.runs.set(id, item);
+    const score = failure === null ? this.#scores.get(effect.resource.name) : undefined;
+    const status = score === undefined ? {} : { status: { score } };
+    if (failure === null) node.runs.set(id, { ...item, ...status });
     else node.runs.delete(id);
-    this.#send(node, item, failure === null ? "online" : "failed", effect.id, failure ?? "", more);
+    this.#send(node, item, failure === null ? "online" : "failed", effect.id, failure ?? "", { ...more, ...status });
   }
 
   // ---- time ---------------------------------------------------------------------

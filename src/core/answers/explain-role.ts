@@ -1,10 +1,14 @@
 import type { Explanation } from "../../model/explanations.ts";
+import { describeScore, isElected, scoreOf } from "../placement/primary.ts";
 import { primaryOf } from "../state/instances.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { explainGroup, inWords } from "./explain.ts";
+import { contextOf } from "./looking.ts";
 import { describeRole } from "./roles.ts";
+
+const BY_SCORE = "The primary goes to the instance with the highest score, and never to one that declines.";
 
 /**
  * "Why?" of a role, whatever number of nodes it runs on: the instance that is not as it should be is explained, and
@@ -22,17 +26,20 @@ export function explainRole(state: ClusterState, name: string): Explanation {
   const all = parts.map((part) => explainGroup(state, part));
   const missing = all.find((one) => one.state === "StateUnknown") ?? all.find((one) => one.state !== "Online");
   const why = missing ?? all[0]!;
+  const context = contextOf(state);
+  const hasScores = primary !== undefined && view.known === null && isElected(context, primary);
   const nodes = why.nodes.map((node) => {
     if (view.known !== null) return node;
     const there = instances.find((one) => one.node === node.node);
     if (there === undefined) return node;
+    const score = hasScores && there.state === "Online" ? scoreOf(context, findGroup(state, there.name).id) : null;
     const what = `has ${there.name}${there.isPrimary && instances.length > 1 ? ", the primary," : ","}`;
     return {
       ...node,
       isOwner: true,
       canHost: true,
       obstacle: null,
-      reason: `${what} which is ${inWords(there.state)}`,
+      reason: `${what} which is ${inWords(there.state)}${score === null ? "" : ` and ${describeScore(score)}`}`,
     };
   });
   const free = nodes.filter((node) => node.canHost && !node.isOwner).map((node) => node.node);
@@ -53,7 +60,7 @@ export function explainRole(state: ClusterState, name: string): Explanation {
     forMs: view.reason.forMs,
     nodes,
     resources: all.flatMap((one) => one.resources),
-    whatWouldChangeIt: missing === undefined ? [afterLoss] : why.whatWouldChangeIt,
+    whatWouldChangeIt: missing === undefined ? [afterLoss, ...(hasScores ? [BY_SCORE] : [])] : why.whatWouldChangeIt,
     command: view.reason.command,
   };
 }

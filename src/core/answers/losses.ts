@@ -119,6 +119,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
   adapterFailed: "adapter failed",
   instance: "has an instance already",
   noInstance: "has no instance",
+  score: "cannot be the primary now",
   affinity: "kept away by a rule",
   room: "no room",
   notReady: "could not start it",

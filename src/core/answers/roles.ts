@@ -2,12 +2,14 @@ import type { Effect } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { GroupState } from "../../model/states.ts";
 import type { GroupView, InstanceView, ReasonView, ResourceView } from "../../model/views.ts";
+import { isElected } from "../placement/primary.ts";
 import { hasInstances, idOfInstance, instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeGroup, describeGroups, describeResource, describeResources, groupRow, withHold } from "./describe.ts";
+import { contextOf } from "./looking.ts";
 
 /**
  * Roles as people see them: one that runs on several nodes is one role, whatever groups the core keeps for it. Reads
@@ -38,7 +40,7 @@ function withInstances(state: ClusterState, view: GroupView): GroupView {
   const primary = ofPrimary === undefined ? null : describeGroup(state, ofPrimary.id);
   const all = instancesOf(state, role.id).map((id) => (id === role.id ? view : describeGroup(state, id)));
   const instances = all
-    .map((one, place) => instanceOf(one, place, primary))
+    .map((one, place) => instanceOf(one, place, ofPrimary === undefined || isChosen(state, ofPrimary) ? primary : null))
     .filter((one) => role.instances !== "all" || isSomewhere(one));
   const groupState = stateOfAll([...instances, ...(primary === null ? [] : [primary])].map((one) => one.state));
   const lastStates = [...all, ...(primary === null ? [] : [primary])].flatMap(({ known }) => known?.lastState ?? []);
@@ -52,6 +54,11 @@ function withInstances(state: ClusterState, view: GroupView): GroupView {
     movingTo: [...(primary === null ? [] : [primary]), ...all].find((one) => one.movingTo !== null)?.movingTo ?? null,
     reason: withHold(state, role, reasonOf(instances, primary, groupState) ?? view.reason),
   };
+}
+
+/** With scores, the node that the primary has is provisional until it is started there. */
+function isChosen(state: ClusterState, primary: GroupRecord): boolean {
+  return !isElected(contextOf(state), primary) || groupRow(state, primary.id).election === "done";
 }
 
 function instanceOf(view: GroupView, place: number, primary: GroupView | null): InstanceView {
@@ -117,7 +124,11 @@ export function instanceInfo(
   if (primary === undefined && !hasInstances(state, role)) return {};
   const host = isOfPrimary(group) ? instancesOf(state, role).find((one) => groupRow(state, one).owner === node) : id;
   const number = state.tables.groups.get(host ?? role)?.instance?.number ?? 1;
-  return { instance: { number, isPrimary: primary !== undefined && groupRow(state, primary.id).owner === node } };
+  const isPrimary =
+    primary !== undefined &&
+    groupRow(state, primary.id).owner === node &&
+    (isOfPrimary(group) || isChosen(state, primary));
+  return { instance: { number, isPrimary } };
 }
 
 // ---- resources -------------------------------------------------------------------------

@@ -3,6 +3,7 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { AffinityRuleRecord } from "../../model/objects.ts";
 import { AffinityRuleType } from "../../model/states.ts";
 import { findAffinityRule, named } from "../placement/affinity.ts";
+import { touchRuleMembers } from "../roles/following.ts";
 import { AFFINITY_GROUPS_MAX, AFFINITY_RULES_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, findGroup, requireText } from "../state/resolve.ts";
@@ -33,7 +34,7 @@ function createAffinityRule({ state, stamp }: Configuring, command: CommandOf<"a
     soft: checkFlag(command.soft ?? false, "soft"),
   };
   state.tables.affinityRules.put(rule.id, rule);
-  return said(`Affinity rule '${rule.name}' was created.`);
+  return said(`Affinity rule '${rule.name}' was created.`, rule.groups);
 }
 
 function setAffinityRule({ state }: Configuring, command: CommandOf<"affinity.set">): Reaction {
@@ -47,13 +48,16 @@ function setAffinityRule({ state }: Configuring, command: CommandOf<"affinity.se
     soft: checkFlag(command.soft ?? before.soft, "soft"),
   };
   state.tables.affinityRules.put(rule.id, rule);
-  return said(`Affinity rule '${before.name}' was changed.${renamed(before.name, rule.name)}`);
+  return said(`Affinity rule '${before.name}' was changed.${renamed(before.name, rule.name)}`, [
+    ...before.groups,
+    ...rule.groups,
+  ]);
 }
 
 function deleteAffinityRule({ state }: Configuring, command: CommandOf<"affinity.delete">): Reaction {
   const rule = findAffinityRule(state, command.rule);
   state.tables.affinityRules.remove(rule.id);
-  return said(`Affinity rule '${rule.name}' was deleted.`);
+  return said(`Affinity rule '${rule.name}' was deleted.`, rule.groups);
 }
 
 /** A group that is deleted leaves its rules; the rules stay, also empty ones. */
@@ -96,10 +100,11 @@ function checkFlag(value: unknown, field: string): boolean {
 }
 
 /** What waited because of a rule may be able to start now. */
-function said(text: string): Reaction {
+function said(text: string, members: readonly GroupId[]): Reaction {
   return (context) => {
     sayChanged(context, null, text);
     context.touchWaiting();
+    touchRuleMembers(context, members);
     return null;
   };
 }

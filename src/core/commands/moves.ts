@@ -6,9 +6,11 @@ import type { StepContext } from "../context/context.ts";
 import { lockedResources } from "../context/status-bits.ts";
 import { quoted } from "../context/words.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
-import { whyCompanionStays } from "../placement/locks.ts";
+import { whyCompanionStays, whyLocked } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
+import { remarkOnScore } from "../roles/election.ts";
 import { forgetFailback } from "../roles/failback.ts";
+import { whyFollowerStays } from "../roles/following.ts";
 import { companionsOf, move, whyCopyForbidsMove } from "../roles/moving.ts";
 import { callOff, queueMove } from "../roles/queued-moves.ts";
 import { titleOf } from "../state/instances.ts";
@@ -71,7 +73,11 @@ export function moveAsAsked(
     throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });
   if (locked !== undefined) return queueMove(context, group, { to: wished?.id ?? null, flags });
   const companions = companionsOf(context, group, flags);
-  const held = flags.ignoreLocked === true ? null : whyCompanionStays(context, companions);
+  const held =
+    flags.ignoreLocked === true
+      ? null
+      : (whyCompanionStays(context, companions) ??
+        (flags.ignoreAffinity === true ? null : whyFollowerStays(context, group, whyLocked)));
   if (held !== null)
     throw new MusterError("MUSTER_NODE_NOT_AVAILABLE", {
       field: "node",
@@ -82,7 +88,7 @@ export function moveAsAsked(
   if (flags.ignoreAffinity === true) ignoreAffinityOn(context, group.id, to);
   const others = move(context, group, { to, kind: "move", why: "an administrator requested it", flags });
   for (const { id } of [group, ...companions, ...others]) forgetFailback(context, id);
-  if (others.length === 0) return null;
+  if (others.length === 0) return remarkOnScore(context, group, to);
   const names = quoted(others.map(({ name }) => name));
   return `${names} must stay with '${group.name}' and ${others.length === 1 ? "moves" : "move"} too.`;
 }

@@ -3,12 +3,13 @@ import { NODES_MAX } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
 import { ResumeFailback } from "../../model/states.ts";
+import { quoted } from "../context/words.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { machinesOf } from "../networks/links.ts";
 import { checkAddresses } from "../networks/node-addresses.ts";
 import { bringBackDrained, drain, retryDrains } from "../nodes/drain.ts";
 import { endQuarantine, forgetQuarantine } from "../nodes/quarantine.ts";
-import { nodeAvailable } from "../roles/failback.ts";
+import { heldReturns, isReturnPending, nodeAvailable } from "../roles/failback.ts";
 import { giveAwayWhatIsLost } from "../roles/on-hold.ts";
 import { balance, rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
@@ -107,12 +108,14 @@ function resumeNode({ state }: Configuring, command: CommandOf<"node.resume">): 
         for (const id of state.groupIdsOwnedBy(other)) context.touched.add(id);
     if (failback === "FailbackGroupsImmediately") {
       const count = bringBackDrained(context, node.id, cause);
-      context.setNode(node.id, { failbackStatus: count === 0 ? "Completed" : "InProgress" });
+      const isDone = count === 0 && !isReturnPending(context, node.id);
+      context.setNode(node.id, { failbackStatus: isDone ? "Completed" : "InProgress" });
     }
     if (failback === "FailbackGroupsPerPolicy") nodeAvailable(context, node.id);
     context.touchWaiting();
     retryDrains(context, cause);
-    return null;
+    const held = heldReturns(context, node.id).map(({ name }) => name);
+    return held.length === 0 ? null : `${quoted(held)} will return to ${node.name} when the hold ends.`;
   };
 }
 

@@ -8,6 +8,7 @@ import { askAgain } from "../context/recording.ts";
 import { expectHoldEnd } from "../inputs/on-hold.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { retryDrains } from "../nodes/drain.ts";
+import { unitOf } from "../placement/units.ts";
 import { failBackWhenOnline } from "../roles/failback.ts";
 import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsUnderWay, startAgain } from "../roles/on-hold.ts";
 import { rebalanceRegularly } from "../roles/rebalancing.ts";
@@ -181,6 +182,6 @@ function afterHold(context: StepContext, id: string, what: string, isOnHold: boo
   startAgain(context, group);
   recoverAfterHold(context, group);
   leaveForbiddenNode(context, group, context.entry);
-  failBackWhenOnline(context, group);
+  for (const one of unitOf(context, group)) failBackWhenOnline(context, one);
   return null;
 }

@@ -27,6 +27,8 @@ export function refuseOnHold(state: ClusterState, command: Command): void {
   const acts =
     ACTING.has(command.verb) ||
     (command.verb === "node.pause" && command.drain === true) ||
+    (command.verb === "node.resume" &&
+      (command.failback === true || command.failback === "FailbackGroupsImmediately")) ||
     (command.verb === "group.set" && command.instances !== undefined);
   if (!acts) return;
   const hold = clusterHold(state);

@@ -1,3 +1,4 @@
+import { parseCommandLine } from "../../model/command-line.ts";
 import { writeDuration } from "../../model/durations.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
@@ -56,7 +57,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
       limit: RESOURCES_PER_GROUP_MAX,
     });
   const given = mergeProperties(resourceProperties, {}, command.properties, "properties", "a resource");
-  checkPeriods(given);
+  checkProperties(given);
   const privateProperties = mergeProperties(
     type.privateProperties,
     {},
@@ -132,7 +133,7 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
     "properties",
     "a resource",
   );
-  checkPeriods(properties);
+  checkProperties(properties);
   const privateProperties = mergeProperties(
     type.privateProperties,
     before.privateProperties,
@@ -244,8 +245,10 @@ function checkPossibleOwners(
   return ids.sort((left, right) => left - right);
 }
 
-/** Reference 2.6: the retry comes after the window of the restarts. */
-function checkPeriods(properties: PropertyBag): void {
+/** Checks what the table of properties cannot. */
+function checkProperties(properties: PropertyBag): void {
+  parseCommandLine(String(properties["ScoreCommand"] ?? ""), "ScoreCommand");
+  // Reference 2.6: the retry comes after the window of the restarts.
   const period = numberPropertyOf(resourceProperties, properties, "RestartPeriod");
   const retry = numberPropertyOf(resourceProperties, properties, "RetryPeriodOnFailure");
   if (retry < period) {

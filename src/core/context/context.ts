@@ -126,8 +126,9 @@ export class StepContext {
     if (primary !== undefined && id !== primary.id) this.touched.add(primary.id);
   }
 
-  /** Those that wait for the group, or for the set it is in, look again. */
-  touchWaiters(id: GroupId): void {
+  /** Those that wait for the role of the group, or for the set it is in, look again. */
+  touchWaiters(group: GroupId): void {
+    const id = originalId(group);
     for (const waiting of this.state.groupIdsWaitingFor(id)) this.touched.add(waiting);
     const set = this.state.setIdOf(id);
     if (set !== undefined) for (const waiting of this.state.groupIdsWaitingFor(set)) this.touched.add(waiting);

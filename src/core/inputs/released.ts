@@ -1,8 +1,11 @@
 import type { NodeId, GroupId } from "../../model/identifiers.ts";
 import type { ViewInput, ReleasedInput } from "../../model/inputs.ts";
 import type { StepContext } from "../context/context.ts";
+import { areOrIs } from "../context/words.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
+import { tenths } from "../roles/takeover-waits.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
+import { wantsAnything } from "../state/wanted.ts";
 import { noteEndOfIncarnation } from "./on-hold.ts";
 
 /** What ACTIVE tells of those who are not in the view; a takeover wait that runs already ends no sooner for it. */
@@ -12,11 +15,28 @@ export function noteTakeoverWaits(context: StepContext, input: ViewInput): void 
   for (const { node, incarnation, leaseMs, permitMs } of input.holds ?? [])
     addTakeoverWait(context, node, incarnation, leaseMs, permitMs);
   const { holdAbsentMs, holdAbsentPermitMs = holdAbsentMs } = input;
-  if (holdAbsentMs !== undefined)
-    for (const id of context.state.nodeIds())
-      if (!present.has(id)) addTakeoverWait(context, id, null, holdAbsentMs, holdAbsentPermitMs ?? holdAbsentMs);
+  if (holdAbsentMs !== undefined) {
+    const absent = context.state.nodeIds().filter((id) => !present.has(id));
+    const permitMs = holdAbsentPermitMs ?? holdAbsentMs;
+    for (const id of absent) addTakeoverWait(context, id, null, holdAbsentMs, permitMs);
+    sayRolesWait(context, absent, Math.max(holdAbsentMs, permitMs));
+  }
   // What was seen to run in an earlier epoch may have been given to somebody else since.
   for (const group of tables.holdFree.keys()) tables.holdFree.remove(group);
+}
+
+/** After a cold start no other event explains why nothing starts. */
+function sayRolesWait(context: StepContext, absent: readonly NodeId[], waitMs: number): void {
+  const { state } = context;
+  if (absent.length === 0 || waitMs === 0 || !state.tables.groups.keys().some((id) => wantsAnything(state, id))) return;
+  const names = absent.map((id) => context.nodeName(id));
+  context.event("RolesWaitForAbsentNode", {
+    node: absent[0]!,
+    text:
+      `Roles wait up to ${tenths(waitMs)} s before they start: ${names.join(", ")} ${areOrIs(names)} not in the ` +
+      "first view and may still be running them.",
+    next: `muster why ${names[0]}`,
+  });
 }
 
 function addTakeoverWait(

@@ -6,6 +6,8 @@ import { isEnding } from "../placement/instances.ts";
 import { whyCompanionStays, whyLocked, whyOnHold } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { isServing } from "../placement/readiness.ts";
+import { isReturnPending, putOffReturn } from "../roles/failback.ts";
+import { whyFollowerStays } from "../roles/following.ts";
 import { endInstance } from "../roles/instances.ts";
 import { cancelFailbackForCopy, companionsOf, move } from "../roles/moving.ts";
 import { restartWaitMs } from "../roles/owner-wait.ts";
@@ -85,7 +87,11 @@ function drainGroup(
 /** Force overcomes a lock, and no hold. */
 function whyItStays(context: StepContext, group: GroupRecord, order: DrainOrder): string | null {
   const why = order.force ? whyOnHold : whyLocked;
-  return why(context, group) ?? whyCompanionStays(context, companionsOf(context, group), why);
+  return (
+    why(context, group) ??
+    whyCompanionStays(context, companionsOf(context, group), why) ??
+    whyFollowerStays(context, group, why)
+  );
 }
 
 /** Called at the end of a step: completes or fails the drains for which there is nothing left to wait for. */
@@ -165,7 +171,6 @@ export function retryDrains(context: StepContext, cause: EventId): void {
 
 /** Brings back what left a node because it was drained. Returns how many roles set out. */
 export function bringBackDrained(context: StepContext, id: NodeId, cause: EventId): number {
-  if (clusterHold(context.state) !== null) return 0;
   const name = context.nodeName(id);
   const drained = context
     .groupsByName(context.state.tables.groups.keys())
@@ -173,8 +178,8 @@ export function bringBackDrained(context: StepContext, id: NodeId, cause: EventI
   let count = 0;
   for (const group of drained.sort(compareStart)) {
     const { owner, movingTo } = context.group(group.id);
-    if (owner === null || owner === id || movingTo !== null || whyNot(context, group, id) !== null) continue;
-    if (cancelFailbackForCopy(context, group, id)) continue;
+    if (owner === null || owner === id || movingTo !== null || putOffReturn(context, group, id)) continue;
+    if (whyNot(context, group, id) !== null || cancelFailbackForCopy(context, group, id)) continue;
     move(context, group, {
       to: id,
       kind: "failback",
@@ -188,7 +193,7 @@ export function bringBackDrained(context: StepContext, id: NodeId, cause: EventI
 
 /** Called when a move to the node has ended: are all that were to come back there? */
 export function settleFailback(context: StepContext, id: NodeId): void {
-  if (context.node(id).failbackStatus !== "InProgress") return;
+  if (context.node(id).failbackStatus !== "InProgress" || isReturnPending(context, id)) return;
   if (context.state.groupIdsMovingTo(id).some((group) => context.group(group).moveKind === "failback")) return;
   context.setNode(id, { failbackStatus: "Completed" });
 }

@@ -33,6 +33,20 @@ export function surelyReached(context: StepContext, group: GroupRecord, node: No
   return addressesOf(context, group).every(({ id }) => !isCutOff(id) || !isNeeded(context, group, id, isCutOff));
 }
 
+/** The node has no adapter for this address, and an OR lets the role run there without it. */
+export function isOfOtherSubnet(
+  context: StepContext,
+  group: GroupRecord,
+  resource: ResourceRecord,
+  node: NodeId,
+): boolean {
+  const hasNoAdapter = (id: ResourceId): boolean =>
+    addressesOf(context, group).some(
+      (one) => one.id === id && adapterProblem(context, one, node)?.code === "noAdapter",
+    );
+  return hasNoAdapter(resource.id) && !isNeeded(context, group, resource.id, hasNoAdapter);
+}
+
 /** Those that shall be online, or shall be once their role is. */
 function addressesOf(context: StepContext, group: GroupRecord): readonly ResourceRecord[] {
   return context.once(`addresses of ${group.id}`, () => {

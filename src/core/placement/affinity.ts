@@ -5,7 +5,7 @@ import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
 import type { AffinityRuleType } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
-import { isRunning } from "../state/group-state.ts";
+import { hasRunning } from "../state/group-state.ts";
 import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
 import { classesOf } from "../state/placement-indices.ts";
@@ -13,6 +13,9 @@ import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { faultDomainName, faultDomainOf } from "./fault-domains.ts";
+import { followedBy, instancesNear, lacksInstance, placesFor } from "./following.ts";
+import type { Followed } from "./following.ts";
+import { works } from "./instances.ts";
 
 /**
  * Which roles shall be together or apart (Windows: choice of a node). Classic anti-affinity is a rule
@@ -31,6 +34,8 @@ export interface Peer {
 export interface AffinityView {
   /** The hard rule that would be broken, as the end of a sentence "node X …"; null = none. */
   broken(node: NodeId): string | null;
+  /** The same for a hard rule that asks for an online instance of another role. */
+  lacks(node: NodeId): string | null;
   /** Roles that would have to leave for the node to be allowed; null = that would not be enough. */
   keptAwayBy(node: NodeId): readonly GroupId[] | null;
   /** The same for soft rules, one text for each. */
@@ -48,7 +53,11 @@ export function affinityOf(
   free: ReadonlySet<GroupId> = NOBODY,
 ): AffinityView | null {
   const peers = peersOf(context.state, group).filter(({ group: id }) => !free.has(id));
-  return peers.length === 0 ? null : new Affinity(context, peers, anchor);
+  const needs = followedBy(context.state, group).map((followed) => ({
+    followed,
+    isMetOn: placesFor(context, group, followed),
+  }));
+  return peers.length + needs.length === 0 ? null : new Affinity(context, peers, anchor, needs);
 }
 
 const NOBODY: ReadonlySet<GroupId> = new Set();
@@ -69,11 +78,7 @@ export function peersOf(state: ClusterState, group: GroupRecord): Peer[] {
   for (const id of state.placement.rulesByGroup.of(role)) {
     const rule = state.tables.affinityRules.get(id);
     if (rule === undefined || !rule.enabled || rule.type === "None") continue;
-    const isApart = rule.type === "DifferentNode" || rule.type === "DifferentFaultDomain";
-    // Further instances are kept away from others; together with them is the first one alone.
-    if (!isApart && group.instance !== undefined) continue;
-    const others = rule.groups.filter((other) => other !== role);
-    for (const other of isApart ? others.flatMap((one) => instancesOf(state, one)) : others)
+    for (const other of peersByRule(state, rule, role))
       peers.push({ group: other, type: rule.type, hard: !rule.soft, by: `affinity rule '${rule.name}'` });
   }
   const hard = clusterNumber(state, "ClusterEnforcedAntiAffinity") === 1;
@@ -83,6 +88,20 @@ export function peersOf(state: ClusterState, group: GroupRecord): Peer[] {
         peers.push({ group: other, type: "DifferentNode", hard, by: `anti-affinity class '${name}'` });
   }
   return peers;
+}
+
+/** All instances are kept apart. A role with several instances is tied to no other: see `following.ts`. */
+function peersByRule(state: ClusterState, { type, groups }: AffinityRuleRecord, role: GroupId): GroupId[] {
+  const others = groups.filter((other) => other !== role);
+  if (type === "DifferentNode" || type === "DifferentFaultDomain")
+    return others.flatMap((other) => instancesOf(state, other));
+  const isSingle = (id: GroupId): boolean => state.tables.groups.get(id)?.instances === undefined;
+  return isSingle(role) ? others.filter(isSingle) : [];
+}
+
+interface Need {
+  readonly followed: Followed;
+  isMetOn(node: NodeId): boolean;
 }
 
 /** Where those that must be with a role have to be; null = it says nothing. */
@@ -99,13 +118,15 @@ interface Claim {
 class Affinity implements AffinityView {
   readonly #context: StepContext;
   readonly #place: Place;
+  readonly #needs: readonly Need[];
   /** Nodes to keep away from, domains to keep away from, nodes and domains to be in. */
   readonly #notNode: Claim[] = [];
   readonly #notDomain: Claim[] = [];
   readonly #onNode: Claim[] = [];
   readonly #inDomain: Claim[] = [];
 
-  constructor(context: StepContext, peers: readonly Peer[], place: Place) {
+  constructor(context: StepContext, peers: readonly Peer[], place: Place, needs: readonly Need[] = []) {
+    this.#needs = needs;
     this.#context = context;
     this.#place = place;
     for (const peer of peers) this.#add(peer);
@@ -116,14 +137,25 @@ class Affinity implements AffinityView {
     return (apart[0] ?? together[0])?.text ?? null;
   }
 
+  lacks(node: NodeId): string | null {
+    return this.#unmet(node, true)[0] ?? null;
+  }
+
   keptAwayBy(node: NodeId): readonly GroupId[] | null {
+    if (this.lacks(node) !== null) return null;
     const { apart, together } = this.#violations(node, true);
     return together.length > 0 ? null : [...new Set(apart.map(({ of }) => of))];
   }
 
   bent(node: NodeId): readonly string[] {
     const { apart, together } = this.#violations(node, false);
-    return [...apart, ...together].map(({ text }) => text);
+    return [...[...apart, ...together].map(({ text }) => text), ...this.#unmet(node, false)];
+  }
+
+  #unmet(node: NodeId, hard: boolean): string[] {
+    return this.#needs
+      .filter(({ followed, isMetOn }) => followed.rule.soft !== hard && !isMetOn(node))
+      .map(({ followed }) => lacksInstance(followed));
   }
 
   #violations(node: NodeId, hard: boolean): { readonly apart: readonly Claim[]; readonly together: readonly Claim[] } {
@@ -193,7 +225,7 @@ function occupied(context: StepContext, id: GroupId): NodeId[] {
   const { owner, movingTo } = context.group(id);
   // What frees capacity is still there, but nobody starts before it has gone.
   if (context.state.tables.preempted.has(id)) return [];
-  if (owner === null || (!wantsAnything(context.state, id) && !runs(context, id))) return [];
+  if (owner === null || (!wantsAnything(context.state, id) && !hasRunning(context.state, id))) return [];
   const nodes = movingTo === null || movingTo === owner ? [owner] : [owner, movingTo];
   return nodes.filter((node) => context.node(node).state !== "Down");
 }
@@ -218,10 +250,6 @@ export function anchor(context: StepContext, id: GroupId): NodeId | null {
   return node;
 }
 
-function runs(context: StepContext, id: GroupId): boolean {
-  return context.state.someResourceOf(id, (resource) => isRunning(context.resource(resource)));
-}
-
 /** An administrator insists on that node: the rules do not speak against it while the group stays there. */
 export function ignoreAffinityOn(context: StepContext, group: GroupId, node: NodeId | null): void {
   if (node !== null) context.state.tables.affinityIgnored.put(group, { node });
@@ -230,27 +258,38 @@ export function ignoreAffinityOn(context: StepContext, group: GroupId, node: Nod
 /** Pairs of roles that are not as the rule wants them now, in sentences. */
 export function violationsOf(context: StepContext, rule: AffinityRuleRecord): string[] {
   if (!rule.enabled || rule.type === "None") return [];
+  const { state } = context;
+  const { type } = rule;
+  const by = `affinity rule '${rule.name}'`;
   const found: string[] = [];
-  for (const id of rule.groups) {
-    const group = context.state.tables.groups.get(id);
-    const place = placeOf(context, id);
-    if (group === undefined || place === null) continue;
-    const { type } = rule;
-    const later = rule.groups.slice(rule.groups.indexOf(id) + 1);
+  for (const [position, role] of rule.groups.entries()) {
+    const later = peersByRule(state, { ...rule, groups: rule.groups.slice(position) }, role);
     const view = new Affinity(
       context,
-      later.map((other) => ({
-        group: other,
-        type: type as Peer["type"],
-        hard: true,
-        by: `affinity rule '${rule.name}'`,
-      })),
+      later.map((group) => ({ group, type, hard: true, by })),
       placeOf,
     );
-    const broken = view.broken(place);
-    if (broken !== null) found.push(`'${group.name}' is on ${context.nodeName(place)}, which ${broken}.`);
+    for (const id of instancesOf(state, role)) {
+      const group = state.tables.groups.get(id);
+      const place = placeOf(context, id);
+      if (group === undefined || place === null) continue;
+      const broken = view.broken(place) ?? runsWithoutInstance(context, group, rule, place);
+      if (broken !== null) found.push(`'${group.name}' is on ${context.nodeName(place)}, which ${broken}.`);
+    }
   }
   return found;
+}
+
+function runsWithoutInstance(
+  context: StepContext,
+  group: GroupRecord,
+  rule: AffinityRuleRecord,
+  node: NodeId,
+): string | null {
+  const missing = followedBy(context.state, group).find(
+    (one) => one.rule.id === rule.id && !instancesNear(context, one, node).some((id) => works(context, id)),
+  );
+  return missing === undefined || !hasRunning(context.state, group.id) ? null : lacksInstance(missing);
 }
 
 /** Where it is or will be in a moment, whatever becomes of that node. */

@@ -1,30 +1,30 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { clusterProperties, ownPropertyOf, propertyOf } from "../../model/properties.ts";
-import { groupProperties } from "../../model/properties/group.ts";
 import type { StepContext } from "../context/context.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { hashText } from "../state/hash.ts";
-import { isOfPrimary } from "../state/instances.ts";
+import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
 import { lastOwner } from "../state/last-owner.ts";
 import { compareStart } from "../state/start-priority.ts";
-import { ONLY } from "../state/state.ts";
-import type { AffinityView } from "./affinity.ts";
+import { wantsAnything } from "../state/wanted.ts";
 import { capacitiesOf, loadsOf, ownLoad, weightOfAll } from "./capacity.ts";
-import { faultDomainOf, siteOf, standsInSite } from "./fault-domains.ts";
-import { isServedOn } from "./instances.ts";
-import { effectiveOrder } from "./obstacles.ts";
+import { faultDomainOf } from "./fault-domains.ts";
+import { followersOf } from "./following.ts";
+import { isComing, whyNeverOn, whyNotNow } from "./obstacles.ts";
 import type { Company, PartyRules } from "./obstacles.ts";
+import { isElected, isServedOn, scoreOn } from "./primary.ts";
 import type { PlacementRequest } from "./request.ts";
-
-/** One thing that nodes are compared by. */
-export interface Criterion {
-  /** Less is better. */
-  value(node: NodeId): number;
-  /** Why a node comes before another one, when this decides. */
-  better(node: NodeId): string;
-  worse(node: NodeId): string;
-}
+import {
+  byPreferredOwners,
+  bySites,
+  bySoftRules,
+  compareBy,
+  membersOf,
+  onSameNode,
+  softPartnersOf,
+  yesOrNo,
+} from "./wishes.ts";
+import type { Criterion, Member } from "./wishes.ts";
 
 /**
  * What nodes that can host a group are compared by, most important first. Left out is what cannot make a
@@ -32,35 +32,56 @@ export interface Criterion {
  *
  * The order is the reference's (2.10 "Sites"): storage stands above the group's site, that above the
  * cluster's. There is no storage yet; its affinity will be a criterion at the top of this list.
- * Preferred owners and sites: a node that an administrator named for this very role counts as being in the
- * cluster's preferred site and in the same site, because a name is more exact than a rule for everybody. The
- * role's own PreferredSite stands above its list: both were said of the role, and a site that
+ * The role's own PreferredSite stands above its list: both were said of the role, and a site that
  * gave way to every list would be good for nothing.
  */
-export function criteriaOf(
-  context: StepContext,
-  request: PlacementRequest,
-  { groups, affinities, company = null }: PartyRules,
-): Criterion[] {
-  const criteria: Criterion[] = [];
-  const [only] = groups;
-  if (isOfPrimary(only!))
-    criteria.push(
-      yesOrNo(
-        (node) => isServedOn(context, only!, node),
-        "its instance is online already",
-        "its instance is not online yet",
-      ),
-    );
-  if (company !== null) criteria.push(...byCompany(context, request, groups, company));
-  // Of roles that go together the most important one is asked first.
-  if (context.state.tables.faultDomains.size > 0)
-    criteria.push(...groups.flatMap((group) => siteCriteria(context, group, request)));
-  if (request.ignoreAffinity !== true)
-    criteria.push(...affinities.filter((affinity) => affinity !== null).map(bySoftRules));
-  criteria.push(...groups.map((group) => byTheList(context, group, request)).filter((criterion) => criterion !== null));
-  if (request.situation !== "failure") criteria.push(byLoad(context, groups), byLot(context, groups[0]!));
-  return criteria;
+export function criteriaOf(context: StepContext, request: PlacementRequest, party: PartyRules): Criterion[] {
+  const { groups, company = null } = party;
+  const first = groups[0]!;
+  const isAlone = request.ignoreAffinity === true;
+  const isOpen = (node: NodeId): boolean => whyNotNow(context, node) === null || isComing(context, node);
+  const members = isAlone ? groups.map(onSameNode) : membersOf(context, party, isOpen);
+  const lists = [
+    ...byPreferredOwners(members),
+    ...(isAlone ? [] : byPreferredOwners(softPartnersOf(context, groups), false)),
+  ];
+  return [
+    ...(isOfPrimary(first) ? byInstance(context, first) : []),
+    ...(company === null ? [] : byCompany(context, request, groups, company)),
+    ...byFollowers(context, first),
+    ...bySites(context, members, request.from ?? null),
+    ...bySoftRules(members),
+    ...byOrder(context, request, members, lists),
+    ...(request.situation === "failure" ? [] : [byLoad(context, groups), byLot(context, first)]),
+  ];
+}
+
+function byInstance(context: StepContext, primary: GroupRecord): Criterion[] {
+  const isOnline = (node: NodeId): boolean => isServedOn(context, primary, node);
+  const online = yesOrNo(isOnline, "its instance is online already", "its instance is not online yet");
+  if (!isElected(context, primary)) return [online];
+  const say = (node: NodeId): string => `its score is ${scoreOn(context, primary, node)}`;
+  return [online, { value: (node) => -scoreOn(context, primary, node), better: say, worse: say }];
+}
+
+/** An instance goes to a possible owner of a role that follows it, if that role has no other instance. */
+function byFollowers(context: StepContext, instance: GroupRecord): Criterion[] {
+  const followers = followersOf(context.state, instance);
+  if (followers.length === 0) return [];
+  const taken = instancesOf(context.state, roleOf(instance))
+    .filter((id) => id !== instance.id)
+    .flatMap((id) => context.group(id).movingTo ?? context.group(id).owner ?? []);
+  const waiting = followers.filter(
+    (one) => wantsAnything(context.state, one.id) && taken.every((node) => whyNeverOn(context, one, node) !== null),
+  );
+  const excluded = (node: NodeId): GroupRecord[] => waiting.filter((one) => whyNeverOn(context, one, node) !== null);
+  return [
+    {
+      value: (node) => excluded(node).length,
+      better: () => "it can run the roles that need an instance",
+      worse: (node) => `it cannot run '${excluded(node)[0]?.name}', which needs an instance`,
+    },
+  ];
 }
 
 /**
@@ -89,76 +110,33 @@ function byCompany(
   return [yesOrNo((node) => faultDomainOf(context, node) === domain, `it is in ${where}`, `it is not in ${where}`)];
 }
 
-function siteCriteria(context: StepContext, group: GroupRecord, request: PlacementRequest): Criterion[] {
-  const criteria: Criterion[] = [];
-  const named = (node: NodeId): boolean => group.preferredOwners.includes(node);
-  const own = String(ownPropertyOf(groupProperties, group.properties, "PreferredSite") ?? "");
-  if (own !== "")
-    criteria.push(
-      yesOrNo(
-        (node) => standsInSite(context, node, own),
-        `it is in the role's preferred site '${own}'`,
-        `it is not in the role's preferred site '${own}'`,
-      ),
-    );
-  const cluster = context.once("preferred site", () =>
-    String(propertyOf(clusterProperties, context.state.tables.cluster.get(ONLY)?.properties ?? {}, "PreferredSite")),
-  );
-  if (cluster !== "")
-    criteria.push(
-      yesOrNo(
-        (node) => named(node) || standsInSite(context, node, cluster),
-        `it is in the cluster's preferred site '${cluster}'`,
-        `it is not in the cluster's preferred site '${cluster}'`,
-      ),
-    );
-  const from = request.from ?? null;
-  const left = from === null ? null : siteOf(context, from);
-  if (from !== null && left !== null) {
-    criteria.push(
-      yesOrNo(
-        (node) => named(node) || siteOf(context, node) === left,
-        `it is in the same site as ${context.nodeName(from)}`,
-        `it is not in the same site as ${context.nodeName(from)}`,
-      ),
-    );
-  }
-  return criteria;
-}
-
-function bySoftRules(affinity: AffinityView): Criterion {
-  return {
-    value: (node) => affinity.bent(node).length,
-    better: () => "it breaks affinity rules less",
-    worse: (node) => `it ${affinity.bent(node)[0] ?? "breaks an affinity rule"}`,
-  };
-}
-
-/** The list of preferred owners, the node it ran on last, or the order of nodes; null = none of them says anything. */
-function byTheList(context: StepContext, group: GroupRecord, request: PlacementRequest): Criterion | null {
-  const listed = (node: NodeId): number => {
-    const position = group.preferredOwners.indexOf(node);
-    return position < 0 ? group.preferredOwners.length : position;
-  };
-  const say = (node: NodeId): string =>
-    group.preferredOwners.includes(node) ? `preferred owner number ${listed(node) + 1}` : "it is not a preferred owner";
-  if (request.situation === "failure" && request.from !== undefined && request.from !== null)
-    return roundFrom(context, group, request.from, () => 0);
-  if (request.situation === "nodeLost" && request.from !== undefined && request.from !== null && keepsToOrder(context))
-    return roundFrom(context, group, request.from, listed);
-  if (group.preferredOwners.length > 0) return { value: listed, better: say, worse: say };
-  const last = request.situation === "start" ? lastOwner(context.state, group) : null;
-  return last === null ? null : yesOrNo((node) => node === last, "it ran there last", "it ran elsewhere last");
+/** The lists of preferred owners, the node that the roles ran on last, or the order of nodes. */
+function byOrder(
+  context: StepContext,
+  { situation, from = null }: PlacementRequest,
+  members: readonly Member[],
+  lists: readonly Criterion[],
+): Criterion[] {
+  if (from !== null && situation === "failure") return [roundFrom(context, lists, from)];
+  if (from !== null && situation === "nodeLost" && keepsToOrder(context))
+    return [...lists, roundFrom(context, lists, from)];
+  const last = members
+    .filter(({ group }) => situation === "start" && group.preferredOwners.length === 0)
+    .flatMap(({ group, places }) => {
+      const owner = lastOwner(context.state, group);
+      const isThere = (node: NodeId): boolean => places(node).includes(owner!);
+      return owner === null ? [] : [yesOrNo(isThere, "it ran there last", "it ran elsewhere last")];
+    });
+  return [...lists, ...last];
 }
 
 /** Circular: the next in the list after the node it leaves, and never back to the top. */
-function roundFrom(context: StepContext, group: GroupRecord, from: NodeId, above: (node: NodeId) => number): Criterion {
-  const order = effectiveOrder(context, group);
+function roundFrom(context: StepContext, lists: readonly Criterion[], from: NodeId): Criterion {
+  const order = context.state.nodeIds().toSorted((left, right) => compareBy(lists, left, right) || left - right);
   const positions = new Map(order.map((node, position) => [node, position]));
   const start = positions.get(from) ?? 0;
-  const distance = (node: NodeId): number => ((positions.get(node) ?? 0) - start + order.length) % order.length;
   return {
-    value: (node) => above(node) * order.length + distance(node),
+    value: (node) => ((positions.get(node) ?? 0) - start + order.length) % order.length,
     better: () => `next in the list after ${context.nodeName(from)}`,
     worse: () => "further down in the list",
   };
@@ -197,8 +175,4 @@ function byLot(context: StepContext, group: GroupRecord): Criterion {
   const draw = (node: NodeId): number =>
     hashText(`${context.group(group.id).generation} ${group.id} ${node}`).high >>> 0;
   return { value: draw, better: () => "picked at random", worse: () => "picked at random" };
-}
-
-function yesOrNo(is: (node: NodeId) => boolean, yes: string, no: string): Criterion {
-  return { value: (node) => (is(node) ? 0 : 1), better: () => yes, worse: () => no };
 }

@@ -2,7 +2,8 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { isOnTrial, standInsFor } from "../state/group-state.ts";
-import { isOfPrimary, roleOf } from "../state/instances.ts";
+import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
+import { WAITING } from "../state/placement-indices.ts";
 import type { GroupRow } from "../state/records.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 
@@ -47,12 +48,6 @@ function instanceOn(
   return found;
 }
 
-/** Whether the instance there works, so that what only the primary has can be there, too. */
-export function isServedOn(context: StepContext, group: GroupRecord, node: NodeId): boolean {
-  const host = hostOf(context, group, node);
-  return host !== undefined && works(context, host);
-}
-
 /**
  * All of the instance that is to be online is. A resource that was added and has not been online yet does not count:
  * the rest of the role works without it.
@@ -66,6 +61,7 @@ export function works(context: StepContext, id: GroupId): boolean {
       row.state === "Online" ||
       !resourceWantedOnline(group, record) ||
       isOnTrial(row) ||
+      row.waitsFor === "subnet" ||
       (row.state === "Failed" && standInsFor(record, all) !== null),
   );
 }
@@ -73,4 +69,34 @@ export function works(context: StepContext, id: GroupId): boolean {
 /** An instance leaves its node for no other. */
 export function isEnding(context: StepContext, group: GroupId): boolean {
   return context.state.tables.preempted.get(group)?.by === group;
+}
+
+/** The instance has a node and is not online yet, and nothing has gone wrong there so far. */
+export function isStarting(context: StepContext, id: GroupId): boolean {
+  const { owner, movingTo, startGate, reason } = context.group(id);
+  if (owner === null || movingTo !== null || startGate === "byHand" || reason.rule === WAITING) return false;
+  if (!wantsAnything(context.state, id) || context.state.tables.preempted.has(id) || works(context, id)) return false;
+  const isOffCourse = (resource: string): boolean =>
+    ["Failed", "OfflinePending", "StateUnknown"].includes(context.resource(resource).state);
+  return context.node(owner).state === "Up" && !context.state.someResourceOf(id, isOffCourse);
+}
+
+/** An administrator has asked for a restart, and it is this instance's turn. */
+export function isRestartDue(context: StepContext, group: GroupRecord): boolean {
+  return (
+    context.state.someResourceOf(group.id, (id) => context.resource(id).isRestarting) && !waitsForTurn(context, group)
+  );
+}
+
+/** Instances are restarted one after the other, so that the others serve meanwhile. */
+export function waitsForTurn(context: StepContext, group: GroupRecord): boolean {
+  const instances = instancesOf(context.state, roleOf(group));
+  if (instances.length === 1 || isOfPrimary(group)) return false;
+  const position = instances.indexOf(group.id);
+  return instances.some((id, place) => {
+    if (place === position || context.group(id).owner === null || !wantsAnything(context.state, id)) return false;
+    const isBefore =
+      place < position && context.state.someResourceOf(id, (resource) => context.resource(resource).isRestarting);
+    return isBefore || !works(context, id);
+  });
 }

@@ -7,6 +7,7 @@ import { cutOffAddress } from "./adapters.ts";
 import { affinityOf } from "./affinity.ts";
 import type { AffinityView } from "./affinity.ts";
 import { obstacleOfInstance } from "./instances.ts";
+import { whyNotPrimary } from "./primary.ts";
 
 /** What speaks against a role on a node, but for capacity and for roles that have to go along. */
 
@@ -67,10 +68,15 @@ export function ownObstacle(
   if (now !== null) return now;
   const instance = obstacleOfInstance(context, group, node);
   if (instance !== null) return instance;
+  const declines = whyNotPrimary(context, group, node);
+  if (declines !== null) return { code: "score", text: declines };
   const cutOff = cutOffAddress(context, group, node);
   if (cutOff !== null) return { code: cutOff.code, text: cutOff.text };
-  const broken = affinity === null || isIgnored(context, group, node) ? null : affinity.broken(node);
-  return broken === null ? null : { code: "affinity", text: broken };
+  if (affinity === null || isIgnored(context, group, node)) return null;
+  const broken = affinity.broken(node);
+  if (broken !== null) return { code: "affinity", text: broken };
+  const lacks = affinity.lacks(node);
+  return lacks === null ? null : { code: "noInstance", text: lacks };
 }
 
 /** An administrator put it there, or sent it, in spite of the rules. */
@@ -116,9 +122,4 @@ export function whyNeverOn(context: StepContext, group: GroupRecord, node: NodeI
       return `is not a possible owner of resource '${resource.name}'`;
   }
   return null;
-}
-
-/** Preferred owners in their order, then the other nodes by number. */
-export function effectiveOrder(context: StepContext, group: GroupRecord): NodeId[] {
-  return [...group.preferredOwners, ...context.state.nodeIds().filter((id) => !group.preferredOwners.includes(id))];
 }

@@ -5,20 +5,21 @@ import { surelyReached } from "./adapters.ts";
 import { lackingCapacity } from "./capacity.ts";
 import { placesOfCompany } from "./company.ts";
 import { criteriaOf } from "./criteria.ts";
-import type { Criterion } from "./criteria.ts";
 import { obstacleFor, obstacleOf, partyFor } from "./eligibility.ts";
 import { faultDomainOf } from "./fault-domains.ts";
 import { isComing, isOpenTo, partyWith } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
 import { chooseForAll, needsOutlook } from "./outlook.ts";
 import type { PlacementRequest } from "./request.ts";
+import { compareBy } from "./wishes.ts";
+import type { Criterion } from "./wishes.ts";
 
 /**
  * Choosing a node for a group (Windows: choice of a node, fault domains): the one place that decides where a role goes.
  */
 
 export { whyNot } from "./eligibility.ts";
-export { effectiveOrder, whyNeverOn } from "./obstacles.ts";
+export { whyNeverOn } from "./obstacles.ts";
 
 export interface RankedNode {
   readonly node: NodeId;
@@ -56,13 +57,16 @@ export function nodesToGoTo(context: StepContext, group: GroupRecord): readonly 
   return nearest(context, party, candidates).sort((left, right) => candidates.compare(left, right));
 }
 
+/** All nodes, the best for the role first, whether or not they can run it. */
+export function nodesByPreference(context: StepContext, group: GroupRecord, party: PartyRules): readonly NodeId[] {
+  const candidates = new Candidates(context, group, { situation: "best" }, party);
+  return context.state.nodeIds().toSorted((left, right) => candidates.compare(left, right));
+}
+
 /** Where those go that leave their fault domain with the role, when it goes to the node. */
 export function companyAlong(context: StepContext, group: GroupRecord, to: NodeId): ReadonlyMap<GroupId, NodeId> {
-  const nodes = context.state.nodeIds();
-  return placesOfCompany(context, partyFor(context, group, false), to, (unit) => {
-    const candidates = new Candidates(context, unit.groups[0]!, { situation: "best" }, unit);
-    return nodes.toSorted((left, right) => candidates.compare(left, right));
-  });
+  const inOrder = (unit: PartyRules): readonly NodeId[] => nodesByPreference(context, unit.groups[0]!, unit);
+  return placesOfCompany(context, partyFor(context, group, false), to, inOrder);
 }
 
 /**
@@ -102,10 +106,10 @@ class Candidates {
   }
 
   nodes(): readonly NodeId[] {
-    const { from, surelyReached: surely } = this.#request;
+    const { from, avoid = [], surelyReached: surely } = this.#request;
     const nodes = this.#context.state.nodeIds();
     const all = surely === true ? nodes.filter((node) => surelyReached(this.#context, this.#group, node)) : nodes;
-    return from === undefined || from === null ? all : all.filter((node) => node !== from);
+    return all.filter((node) => node !== from && !avoid.includes(node));
   }
 
   best(): NodeId | null {
@@ -128,11 +132,7 @@ class Candidates {
   }
 
   compare(left: NodeId, right: NodeId): number {
-    for (const criterion of this.#criteria) {
-      const difference = criterion.value(left) - criterion.value(right);
-      if (difference !== 0) return difference;
-    }
-    return left - right;
+    return compareBy(this.#criteria, left, right) || left - right;
   }
 
   obstacle(node: NodeId): Obstacle | null {

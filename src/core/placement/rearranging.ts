@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
-import { isRunning } from "../state/group-state.ts";
+import { hasRunning } from "../state/group-state.ts";
 import { PLACEMENT_STEPS_MAX, REARRANGED_MAX } from "../state/limits.ts";
 import { compareStart, priorityOf } from "../state/start-priority.ts";
 import type { Steps } from "./assignment.ts";
@@ -32,7 +32,7 @@ export function rearrange(
   if (clusterNumber(context.state, "PlacementMayMove") !== 1) return null;
   const unit = unitOf(context, group);
   const isMovable = (other: GroupRecord): boolean =>
-    !runs(context, other.id) || (priorityOf(other) <= priorityOf(group) && mayGo(other));
+    !hasRunning(context.state, other.id) || (priorityOf(other) <= priorityOf(group) && mayGo(other));
   if (!unit.every((one) => one.id === group.id || isMovable(one))) return null;
   const steps = { left: PLACEMENT_STEPS_MAX };
   const others = movableUnits(context, unit, isMovable);
@@ -55,7 +55,7 @@ function search(
   steps: Steps,
 ): ReadonlyMap<GroupId, NodeId> | null {
   const [unit = []] = wanted;
-  const running = unit.filter(({ id }) => runs(context, id)).map(({ id }) => context.group(id).owner!);
+  const running = unit.filter(({ id }) => hasRunning(context.state, id)).map(({ id }) => context.group(id).owner!);
   const wishes = [
     ...[...Map.groupBy(running, (node) => node)].map(([node, there]) => ({
       moved: running.length - there.length,
@@ -74,11 +74,7 @@ function search(
 }
 
 function isElsewhere(context: StepContext, id: GroupId, node: NodeId): boolean {
-  return context.group(id).owner !== node && runs(context, id);
-}
-
-function runs(context: StepContext, id: GroupId): boolean {
-  return context.state.someResourceOf(id, (resource) => isRunning(context.resource(resource)));
+  return context.group(id).owner !== node && hasRunning(context.state, id);
 }
 
 /** The least important first: of equal numbers these are interrupted. */

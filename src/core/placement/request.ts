@@ -15,6 +15,8 @@ export interface PlacementRequest {
   readonly situation: Situation;
   /** The node it leaves: never chosen. */
   readonly from?: NodeId | null;
+  /** Other nodes that are never chosen. */
+  readonly avoid?: readonly NodeId[];
   /** An administrator asked not to mind the affinity rules. */
   readonly ignoreAffinity?: boolean;
   /** Only nodes where its addresses are known to be reached: what it leaves may be no worse than the unknown. */

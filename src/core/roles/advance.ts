@@ -6,6 +6,8 @@ import type { StepContext } from "../context/context.ts";
 import { handoverOf } from "../context/handover.ts";
 import { isLocked, sayLocked } from "../context/status-bits.ts";
 import { areOrIs, quote } from "../context/words.ts";
+import { isOfOtherSubnet } from "../placement/adapters.ts";
+import { waitsForTurn } from "../placement/instances.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { deriveGroupState, isRunning } from "../state/group-state.ts";
@@ -15,10 +17,12 @@ import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
 import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
-import { failBackWhenOnline } from "./failback.ts";
+import { followScores, noteElection } from "./election.ts";
+import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
 import { leaveWhenPossible } from "./failure.ts";
-import { followInstance, leaveWithInstance, waitsForPrimary, waitsForTurn, whyNotServed } from "./instances.ts";
+import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./following.ts";
+import { followInstance, leaveWithInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { changeOwner, finishMove, isStopped } from "./moving.ts";
 import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
@@ -45,17 +49,20 @@ export function advanceGroup(context: StepContext, id: string): void {
       if (round === ROUNDS_MAX)
         throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not come to rest` });
     }
+    noteElection(context, group);
   }
   endCopyCheck(context, id);
   settleUnderWay(context, group);
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
   if (primary !== undefined) context.touched.add(primary.id);
+  touchFollowing(context, group);
 }
 
 /** Returns true when the group must be looked at again at once. */
 function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   if (!wantsAnything(context.state, group.id)) endPreemption(context, group.id);
+  noteElection(context, group);
   const row = context.group(group.id);
   if (row.owner === null) return placeGroup(context, group);
   if (isPreempted(context, group.id) && isStopped(context, group)) {
@@ -64,7 +71,9 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   }
   if (leaveWithInstance(context, group)) return true;
   if (row.movingTo === null && mustBePlacedAnew(context, group, row)) return replace(context, group, row);
-  if (followInstance(context, group) || leaveFailedAdapter(context, group) || leaveWhenPossible(context, group))
+  if (followInstance(context, group) || leaveLostInstance(context, group) || failBackToInstance(context, group))
+    return true;
+  if (followScores(context, group) || leaveFailedAdapter(context, group) || leaveWhenPossible(context, group))
     return true;
   if (leaveUnreadyNode(context, group)) return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
@@ -121,7 +130,7 @@ function forgetFailuresNobodyMinds(
   for (const resource of resources) {
     const row = context.resource(resource.id);
     if (resourceWantedOnline(group, resource)) continue;
-    if (row.waitsFor === "copy") context.setResource(resource.id, { waitsFor: null });
+    if (row.waitsFor === "copy" || row.waitsFor === "subnet") context.setResource(resource.id, { waitsFor: null });
     if (row.isRestarting)
       context.setResource(resource.id, {
         isRestarting: false,
@@ -170,7 +179,7 @@ function stopTheRest(
   resources: readonly ResourceRecord[],
   staying: ReadonlySet<ResourceId>,
 ): void {
-  if (waitsForPrimary(context, group)) return;
+  if (waitsForPrimary(context, group) || waitsForFollowers(context, group)) return;
   const broken = brokenByFailure(context, resources, staying);
   for (const resource of [...resources].reverse()) {
     const { state } = context.resource(resource.id);
@@ -211,8 +220,9 @@ function howItStops(context: StepContext, group: GroupRecord, resource: Resource
   if (resourceWantedOnline(group, resource) && context.resource(resource.id).isRestarting)
     return { rule: "restart", why: "It is being restarted." };
   if (resourceWantedOnline(group, resource)) {
-    const why = whyNotServed(context, group) === null ? "A resource it depends on" : "The instance on its node";
-    return { rule: "provider stopped", why: `${why} goes offline.` };
+    const unserved = whyNotServed(context, group);
+    const why = unserved === null ? "A resource it depends on goes offline." : `It cannot run there: ${unserved}.`;
+    return { rule: "provider stopped", why };
   }
   return { rule: "not wanted", why: "It is set to offline." };
 }
@@ -267,6 +277,15 @@ function startWhatCan(
   for (const resource of resources) {
     const resourceRow = context.resource(resource.id);
     if (resourceRow.state !== "Offline" || !resourceWantedOnline(group, resource)) continue;
+    if (isOfOtherSubnet(context, group, resource, row.owner!)) {
+      sayResourceWaits(
+        context,
+        resourceRow,
+        `it is for another subnet than that of ${context.nodeName(row.owner!)}`,
+        "subnet",
+      );
+      continue;
+    }
     const provider = whyWaits(context, resource, staying);
     const copy =
       provider === null
@@ -289,8 +308,13 @@ function whyWaits(context: StepContext, resource: ResourceRecord, staying: Reado
   return `${names.join(" or ")} must be online first`;
 }
 
-function sayResourceWaits(context: StepContext, row: ResourceRow, waits: string, waitsFor: "copy" | null): void {
-  const text = `It waits: ${waits}.`;
+function sayResourceWaits(
+  context: StepContext,
+  row: ResourceRow,
+  waits: string,
+  waitsFor: "copy" | "subnet" | null,
+): void {
+  const text = `${waitsFor === "subnet" ? "It is not started" : "It waits"}: ${waits}.`;
   if (row.reason.text !== text || row.waitsFor !== waitsFor)
     context.setResource(row.id, { waitsFor, reason: context.reason("waits", text) });
 }
@@ -325,6 +349,7 @@ function startResource(
     waitsFor: null,
     processId: null,
     ...(before.lastWarning === undefined ? {} : { lastWarning: 0 }),
+    ...(before.score === undefined ? {} : { score: null }),
     reason: context.reason("starting", `It is being brought online on ${context.nodeName(row.owner)}.`),
   });
   return effect;
@@ -350,16 +375,21 @@ function on(context: StepContext, group: GroupRecord): string {
 }
 
 function notOnline(resources: readonly ResourceWithRow[]): string[] {
-  return resources.filter(({ row }) => row.state !== "Online").map(({ record }) => `'${record.name}'`);
+  return resources
+    .filter(({ row }) => row.state !== "Online" && row.waitsFor !== "subnet")
+    .map(({ record }) => `'${record.name}'`);
 }
 
 function noteOnline(context: StepContext, group: GroupRecord, resources: readonly ResourceWithRow[]): void {
   const row = context.group(group.id);
   const failed = notOnline(resources);
+  const except = resources.some((one) => one.row.waitsFor === "subnet")
+    ? ", except for addresses of other subnets"
+    : "";
   const others = failed.length === 1 ? "Another resource takes its place." : "Other resources take their place.";
   const text =
     failed.length === 0
-      ? `All its resources are online${on(context, group)}.`
+      ? `All its resources are online${on(context, group)}${except}.`
       : `It is online${on(context, group)} without ${failed.join(", ")}, which failed. ${others}`;
   if (row.announced === "Online") {
     const command = failed.length === 0 ? undefined : `muster role show ${quote(group.name)}`;

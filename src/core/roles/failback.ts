@@ -2,12 +2,16 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
-import { rankNodes } from "../placement/placement.ts";
+import { obstacleFor } from "../placement/eligibility.ts";
+import { followedBy, instancesNear, isServedNear } from "../placement/following.ts";
+import { isStarting } from "../placement/instances.ts";
+import { rankNodes, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
 import { deriveGroupState } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import { cancelFailbackForCopy, move } from "./moving.ts";
+import { placeFollowed } from "./placing.ts";
 
 /**
  * Failback (Windows: choice of a node): a role with a list of preferred owners and AutoFailbackType 1 goes back when
@@ -22,7 +26,7 @@ const DAY_MINUTES = 1_440;
 /** A node can host roles that could not be there before: it came up, was resumed, or is no longer quarantined. */
 export function nodeAvailable(context: StepContext, node: NodeId): void {
   for (const group of context.groupsByName(context.state.placement.failbackGroups.of(String(node)))) {
-    if (!wouldGoBack(context, group, node)) continue;
+    if (!wouldGoBack(context, group, node) && !awaitsInstance(context, group, node)) continue;
     // Whether it is time is known when a deadline is met: only that entry tells the local time.
     const waitMs = 1_000 * numberPropertyOf(groupProperties, group.properties, "FailbackDelay");
     context.state.tables.failbacks.put(group.id, {
@@ -33,11 +37,65 @@ export function nodeAvailable(context: StepContext, node: NodeId): void {
   }
 }
 
+/**
+ * A role that a drain moved away cannot return now, because it is on hold or an instance that it follows is still
+ * starting there. It returns when it can.
+ *
+ * @returns whether its return was put off
+ */
+export function putOffReturn(context: StepContext, group: GroupRecord, node: NodeId): boolean {
+  if (!isHeld(context, group) && !awaitsInstance(context, group, node)) return false;
+  context.state.tables.failbacks.put(group.id, { node, atMs: null, isAfterDrain: true });
+  return true;
+}
+
+/** Whether a role is still to return to the node after its drain, other than at the end of a hold. */
+export function isReturnPending(context: StepContext, node: NodeId): boolean {
+  return returnsTo(context, node).some((group) => !isHeld(context, group));
+}
+
+/** The roles that return to the node after its drain when their hold ends. */
+export function heldReturns(context: StepContext, node: NodeId): GroupRecord[] {
+  return returnsTo(context, node).filter((group) => isHeld(context, group));
+}
+
+function returnsTo(context: StepContext, node: NodeId): GroupRecord[] {
+  const { failbacks } = context.state.tables;
+  const returns = (id: GroupId): boolean =>
+    failbacks.get(id)!.node === node && failbacks.get(id)!.isAfterDrain === true;
+  return context.groupsByName(failbacks.keys().filter(returns));
+}
+
+/** Continues a failback that waits for an instance on its node. @returns whether the role moves */
+export function failBackToInstance(context: StepContext, group: GroupRecord): boolean {
+  if (!context.state.tables.failbacks.has(group.id) || followedBy(context.state, group).length === 0) return false;
+  const { movingTo } = context.group(group.id);
+  failBackWhenOnline(context, group);
+  return context.group(group.id).movingTo !== movingTo;
+}
+
+/** The instances that the role follows are starting on the node, and it cannot go there before they are online. */
+function awaitsInstance(context: StepContext, group: GroupRecord, node: NodeId): boolean {
+  const all = followedBy(context.state, group).filter(({ rule }) => !rule.soft);
+  if (all.length === 0 || obstacleFor(context, group, node)?.code !== "noInstance") return false;
+  placeFollowed(context, group);
+  const missing = all.filter((one) => !isServedNear(context, one, node));
+  return (
+    missing.length > 0 &&
+    missing.every((one) => instancesNear(context, one, node).some((id) => isStarting(context, id)))
+  );
+}
+
+function isHeld(context: StepContext, group: GroupRecord): boolean {
+  return partyOf(context, group).some((one) => isOnHold(context.state, one));
+}
+
 /** Called when a group has become online, too: what could not go back until then may go now. */
 export function failBackWhenOnline(context: StepContext, group: GroupRecord): void {
   const { failbacks } = context.state.tables;
   const row = failbacks.get(group.id);
   if (row === undefined || row.atMs !== null) return;
+  if (row.isAfterDrain === true) return failBack(context, group, row.node);
   if (!isOnline(context, group)) return;
   if (hasWindow(group)) failbacks.put(group.id, { ...row, atMs: context.now });
   else failBack(context, group, row.node);
@@ -57,17 +115,30 @@ export function failBackDue(context: StepContext, id: GroupId): void {
 
 /** An administrator has decided where it is. */
 export function forgetFailback(context: StepContext, group: GroupId): void {
-  context.state.tables.failbacks.remove(group);
+  const { failbacks } = context.state.tables;
+  const row = failbacks.get(group);
+  if (row?.isAfterDrain === true) context.returning.add(row.node);
+  failbacks.remove(group);
 }
 
 function failBack(context: StepContext, group: GroupRecord, to: NodeId): void {
-  // The end of the hold asks again.
-  if (isOnHold(context.state, group))
-    return void context.state.tables.failbacks.put(group.id, { node: to, atMs: null });
+  const { failbacks } = context.state.tables;
+  const row = failbacks.get(group.id)!;
+  // The end of the hold, or the instance, asks again.
+  if (isHeld(context, group) || awaitsInstance(context, group, to))
+    return void failbacks.put(group.id, { ...row, atMs: null });
   forgetFailback(context, group.id);
-  const { owner } = context.group(group.id);
-  if (owner === null || !wouldGoBack(context, group, to) || cancelFailbackForCopy(context, group, to)) return;
-  move(context, group, { to, kind: "failback", why: `its preferred owner ${context.nodeName(to)} is back` });
+  const { owner, movingTo, drainedFrom } = context.group(group.id);
+  const name = context.nodeName(to);
+  const [goes, why] =
+    row.isAfterDrain === true
+      ? [
+          drainedFrom === to && whyNot(context, group, to) === null,
+          `${name}, which it left because of a drain, is back`,
+        ]
+      : [wouldGoBack(context, group, to), `its preferred owner ${name} is back`];
+  if (owner !== null && movingTo === null && goes && !cancelFailbackForCopy(context, group, to))
+    move(context, group, { to, kind: "failback", why });
 }
 
 /** The node is the best of its preferred owners that can have it, and better than where it is. */

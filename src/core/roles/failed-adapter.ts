@@ -32,6 +32,9 @@ export function leaveFailedAdapter(context: StepContext, group: GroupRecord): bo
  * role is looked at again when that has lasted for a while ({@link leaveMissingAdapter}).
  */
 export function adaptersChanged(context: StepContext, node: NodeId): void {
+  for (const id of context.state.groupIdsOwnedBy(node))
+    if (context.state.someResourceOf(id, (resource) => context.resource(resource).waitsFor === "subnet"))
+      context.touched.add(id);
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node)))
     if (context.group(group.id).lookAtMs === null && onFailedAdapter(context, group, ["noAdapter"]) !== null)
       context.setGroup(group.id, { lookAtMs: context.now + ADAPTER_SETTLE_MS });

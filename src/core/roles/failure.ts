@@ -5,8 +5,8 @@ import { RestartAction, UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { HOUR_MS, duration, quote, quoted, times } from "../context/words.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
-import { nextNode, whyNot, whyNowhere } from "../placement/placement.ts";
-import { standInsFor } from "../state/group-state.ts";
+import { choose, companyAlong, nextNode, whyNot, whyNowhere } from "../placement/placement.ts";
+import { hasRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
 import { isOnHold } from "../state/on-hold.ts";
@@ -105,7 +105,7 @@ function noteFailure(
   resource: ResourceRecord,
   { why, next }: { readonly why: string; readonly next: string | null },
 ): Failure {
-  const { owner } = context.group(group.id);
+  const { owner, failedOn } = context.group(group.id);
   const event = context.event("ResourceFailed", {
     node: owner,
     group: group.name,
@@ -127,7 +127,7 @@ function noteFailure(
     ...(hasWorked ? { pauseMs: null } : {}),
     reason: context.reason("failed", `It failed: ${why}.`),
   });
-  context.setGroup(group.id, { cause: event });
+  context.setGroup(group.id, { cause: event, ...(hasWorked && failedOn !== undefined ? { failedOn: [] } : {}) });
   return { group, resource, why, event, count: failuresMs.length };
 }
 
@@ -242,8 +242,39 @@ function failOver(context: StepContext, failure: Failure, why: string): void {
       event: "FailoverThresholdExceeded",
     });
   }
-  context.setGroup(group.id, { failoversMs: [...failoversMs, context.now].slice(-FAILOVERS_KEPT) });
-  move(context, group, { to, kind: "failover", why, cause: event, resource });
+  const target = withoutVainMove(context, group, to);
+  if (target === null) {
+    const partners = quoted(interruptedBy(context, group, to).map(({ name }) => name));
+    const tried = `it has failed on the other nodes too. Another failover would interrupt ${partners} again`;
+    return stayFailed(context, failure, { why: `${why}, and ${tried}`, retries: true });
+  }
+  countFailover(context, group, failoversMs);
+  move(context, group, { to: target, kind: "failover", why, cause: event, resource });
+}
+
+function countFailover(context: StepContext, group: GroupRecord, counted: readonly number[]): void {
+  const { owner, failedOn = [] } = context.group(group.id);
+  context.setGroup(group.id, {
+    failoversMs: [...counted, context.now].slice(-FAILOVERS_KEPT),
+    failedOn: [...new Set([...failedOn, owner!])],
+  });
+}
+
+/**
+ * Healthy roles that are tied to a failing one are moved to each node once. After that it is retried where they run.
+ *
+ * @returns the node, or another one where it has not failed yet; null = there is none
+ */
+function withoutVainMove(context: StepContext, group: GroupRecord, to: NodeId): NodeId | null {
+  const { owner, failedOn = [] } = context.group(group.id);
+  if (!failedOn.includes(to) || interruptedBy(context, group, to).length === 0) return to;
+  return choose(context, group, { situation: "failure", from: owner, avoid: failedOn });
+}
+
+/** The online roles that would have to move too. */
+function interruptedBy(context: StepContext, group: GroupRecord, to: NodeId): GroupRecord[] {
+  const company = context.groupsByName([...companyAlong(context, group, to).keys()]);
+  return [...companionsOf(context, group), ...company].filter(({ id }) => hasRunning(context.state, id));
 }
 
 /** What keeps a failed role on its node, as a clause; null = nothing does. */
@@ -282,9 +313,10 @@ export function leaveWhenPossible(context: StepContext, group: GroupRecord): boo
   const { failoversMs, threshold } = countedFailovers(context.state, group, earlier, context.now);
   if (resource === undefined || failoversMs.length >= threshold) return false;
   if (whyStays(context, group) !== null) return false;
-  const to = nextNode(context, group, owner);
+  const next = nextNode(context, group, owner);
+  const to = next === null ? null : withoutVainMove(context, group, next);
   if (to === null) return false;
-  context.setGroup(group.id, { failoversMs: [...failoversMs, context.now].slice(-FAILOVERS_KEPT) });
+  countFailover(context, group, failoversMs);
   const why = `'${resource.name}' failed, and ${context.nodeName(to)} can run it now`;
   move(context, group, { to, kind: "failover", why, resource });
   return true;

@@ -2,12 +2,16 @@ import type { EventId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { hostOf, isEnding, isServedOn, works } from "../placement/instances.ts";
+import { missingInstance } from "../placement/following.ts";
+import { hostOf, isEnding, works } from "../placement/instances.ts";
 import { bestNode } from "../placement/placement.ts";
+import { isServedOn, whyNotPrimary } from "../placement/primary.ts";
 import { isRunning } from "../state/group-state.ts";
 import { instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { PREEMPTED } from "../state/placement-indices.ts";
 import { wantsAnything } from "../state/wanted.ts";
+import { whyElectionWaits } from "./election.ts";
+import { whyInstanceIsMissing } from "./following.ts";
 import { changeOwner, isStopped, move } from "./moving.ts";
 
 /** What only roles on several nodes do at run time. */
@@ -53,21 +57,28 @@ export function followInstance(context: StepContext, group: GroupRecord): boolea
   if (to === null || !isServedOn(context, group, to)) return false;
   const from = context.nodeName(owner);
   const host = hostOf(context, group, owner);
+  const declines = whyNotPrimary(context, group, owner);
   // Where the instance is on its way out, or is restarted, nothing has failed.
   if (host === undefined) move(context, group, { to, kind: "move", why: `its instance leaves ${from}` });
+  else if (declines !== null) move(context, group, { to, kind: "move", why: `${from} ${declines}` });
   else if (context.state.someResourceOf(host, (id) => context.resource(id).isRestarting))
     move(context, group, { to, kind: "move", why: `its instance on ${from} is being restarted` });
   else if (context.state.someResourceOf(host, (id) => context.resource(id).state === "Failed"))
     move(context, group, { to, kind: "failover", why: `the instance on ${from} has failed` });
+  else if (works(context, host)) move(context, group, { to, kind: "move", why: `its instance on ${from} must stop` });
   else move(context, group, { to, kind: "move", why: `the instance on ${from} is not online yet` });
   return true;
 }
 
-/** Why what only the primary has cannot run where it is, as the end of a sentence "it waits: …"; null = it can. */
+/** Why the group lacks the instance that it needs where it is, as the end of a sentence "it waits: …"; null = it can. */
 export function whyNotServed(context: StepContext, group: GroupRecord): string | null {
   const { owner } = context.group(group.id);
-  if (!isOfPrimary(group) || owner === null || isServedOn(context, group, owner)) return null;
-  return `the instance on ${context.nodeName(owner)} must be online first`;
+  if (!isOfPrimary(group)) return whyInstanceIsMissing(context, group);
+  if (owner === null) return null;
+  if (isServedOn(context, group, owner)) return whyElectionWaits(context, group);
+  const name = context.nodeName(owner);
+  const declines = whyNotPrimary(context, group, owner);
+  return declines === null ? `the instance on ${name} must be online first` : `${name} ${declines}`;
 }
 
 /** An instance that leaves, or ends, is not stopped under what depends on it there. */
@@ -75,19 +86,10 @@ export function waitsForPrimary(context: StepContext, group: GroupRecord): boole
   const primary = isOfPrimary(group) ? undefined : primaryOf(context.state, roleOf(group));
   const { owner, movingTo, ignoreLocked } = context.group(group.id);
   if (primary === undefined || ignoreLocked || context.group(primary.id).owner !== owner) return false;
-  const leaves = movingTo !== null || isEnding(context, group.id) || !wantsAnything(context.state, group.id);
+  const leaves =
+    movingTo !== null ||
+    isEnding(context, group.id) ||
+    !wantsAnything(context.state, group.id) ||
+    missingInstance(context, group) !== null;
   return leaves && context.state.someResourceOf(primary.id, (id) => isRunning(context.resource(id)));
-}
-
-/** Instances are restarted one after the other, so that the others serve meanwhile. */
-export function waitsForTurn(context: StepContext, group: GroupRecord): boolean {
-  const instances = instancesOf(context.state, roleOf(group));
-  if (instances.length === 1 || isOfPrimary(group)) return false;
-  const position = instances.indexOf(group.id);
-  return instances.some((id, place) => {
-    if (place === position || context.group(id).owner === null || !wantsAnything(context.state, id)) return false;
-    const isBefore =
-      place < position && context.state.someResourceOf(id, (resource) => context.resource(resource).isRestarting);
-    return isBefore || !works(context, id);
-  });
 }

@@ -201,6 +201,7 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
   }
   if (row.owner !== null && row.owner !== to) context.relieved.add(row.owner);
   leavesNode(context, group.id, to);
+  if (row.reliesOn !== undefined) context.setGroup(group.id, { reliesOn: [] });
   context.setGroup(group.id, {
     owner: to,
     movingTo: null,
@@ -214,6 +215,7 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
 
 /** Failed resources get another attempt with counters at zero. */
 export function restartHere(context: StepContext, group: GroupRecord): void {
+  if (context.group(group.id).failedOn !== undefined) context.setGroup(group.id, { failedOn: [] });
   for (const resource of context.resourcesOf(group.id)) {
     const row = context.resource(resource.id);
     if (row.state !== "Failed" && row.failuresMs.length === 0) continue;
@@ -252,6 +254,7 @@ export function ownerLost(context: StepContext, group: GroupRecord, why: string,
   changeOwner(context, group, to);
   takeCompany(context, group, company, { kind: "move", cause });
   context.setGroup(group.id, { returnTo: null, queuedMove: null, drainedFrom: null });
+  if (row.election === "done") context.setGroup(group.id, { election: "due" });
   closeAfterLoss(context, group, row);
   if (to === null || !wantsAnything(context.state, group.id)) {
     context.setGroup(group.id, { cause });

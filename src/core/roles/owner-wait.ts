@@ -2,8 +2,11 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { clusterProperties, groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
-import { whyNeverOn } from "../placement/obstacles.ts";
+import { anchor } from "../placement/affinity.ts";
+import { partyWith, whyNeverOn } from "../placement/obstacles.ts";
 import { whyNot } from "../placement/placement.ts";
+import { unitOf } from "../placement/units.ts";
+import { byPreferredOwners, compareBy, membersOf } from "../placement/wishes.ts";
 import { hasInstances } from "../state/instances.ts";
 import { ONLY } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
@@ -22,13 +25,28 @@ export function beginOwnerWaits(context: StepContext): void {
   if (delayMs === 0 || missing.size === 0) return;
   for (const id of groups.keys()) {
     const group = groups.get(id) as GroupRecord;
-    if (group.preferredOwners.length === 0 || context.group(id).owner !== null || !wantsAnything(context.state, id))
-      continue;
+    if (context.group(id).owner !== null || !wantsAnything(context.state, id)) continue;
     // Not all instances can be on the node that is preferred most, and some had better serve at once.
     if (group.instance !== undefined || hasInstances(context.state, id)) continue;
-    const first = group.preferredOwners.find((node) => mayCome(context, group, node));
-    if (first !== undefined && missing.has(first)) ownerWaits.put(id, { node: first, untilMs: context.now + delayMs });
+    const best = mostPreferred(context, group);
+    if (best.length > 0 && best.every((node) => missing.has(node)))
+      ownerWaits.put(id, { node: best[0]!, untilMs: context.now + delayMs });
   }
+}
+
+/** The nodes that the role and the roles tied to it prefer most, also if they are down. Empty = they prefer none. */
+function mostPreferred(context: StepContext, group: GroupRecord): readonly NodeId[] {
+  const unit = unitOf(context, group);
+  const members = membersOf(context, partyWith(context, unit), (node) => mayCome(context, [], node));
+  const lists = byPreferredOwners(members);
+  if (lists.length === 0) return [];
+  const nodes = context.state
+    .nodeIds()
+    .filter((node) => mayCome(context, unit, node))
+    .sort((left, right) => compareBy(lists, left, right));
+  const isListed = (node: NodeId): boolean =>
+    members.some((one) => one.places(node).some((place) => one.group.preferredOwners.includes(place)));
+  return nodes.filter((node) => compareBy(lists, node, nodes[0]!) === 0 && isListed(node));
 }
 
 /** How long the role waits for its node when that is restarted in good order, in ms; 0 = it moves instead. */
@@ -53,7 +71,9 @@ export function restartedOwner(context: StepContext, group: GroupRecord): NodeId
 export function awaitedOwner(context: StepContext, group: GroupRecord): NodeId | null {
   const wait = context.state.tables.ownerWaits.get(group.id);
   if (wait === undefined) return null;
-  if (context.now < wait.untilMs && isMissing(context, wait.node) && mayCome(context, group, wait.node))
+  // A role that must run with it has a node already, and that decides.
+  const isDecided = wait.isRestart !== true && unitOf(context, group).some(({ id }) => anchor(context, id) !== null);
+  if (context.now < wait.untilMs && !isDecided && isMissing(context, wait.node) && mayCome(context, [group], wait.node))
     return wait.node;
   endOwnerWait(context, group.id);
   return null;
@@ -68,11 +88,11 @@ function isMissing(context: StepContext, node: NodeId): boolean {
   return row.state !== "Up" || !row.inventoryKnown;
 }
 
-function mayCome(context: StepContext, group: GroupRecord, node: NodeId): boolean {
+function mayCome(context: StepContext, groups: readonly GroupRecord[], node: NodeId): boolean {
   const { nodes, quarantines } = context.state.tables;
   return (
     nodes.get(String(node))?.paused === false &&
     !quarantines.has(String(node)) &&
-    whyNeverOn(context, group, node) === null
+    groups.every((group) => whyNeverOn(context, group, node) === null)
   );
 }

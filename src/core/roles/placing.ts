@@ -7,15 +7,19 @@ import { hasPeers, peersOf } from "../placement/affinity.ts";
 import { capacityMatters } from "../placement/capacity.ts";
 import { makesPlace } from "../placement/company.ts";
 import { obstacleFor, obstacleOf } from "../placement/eligibility.ts";
+import { followedBy } from "../placement/following.ts";
 import { isComing, partyWith } from "../placement/obstacles.ts";
 import { choose, whyNowhere } from "../placement/placement.ts";
+import { isElected, scoreOn } from "../placement/primary.ts";
 import { unitOf } from "../placement/units.ts";
 import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
 import { lastOwner } from "../state/last-owner.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { PREEMPTED, WAITING } from "../state/placement-indices.ts";
 import { wantsAnything } from "../state/wanted.ts";
+import { touchRuleMembers } from "./following.ts";
 import { changeOwner } from "./moving.ts";
+import { isLeftAlone } from "./on-hold.ts";
 import { awaitedOwner, endOwnerWait, restartedOwner } from "./owner-wait.ts";
 import { endPreemption, freeCapacity } from "./preemption.ts";
 
@@ -31,6 +35,7 @@ export function placeGroup(context: StepContext, group: GroupRecord): boolean {
     sayOwnerAwaited(context, group, awaited);
     return false;
   }
+  for (const one of unitOf(context, group)) placeFollowed(context, one);
   const to = restarted ?? choose(context, group, { situation: "start" }) ?? freeCapacity(context, group);
   if (to === null) {
     // What was pushed out says so until it is back; asked for again meanwhile, it waits like any other, and is looked
@@ -58,12 +63,24 @@ export function placeGroup(context: StepContext, group: GroupRecord): boolean {
   return true;
 }
 
+/** Places the instances that the group follows, if they have no node: where they are decides where it may be. */
+export function placeFollowed(context: StepContext, group: GroupRecord): void {
+  if (context.view?.open !== true) return;
+  for (const id of followedBy(context.state, group).flatMap(({ role }) => instancesOf(context.state, role.id))) {
+    const instance = context.state.tables.groups.get(id)!;
+    if (context.group(id).owner === null && !isLeftAlone(context, instance)) placeGroup(context, instance);
+  }
+}
+
 /**
  * The whole ranking is the answer to "why"; this is its short form, for an event that thousands of groups may need at
  * once.
  */
 function whyChosen(context: StepContext, group: GroupRecord, to: NodeId, last: NodeId | null): string {
-  if (group.preferredOwners.includes(to)) return "it is the first preferred owner that can run it";
+  if (isElected(context, group))
+    return scoreOn(context, group, to) < 0 ? "no instance has reported a score yet" : "it has the highest score";
+  if (group.preferredOwners.includes(to) && unitOf(context, group).length === 1)
+    return "it is the first preferred owner that can run it";
   if (group.preferredOwners.length === 0 && last === to) return "it ran there last";
   const ranked =
     context.state.tables.faultDomains.size > 0 || hasPeers(context.state, group) || capacityMatters(context.state);
@@ -98,9 +115,13 @@ function sayOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
   const row = context.group(group.id);
   if (row.reason.rule === "preferred owner") return;
   const isRestart = context.state.tables.ownerWaits.get(group.id)?.isRestart === true;
+  const whose =
+    group.preferredOwners[0] === node || !hasPeers(context.state, group)
+      ? "its most preferred owner"
+      : "the node that the roles tied to it prefer";
   const text = isRestart
     ? `It waits for its node ${context.nodeName(node)} to restart (NodeRestartWait).`
-    : `It waits for ${context.nodeName(node)}, its most preferred owner, to come up (ClusterGroupWaitDelay).`;
+    : `It waits for ${context.nodeName(node)}, ${whose}, to come up (ClusterGroupWaitDelay).`;
   const event = context.event("GroupWaiting", {
     node: null,
     group: group.name,
@@ -119,6 +140,11 @@ function sayOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
  * down needs somebody to look.
  */
 function commandThatHelps(context: StepContext, group: GroupRecord): string {
+  if (isElected(context, group)) return `muster why ${quote(context.state.tables.groups.get(roleOf(group))!.name)}`;
+  const stopped = followedBy(context.state, group).find(
+    ({ role, rule }) => !rule.soft && !wantsAnything(context.state, role.id),
+  );
+  if (stopped !== undefined) return `muster role start ${quote(stopped.role.name)}`;
   const unit = unitOf(context, group);
   const holder = unit.find(({ id }) => id !== group.id && context.group(id).owner !== null);
   if (holder !== undefined) {
@@ -163,12 +189,16 @@ export function touchFreed(context: StepContext): boolean {
 
 /** A deleted group leaves nothing behind. */
 export function forgetPlacement(context: StepContext, group: GroupId): void {
-  const { unrecorded, affinityIgnored, failbacks, preempted } = context.state.tables;
+  const { unrecorded, affinityRules, affinityIgnored, failbacks, preempted } = context.state.tables;
+  const returnsTo = failbacks.get(group)?.node;
+  if (returnsTo !== undefined) context.returning.add(returnsTo);
   for (const table of [unrecorded, affinityIgnored, failbacks, preempted]) table.remove(group);
   endOwnerWait(context, group);
   stopAskingIfDone(context);
   context.forgetLoads();
   context.touchWaiting();
+  // An instance may have been waiting for it to stop.
+  for (const id of affinityRules.keys()) touchRuleMembers(context, affinityRules.get(id)!.groups);
   // Roles that it was to free capacity for, or that freed capacity for it, continue without it.
   for (const id of preempted.keys()) if (preempted.get(id)?.by === group) context.touched.add(id);
 }

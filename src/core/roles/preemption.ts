@@ -4,10 +4,10 @@ import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
 import { quote } from "../context/words.ts";
 import { lackingCapacity, weightOf } from "../placement/capacity.ts";
-import { partyFor } from "../placement/eligibility.ts";
+import { obstacleOf, partyFor } from "../placement/eligibility.ts";
 import { whyLocked } from "../placement/locks.ts";
 import type { PartyRules } from "../placement/obstacles.ts";
-import { rankNodes } from "../placement/placement.ts";
+import { nodesByPreference } from "../placement/placement.ts";
 import { rearrange } from "../placement/rearranging.ts";
 import { unitOf } from "../placement/units.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
@@ -46,7 +46,8 @@ function leastSacrifice(context: StepContext, group: GroupRecord): Sacrifice | n
   if (priorityOf(group) < clusterNumber(context.state, "MinimumPreemptorPriority")) return null;
   const party = partyFor(context, group, false);
   let best: Sacrifice | null = null;
-  for (const { node, obstacle } of rankNodes(context, group, { situation: "best" })) {
+  for (const node of nodesByPreference(context, group, party)) {
+    const obstacle = obstacleOf(context, group, node, party);
     if (obstacle?.code !== "room" && obstacle?.code !== "affinity") continue;
     const victims = victimsOn(context, group, party, node);
     if (

@@ -7,6 +7,7 @@ import { obstacleOf } from "../placement/eligibility.ts";
 import { whyLocked } from "../placement/locks.ts";
 import { partyWith } from "../placement/obstacles.ts";
 import { unitOf } from "../placement/units.ts";
+import { membersOf, prefers } from "../placement/wishes.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { BALANCING_MOVES_MAX } from "../state/limits.ts";
 import { clusterHold } from "../state/on-hold.ts";
@@ -102,10 +103,23 @@ class Plan {
         const highest = Math.max(this.#share(from, -weight), this.#share(to, weight));
         if (highest + (this.#capacities === null ? 0 : MARGIN) >= this.#share(from, 0)) continue;
         if (best !== null && highest >= best.highest) continue;
-        if (obstacleOf(context, group, to, partyWith(context, unit)) === null) best = { unit, from, to, highest };
+        if (this.#suits(unit, from, to)) best = { unit, from, to, highest };
       }
     }
     return best;
+  }
+
+  /** Load is the last criterion of placement, so it overrides no preference and no soft rule. */
+  #suits(unit: readonly GroupRecord[], from: NodeId, to: NodeId): boolean {
+    const context = this.#context;
+    const party = partyWith(context, unit);
+    if (obstacleOf(context, unit[0]!, to, party) !== null) return false;
+    return !prefers(
+      context,
+      membersOf(context, party, () => true),
+      from,
+      to,
+    );
   }
 
   #share(node: NodeId, more: number): number {

@@ -39,6 +39,9 @@ export function noteStatus(
   const { warning, checkFailed } = status;
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
+  const { score } = status;
+  if (score !== undefined && (score.value !== row.score?.value || score.reason !== row.score.reason))
+    context.setResource(row.id, { score });
   const action = embeddedFailureAction(context.state, resource);
   const heeded = action === EmbeddedFailureAction.None ? { ...status, embeddedFailure: false } : status;
   const bits = withReported(row.status, heeded);

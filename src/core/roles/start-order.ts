@@ -7,7 +7,7 @@ import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/words.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
-import { roleOf, titleOf } from "../state/instances.ts";
+import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import type { GroupRow } from "../state/records.ts";
@@ -145,7 +145,7 @@ export function startsAfter(state: ClusterState, group: GroupRecord): string[] {
  */
 function notReady(context: StepContext, group: GroupRecord, continuing: boolean): string[] {
   return startsAfter(context.state, group).filter((id) => {
-    const groups = groupsOf(context.state, id);
+    const groups = groupsOf(context.state, id).flatMap((role) => instancesOf(context.state, role));
     return !isReady(context, id) && !(continuing && groups.every((member) => !isComing(context, member)));
   });
 }
@@ -157,9 +157,14 @@ function isComing(context: StepContext, id: GroupId): boolean {
 
 export function isReady(context: StepContext, id: string): boolean {
   const set = context.state.tables.groupSets.get(id);
-  if (set === undefined) return isGroupReady(context, id, ReadySetting.Online, 0);
+  if (set === undefined) return isRoleReady(context, id, ReadySetting.Online, 0);
   const { setting, delayMs, needed } = readiness(set);
-  return set.groups.filter((group) => isGroupReady(context, group, setting, delayMs)).length >= needed;
+  return set.groups.filter((role) => isRoleReady(context, role, setting, delayMs)).length >= needed;
+}
+
+/** A role with several instances is ready when any of them is. */
+function isRoleReady(context: StepContext, role: GroupId, setting: number, delayMs: number): boolean {
+  return instancesOf(context.state, role).some((id) => isGroupReady(context, id, setting, delayMs));
 }
 
 function isGroupReady(context: StepContext, id: GroupId, setting: number, delayMs: number): boolean {
@@ -189,7 +194,7 @@ function nextReadyMs(context: StepContext, ids: readonly string[]): number | nul
   for (const id of ids) {
     const set = context.state.tables.groupSets.get(id);
     if (set === undefined || readiness(set).setting !== ReadySetting.Delay) continue;
-    for (const group of set.groups) {
+    for (const group of set.groups.flatMap((role) => instancesOf(context.state, role))) {
       const { startedAtMs } = context.group(group);
       const at = startedAtMs === null ? null : startedAtMs + readiness(set).delayMs;
       if (at !== null && at > context.now && (next === null || at < next)) next = at;
@@ -223,7 +228,7 @@ export function describeProviders(context: StepContext, ids: readonly string[]):
     .map((id) => {
       const set = context.state.tables.groupSets.get(id);
       const laggards = groupsOf(context.state, id)
-        .filter((group) => context.group(group).announced !== "Online")
+        .filter((role) => !isRoleReady(context, role, ReadySetting.Online, 0))
         .map(
           (group) => `'${context.state.tables.groups.get(group)?.name ?? group}' is ${context.group(group).announced}`,
         );

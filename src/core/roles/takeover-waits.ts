@@ -35,7 +35,8 @@ export function whyTakeoverWaits(context: StepContext, resource: ResourceId): st
   return `${context.nodeName(longest.node)} may still be serving for up to ${tenths(longest.untilMs - context.now)} s`;
 }
 
-function tenths(ms: number): string {
+/** Milliseconds as seconds with one decimal, rounded up. */
+export function tenths(ms: number): string {
   const rounded = Math.ceil(ms / 100);
   return `${Math.floor(rounded / 10)}.${rounded % 10}`;
 }

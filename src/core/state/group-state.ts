@@ -1,7 +1,8 @@
-import type { ResourceId } from "../../model/identifiers.ts";
+import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { GroupState } from "../../model/states.ts";
 import type { ResourceRow } from "./records.ts";
+import type { ClusterState } from "./state.ts";
 import { groupWantedOnline } from "./wanted.ts";
 
 export interface ResourceWithRow {
@@ -22,9 +23,10 @@ export function deriveGroupState(group: GroupRecord, all: readonly ResourceWithR
   if (all.some(({ row }) => row.state === "StateUnknown")) return "StateUnknown";
   const resources = all.filter(
     (resource) =>
-      resource.row.state !== "Failed" ||
-      resource.row.waitsFor === "restart" ||
-      standInsFor(resource.record, all) === null,
+      resource.row.waitsFor !== "subnet" &&
+      (resource.row.state !== "Failed" ||
+        resource.row.waitsFor === "restart" ||
+        standInsFor(resource.record, all) === null),
   );
   const isSpared = (row: ResourceRow): boolean => isOnTrial(row) && resources.some((other) => isRunning(other.row));
   if (resources.some(({ row }) => row.state === "Failed" && row.waitsFor !== "restart" && !isSpared(row)))
@@ -70,4 +72,12 @@ export function isPending(row: ResourceRow): boolean {
 /** Something of it may still be running on its node. */
 export function isRunning(row: ResourceRow): boolean {
   return row.state === "Online" || row.state === "StateUnknown" || isPending(row);
+}
+
+/** Whether any resource of the group may be running. */
+export function hasRunning(state: ClusterState, group: GroupId): boolean {
+  return state.someResourceOf(group, (id) => {
+    const row = state.tables.resourceRuntime.get(id);
+    return row !== undefined && isRunning(row);
+  });
 }

@@ -75,3 +75,8 @@ export const ADAPTER_SETTLE_MS = 10_000;
 
 /** What a node finds wrong with itself. */
 export const FINDINGS_PER_NODE_MAX = 16;
+
+/** Time for a ScoreCommand to run and for its answer to reach the log, beyond ScoreInterval. */
+export const SCORE_DELIVERY_MS = 500;
+/** A running primary moves when another instance has had a higher score for this many ScoreIntervals. */
+export const SCORE_LEAD_INTERVALS = 5;

@@ -2,7 +2,7 @@ import type { AuditEntry } from "../../model/audit.ts";
 import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
-import type { ConnectivityInput, Effect, MoveFlags } from "../../model/inputs.ts";
+import type { ConnectivityInput, Effect, MoveFlags, Score } from "../../model/inputs.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ReadinessProblem } from "../../model/readiness.ts";
@@ -157,6 +157,13 @@ export interface QueuedMove {
   readonly flags: MoveFlags;
 }
 
+/**
+ * "first": no instance was online, so all that are starting are waited for. "due": the primary has lost its instance
+ * and is stopping. A number: it has stopped, and scores are current from this cluster time on. "done": it has its
+ * instance.
+ */
+export type Election = "first" | "due" | number | "done";
+
 export interface GroupRow extends GroupRuntime {
   readonly moveKind: MoveKind | null;
   /** What is locked is ended rather than respected. */
@@ -181,6 +188,14 @@ export interface GroupRow extends GroupRuntime {
   readonly announced: GroupState;
   /** The event that set the group in motion: cause of what follows. */
   readonly cause: EventId | null;
+  /** Roles that it follows, and whose instance was online while it ran here. It leaves when that instance stops. */
+  readonly reliesOn?: readonly GroupId[];
+  /** Nodes that it left after a failure, since it last worked or an administrator started it. */
+  readonly failedOn?: readonly NodeId[];
+  /** Of the primary of a role with scores; absent = "first". */
+  readonly election?: Election;
+  /** Since when another instance has had a higher score than that of the running primary. */
+  readonly outscoredSinceMs?: number | null;
 }
 
 export interface ResourceRow extends ResourceRuntime {
@@ -192,9 +207,10 @@ export interface ResourceRow extends ResourceRuntime {
   readonly pendingAction: Effect["action"];
   /**
    * The restart delay or the retry period that `restartAtMs` ends, the end of an earlier copy elsewhere, or the program
-   * itself, which runs and is not ready.
+   * itself, which runs and is not ready. "subnet": an address that its node has no adapter for, and the role can do
+   * without.
    */
-  readonly waitsFor: "restart" | "retry" | "copy" | "program" | null;
+  readonly waitsFor: "restart" | "retry" | "copy" | "program" | "subnet" | null;
   /** It is stopped only to be started again. */
   readonly isRestarting: boolean;
   /** Cluster time at which it was online last; null = it has not been since nobody knows what ran, or is. */
@@ -203,6 +219,8 @@ export interface ResourceRow extends ResourceRuntime {
   readonly pauseMs: number | null;
   /** It was added to a group of which something had been online. */
   readonly isAddition: boolean;
+  /** What its ScoreCommand has answered since its last start; absent or null = nothing. */
+  readonly score?: Score | null;
   /** Number of the newest warning of this start that has become an event; absent = none. */
   readonly lastWarning?: number;
   /** Private properties that were changed since its last start, with the values of that start. */
@@ -257,6 +275,8 @@ export interface OwnerWaitRow {
 export interface FailbackRow {
   readonly node: NodeId;
   readonly atMs: number | null;
+  /** It returns because a drain moved it away, whatever its AutoFailbackType. */
+  readonly isAfterDrain?: true;
 }
 
 /** When the load of the nodes is looked at next. */

@@ -176,6 +176,23 @@ export const resourceProperties = propertyTable([
       "A failed resource is tried once more after this time; never (4294967295) = never; at least RestartPeriod.",
   },
   {
+    name: "ScoreCommand",
+    type: "string",
+    default: "",
+    description:
+      "Muster's own: a program that each instance of a role runs to say how suitable it is as the primary. It prints " +
+      "a whole number, the higher the better, or exits with code 1 to decline.",
+  },
+  {
+    name: "ScoreInterval",
+    type: "number",
+    default: 2_000,
+    minimum: 100,
+    maximum: 600_000,
+    unit: "ms",
+    description: "Muster's own: the pause between two runs of ScoreCommand.",
+  },
+  {
     name: "SeparateMonitor",
     type: "number",
     default: 0,

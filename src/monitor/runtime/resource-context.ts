@@ -31,6 +31,7 @@ interface ContextHost {
   readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
   readonly mayStart: () => void;
   readonly isRestart: () => boolean;
+  readonly isScoreCommand: (session: number) => boolean;
   readonly reportCopy: (copy: ProcessCopy) => void;
   readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
   readonly progress: (how?: string) => void;
@@ -76,6 +77,7 @@ export function resourceContext(
     warn: life.warn,
     spawn: (command, words, options) => life.spawn(command, words, options ?? {}),
     mayStart: life.mayStart,
+    isScoreCommand: life.isScoreCommand,
     lastOutputLine: life.lastOutputLine,
     progress: life.progress,
     stillWaiting: life.stillWaiting,

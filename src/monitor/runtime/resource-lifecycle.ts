@@ -30,6 +30,7 @@ import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
 import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
+import { ScorePolls } from "./score-polls.ts";
 import { StartProgress } from "./start-progress.ts";
 
 export interface IncarnationOptions {
@@ -89,6 +90,7 @@ export class ResourceLifecycle {
   readonly #calls: EntryCalls;
   readonly #abort = new AbortController();
   readonly #polls: HealthPolls;
+  readonly #scores: ScorePolls;
   /** Of this life: what its type forgets to give up is given up with it. */
   readonly #owned = new Set<string>();
   #resource: ResourceRecord;
@@ -127,6 +129,14 @@ export class ResourceLifecycle {
     this.#programs = new RolePrograms(options);
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
+    this.#scores = new ScorePolls({
+      resource: () => this.#resource,
+      spawn: (command, words) => {
+        const place = options.type.placeOfPrograms?.(this.#context!, this.#typeState);
+        return this.#spawn(command, words, { ...place, main: false, capture: true });
+      },
+      onScore: (score) => options.onStatus({ score }, null),
+    });
     this.#polls = new HealthPolls({
       looksAlive: () => this.#ask("looksAlive", Math.max(this.#intervals().looksAliveMs, LOOKS_ALIVE_LIMIT_MIN_MS)),
       isAlive: () =>
@@ -202,6 +212,8 @@ export class ResourceLifecycle {
       if (!this.isEnding && error instanceof LimitExceededError) this.exceeded = error.limit;
       throw error;
     });
+    // The first score is known before the instance counts as online.
+    await this.#scores.poll();
     this.#throwIfEnding();
     // From here the lock is exactly as long-lived as the processes that inherited it.
     if (type.lockHolder === "processes" && this.#programs.isUsed) this.#lock.release();
@@ -227,7 +239,9 @@ export class ResourceLifecycle {
     }
     this.#resource = resource;
     this.#calls.limitsChanged();
-    if (this.#serving && !this.isEnding) this.#polls.start();
+    if (!this.#serving || this.isEnding) return;
+    this.#polls.start();
+    void this.#scores.poll();
   }
 
   provide(providers: readonly ProviderRecord[]): void {
@@ -258,6 +272,7 @@ export class ResourceLifecycle {
 
   async #end(graceful: boolean, reason: string): Promise<void> {
     this.#polls.stop();
+    this.#scores.stop();
     this.#output?.log(`${graceful ? "offline" : "terminate"}: ${reason}`);
     const offline = graceful && (await this.#stopInOrder());
     // A start that is still waiting for the lock must not get it behind our back.
@@ -375,6 +390,7 @@ export class ResourceLifecycle {
       providers: () => this.#providers,
       spawn: (command, words, options) => this.#spawn(command, words, options),
       mayStart: () => this.#refuseStart(true),
+      isScoreCommand: (session) => this.#scores.isOwn(session),
       isRestart: () => this.#lock?.isRestart === true,
       reportCopy: (copy) => void (this.copy = copy),
       lastOutputLine: (prefix) => output.lastLine(prefix),

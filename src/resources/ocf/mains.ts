@@ -12,13 +12,13 @@ const SETTLE_MS = [20, 80, 200, 400];
 
 /** The processes that a service consists of, without those that they started. */
 export class MainProcesses {
-  readonly #context: Pick<ResourceContext, "clusterId" | "resource">;
+  readonly #context: Pick<ResourceContext, "clusterId" | "resource" | "isScoreCommand">;
   #entries: readonly ProcessEntry[] = [];
   #sockets: readonly ListeningSocket[] = [];
   /** They were there at two looks: helpers that announce an address for a moment are not. */
   #haveLasted = false;
 
-  constructor(context: Pick<ResourceContext, "clusterId" | "resource">) {
+  constructor(context: Pick<ResourceContext, "clusterId" | "resource" | "isScoreCommand">) {
     this.#context = context;
   }
 
@@ -68,7 +68,7 @@ export class MainProcesses {
   #ofRole(): ProcessEntry[] {
     return findRoleProcesses(this.#context.clusterId, this.#context.resource.id).flatMap(({ processId }) => {
       const entry = readProcess(processId);
-      return entry === null || hasEnded(entry) ? [] : [entry];
+      return entry === null || hasEnded(entry) || this.#context.isScoreCommand(entry.session) ? [] : [entry];
     });
   }
 }

@@ -12,7 +12,8 @@ const PLAIN_VALUES: Readonly<Record<string, Readonly<Record<string, string>>>> =
 
 const INSTEAD =
   "OCF agents cannot promote a copy here. For copies on several nodes, one of them the primary, use a role that runs " +
-  "on several nodes: muster role create NAME --instances 2, and resource create … --primary for what only one has";
+  "on several nodes: muster role create NAME --instances 2, and resource create … --primary for what only one has. " +
+  "ScoreCommand decides which one that is";
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT with what to use instead */
 export function refusePromoted({ agent }: AgentName, values: PropertyBag): void {

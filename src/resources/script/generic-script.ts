@@ -65,6 +65,8 @@ export const genericScript = defineResourceType<Script>({
     return about("ScriptFilepath", problem) ?? whyNotHere(values, place);
   },
 
+  placeOfPrograms: (context, { user }) => placeOf(context, user),
+
   open: async ({ values }) => ({
     user: await userOf(values),
     channel: null,
