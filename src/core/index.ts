@@ -48,7 +48,7 @@ export {
   describeRoleResources,
   describeRoles,
 } from "./answers/roles.ts";
-export { describeAlert, describeAlerts } from "./answers/alerts.ts";
+export { describeAlert, describeAlerts, isIncidentOver } from "./answers/alerts.ts";
 export { alertingNode, alertsNow, findAlert, isAwaited } from "./state/alerts.ts";
 export { checkAccess, describeUser, describeUsers, userWith } from "./answers/access.ts";
 export type { Credentials, Wish } from "./answers/access.ts";

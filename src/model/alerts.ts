@@ -2,6 +2,7 @@ import { parseCommandLine } from "./command-line.ts";
 import { invalid } from "./errors.ts";
 import type { EventLevel } from "./events.ts";
 import type { EventId } from "./identifiers.ts";
+import type { Incident } from "./incidents.ts";
 
 /** Encrypted, an address is a third longer than the API takes. */
 const TARGET_LENGTH_MAX = 4_096;
@@ -27,8 +28,15 @@ export interface AlertRecord {
   readonly sinceWallMs: number;
   /** The last event that was sent, by its {@link sourceOf}. */
   readonly sent: Readonly<Record<string, EventId>>;
+  /** What was reported and is open, or may return; absent = nothing. */
+  readonly incidents?: readonly Incident[];
   /** Absent = people or programs are told. */
   readonly subscription?: Subscription;
+}
+
+/** Management tools, and alerts that ask for informational events, get every event instead. */
+export function reportsIncidents({ level, subscription }: AlertRecord): boolean {
+  return subscription === undefined && level !== "information" && level !== "audit";
 }
 
 export interface AlertView {

@@ -24,6 +24,8 @@ export interface ClusterEvent {
   readonly node: string | null;
   readonly group: string | null;
   readonly resource: string | null;
+  /** Which instance, interface, network or problem it is about, where the names above do not say. */
+  readonly subject?: string;
   /** A whole sentence. */
   readonly text: string;
   /** The one command that helps, where something is wrong. */

@@ -14,7 +14,7 @@ export interface Wish {
   readonly address: string;
   /** null = that of the adapter's own subnet. */
   readonly prefixLength: number | null;
-  /** OverrideAddressMatch: also an adapter without an address in that subnet, the only one there is. */
+  /** OverrideAddressMatch: also an adapter without an address in that subnet, the only one to other machines. */
   readonly anyNetwork: boolean;
 }
 
@@ -22,12 +22,14 @@ export interface Wish {
  * The adapter that has an address of its own in the same subnet; the first by name of several, one that is up before
  * one that is not.
  *
+ * @param inward names the adapters that lead to no other machine, such as those of containers; asked only when needed
  * @throws MusterError MUSTER_ADDRESS_NO_ADAPTER, with what there is
  */
 export function chooseAdapter(
   { address, prefixLength, anyNetwork }: Wish,
   links: readonly Link[],
   all: readonly LinkAddress[],
+  inward: () => readonly string[] = () => [],
 ): Choice {
   const addresses = all.filter((one) => !isBrought(one));
   const outside = links
@@ -57,8 +59,9 @@ export function chooseAdapter(
     if (match !== undefined && match.prefixLength < (isVersion6(address) ? 128 : 32))
       return checked(address, link, prefixLength ?? match.prefixLength);
   }
-  const [only] = outside;
-  if (anyNetwork && only !== undefined && outside.length === 1) {
+  const local = anyNetwork && outside.length > 1 ? inward() : [];
+  const [only, ...others] = outside.filter(({ name }) => !local.includes(name));
+  if (anyNetwork && only !== undefined && others.length === 0) {
     if (prefixLength === null)
       throw new MusterError("MUSTER_ADDRESS_NO_ADAPTER", {
         address,
@@ -66,6 +69,10 @@ export function chooseAdapter(
       });
     return checked(address, only, prefixLength);
   }
+  const several =
+    anyNetwork && others.length > 0
+      ? ", and OverrideAddressMatch=1 needs exactly one that leads to other machines"
+      : "";
   const seen = outside.map(
     (link) =>
       `${link.name} (${
@@ -77,7 +84,7 @@ export function chooseAdapter(
   );
   throw new MusterError("MUSTER_ADDRESS_NO_ADAPTER", {
     address,
-    problem: `none has an address in the same subnet. Adapters: ${seen.join(", ") || "only the loopback"}`,
+    problem: `none has an address in the same subnet${several}. Adapters: ${seen.join(", ") || "only the loopback"}`,
   });
 }
 

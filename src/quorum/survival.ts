@@ -31,22 +31,26 @@ export interface Survival {
 
 const FATAL_PAIRS_NAMED = 8;
 
-export function survivalOf(rules: VotingRules): Survival {
+/** @param blind nodes that do not see the witness: it gives no vote to survivors that are all among them */
+export function survivalOf(rules: VotingRules, blind: readonly NodeId[] = []): Survival {
   const votes = presentVotes(rules);
   const present = [...votes.keys()].sort((a, b) => a - b);
   const witness = usableWitness(rules);
   const total = totalVotes(rules.current);
   const held = [...votes.values()].reduce((sum, one) => sum + one, 0);
-  const survives = (lost: number): boolean => 2 * (held - lost + witness) > total;
+  const survives = (...lost: readonly NodeId[]): boolean => {
+    const left = lost.reduce((sum, node) => sum - votes.get(node)!, held);
+    return 2 * (left + (seesWitness(present, lost, blind) ? witness : 0)) > total;
+  };
   const pairs = { total: 0, survived: 0, fatal: [] as (readonly [NodeId, NodeId])[] };
   for (const [position, a] of present.entries()) {
     for (const b of present.slice(position + 1)) {
       pairs.total++;
-      if (present.length > 2 && survives(votes.get(a)! + votes.get(b)!)) pairs.survived++;
+      if (present.length > 2 && survives(a, b)) pairs.survived++;
       else if (pairs.fatal.length < FATAL_PAIRS_NAMED) pairs.fatal.push([a, b]);
     }
   }
-  const isSpare = (node: NodeId): boolean => present.length > 1 && survives(votes.get(node)!);
+  const isSpare = (node: NodeId): boolean => present.length > 1 && survives(node);
   return {
     total,
     needed: Math.floor(total / 2) + 1,
@@ -55,7 +59,7 @@ export function survivalOf(rules: VotingRules): Survival {
     fatal: present.filter((node) => !isSpare(node)),
     survivesWitness: witness === 0 ? null : 2 * held > total,
     pairs,
-    oneByOne: { atLeast: lostInTurn(rules, "worst"), atMost: lostInTurn(rules, "best") },
+    oneByOne: { atLeast: lostInTurn(rules, blind, "worst"), atMost: lostInTurn(rules, blind, "best") },
   };
 }
 
@@ -67,19 +71,29 @@ function presentVotes(rules: VotingRules): Map<NodeId, number> {
   );
 }
 
+function seesWitness(present: readonly NodeId[], lost: readonly NodeId[], blind: readonly NodeId[]): boolean {
+  return present.some((node) => !lost.includes(node) && !blind.includes(node));
+}
+
 function usableWitness({ witness, current }: VotingRules): number {
   return witness !== null && witness.online && current.witness?.id === witness.record.id ? current.witness.votes : 0;
 }
 
 /** Loses one node after the other, always the one whose loss hurts most, or least; counts until it is not survived. */
-function lostInTurn(rules: VotingRules, luck: "worst" | "best"): number {
+function lostInTurn(rules: VotingRules, blind: readonly NodeId[], luck: "worst" | "best"): number {
   let now = settle(rules);
   for (let lost = 0; ; lost++) {
-    const present = [...presentVotes(now)].sort((a, b) => a[1] - b[1] || a[0] - b[0]);
+    const sees = (node: NodeId): number => (blind.includes(node) ? 0 : 1);
+    const present = [...presentVotes(now)].sort((a, b) => a[1] - b[1] || sees(a[0]) - sees(b[0]) || a[0] - b[0]);
     if (present.length <= 1) return lost;
     const [gone, its] = (luck === "worst" ? present.at(-1) : present[0])!;
     const held = present.reduce((sum, [, votes]) => sum + votes, 0) - its;
-    if (2 * (held + usableWitness(now)) <= totalVotes(now.current)) return lost;
+    const isSeen = seesWitness(
+      present.map(([node]) => node),
+      [gone],
+      blind,
+    );
+    if (2 * (held + (isSeen ? usableWitness(now) : 0)) <= totalVotes(now.current)) return lost;
     const left: VotingRules = {
       ...now,
       nodes: now.nodes.map((node) => (node.id === gone ? { ...node, active: false } : node)),

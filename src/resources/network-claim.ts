@@ -11,6 +11,7 @@ import { AdvertisementWatch } from "../network/advertisement-watch.ts";
 import { Announcer } from "../network/announcements.ts";
 import { ASKING, findOtherHolder, FIRST_PROBING, HANDOVER_PROBING } from "../network/duplicates.ts";
 import { ADDRESS_PROTOCOL, AddressFlag } from "../network/netlink-messages.ts";
+import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { sharedAddressTable } from "./shared-address-table.ts";
 
@@ -273,11 +274,15 @@ export async function whyNotHere(wish: Wish): Promise<string | null> {
   const table = await sharedAddressTable();
   const there = table.find(address);
   if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(address).message;
-  const { adapter } = chooseAdapter(wish, table.links(), table.addresses());
+  const { adapter } = chooseAdapter(wish, table.links(), table.addresses(), localAdapters);
   const hardwareAddress = table.link(adapter)?.hardwareAddress ?? "";
   if (isVersion6(address) || hardwareAddress === "") return null;
   const holder = await findOtherHolder(adapter, hardwareAddress, address, new AbortController().signal, ASKING);
   return holder === null ? null : inUse(address, holder, adapter).message;
+}
+
+function localAdapters(): readonly string[] {
+  return inwardAdapters(describedAdapters());
 }
 
 /** What is left of an earlier start here is taken away; what is not Muster's is not touched. */
@@ -285,7 +290,7 @@ async function chosen(wish: Wish, table: AddressTable): Promise<{ adapter: strin
   const left = table.find(wish.address);
   if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(wish.address);
   if (left !== null) await table.remove(left);
-  return chooseAdapter(wish, table.links(), table.addresses());
+  return chooseAdapter(wish, table.links(), table.addresses(), localAdapters);
 }
 
 function onThisNode(address: string): MusterError {

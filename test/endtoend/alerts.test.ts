@@ -65,14 +65,14 @@ test("each event arrives once, although the receiver is away for a while and who
   chmodSync(program, 0o755);
 
   const address = `http://127.0.0.1:${receiver.port}/a-secret`;
-  const added = await launcher.muster("alert", "add", address, "--name", "ops");
+  const added = await launcher.muster("alert", "add", address, "--name", "ops", "--level", "information");
   assert.equal(added.exitCode, 0, added.stderr);
   const { id: beginning } = (await launcher.json<ClusterEvent[]>("events")).findLast(({ text }) => /'ops'/.test(text))!;
   const directory = ["--directory", launcher.directory];
   const page = await sandbox.muster(["alert", "add", "--level", "error", ...directory, "--", program, "a word"]);
   assert.equal(page.exitCode, 0, page.stderr);
   const list = await launcher.muster("alert", "list");
-  assert.match(list.stdout, /ops +http:\/\/127\.0\.0\.1:\d+\/… +warning and worse\n/);
+  assert.match(list.stdout, /ops +http:\/\/127\.0\.0\.1:\d+\/… +information and worse\n/);
   assert.match(list.stdout, /tell +\/.*\/tell … +error and worse\n/);
   assert.doesNotMatch(list.stdout, /secret|a word/);
 
@@ -118,8 +118,7 @@ test("each event arrives once, although the receiver is away for a while and who
     return 200;
   };
   await receiver.open();
-  const known = (): Promise<ClusterEvent[]> =>
-    launcher.json<ClusterEvent[]>("events", "--level", "warning", "--after", beginning);
+  const known = (): Promise<ClusterEvent[]> => launcher.json<ClusterEvent[]>("events", "--after", beginning);
   await until("another node to go on", () => new Set(receiver.messages.map(({ sentBy }) => sentBy)).size > 1);
   await launcher.healthy();
   const expected = await until("all of it", async () => {
@@ -135,7 +134,16 @@ test("each event arrives once, although the receiver is away for a while and who
   );
   assert.ok(receiver.messages.some(({ resource, next }) => resource === web.name && next !== null));
 
-  const told = readFileSync(file, "utf8");
+  const told = await until(
+    "the end of the incidents",
+    () => {
+      const text = readFileSync(file, "utf8");
+      const count = (status: string): number => text.split(`"status":"${status}"`).length - 1;
+      return count("resolved") >= 2 && count("resolved") === count("problem") && text;
+    },
+    90_000,
+  );
+  assert.equal(told.match(/"status":"problem".*"code":1069/g)?.length, 1, "three crashes are one incident");
   assert.match(told, /^\{"text":"demo, error: .*\n(error|critical) n[123]\n/);
   assert.equal((told.match(/"id":/g) ?? []).length, new Set(told.match(/"id":"[^"]*"/g)).size);
 

@@ -22,6 +22,7 @@ export const EventSchema = component(
     node: orNull(Type.String()),
     group: orNull(Type.String()),
     resource: orNull(Type.String()),
+    subject: Type.Optional(text("Which instance, interface, network or problem it is about.")),
     text: Type.String(),
     next: orNull(Type.String()),
     lasted: Type.Optional(

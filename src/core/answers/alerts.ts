@@ -1,8 +1,13 @@
 import { withoutSecret } from "../../model/alerts.ts";
 import type { AlertRecord, AlertView } from "../../model/alerts.ts";
+import { INCIDENT_KINDS } from "../../model/incidents.ts";
+import type { Incident } from "../../model/incidents.ts";
+import { works } from "../placement/instances.ts";
 import { allAlerts, findAlert } from "../state/alerts.ts";
 import { compareText, foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { wantsAnything } from "../state/wanted.ts";
+import { contextOf } from "./looking.ts";
 
 /** What people are shown of alerts. Reads only. */
 
@@ -19,4 +24,26 @@ export function describeAlert(state: ClusterState, name: string): AlertView {
 
 function viewOf({ id, name, to, level, subscription }: AlertRecord): AlertView {
   return { id, name, to: withoutSecret(to), level, subscription: subscription ?? null };
+}
+
+/** Whether an incident is over now. It also is when its node or role no longer exists. */
+export function isIncidentOver(state: ClusterState, { kind, node: nodeName, group, subject, end }: Incident): boolean {
+  const context = contextOf(state);
+  const node = state.nodeIds().find((id) => context.nodeName(id) === nodeName);
+  if ((nodeName !== "" && node === undefined) || (group !== "" && state.groupIdNamed(group) === undefined)) return true;
+  const isUp = node !== undefined && context.node(node).state === "Up";
+  switch (INCIDENT_KINDS[kind]?.check) {
+    case "node":
+      return isUp;
+    case "finding":
+      return isUp && state.tables.findings.get(String(node))?.findings.some(({ code }) => code === subject) !== true;
+    case "role": {
+      const id = state.groupIdNamed(subject === "" ? group : subject);
+      return (
+        id === undefined || !wantsAnything(state, id) || (works(context, id) && context.group(id).movingTo === null)
+      );
+    }
+    default:
+      return end !== null;
+  }
 }

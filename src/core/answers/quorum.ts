@@ -12,6 +12,7 @@ import { areOrIs } from "../context/words.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { nodesWithoutWitness } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules, witnessState } from "../votes/votes.ts";
 import { nodeName, nodeRow } from "./describe.ts";
 import { nowOf } from "./looking.ts";
@@ -32,7 +33,10 @@ function quorumOfView(state: ClusterState): QuorumView {
   const survival =
     rules === null
       ? null
-      : survivalOf({ ...rules, nodes: rules.nodes.map((node) => ({ ...node, active: node.store !== null })) });
+      : survivalOf(
+          { ...rules, nodes: rules.nodes.map((node) => ({ ...node, active: node.store !== null })) },
+          nodesWithoutWitness(state),
+        );
   const witness = describeWitness(state);
   const name = (id: NodeId): string => nodeName(state, id);
   return {
@@ -65,7 +69,10 @@ function quorumOfView(state: ClusterState): QuorumView {
     sentences:
       survival === null
         ? ["There is no active view, so it is not known which nodes could be lost."]
-        : sentencesOf(survival, name),
+        : [
+            ...sentencesOf(survival, name),
+            ...nodesWithoutWitness(state).map((id) => `${name(id)} does not see the witness, and cannot use its vote.`),
+          ],
   };
 }
 

@@ -4,6 +4,8 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import { EVENT_LEVELS } from "../../model/events.ts";
 import type { EventLevel } from "../../model/events.ts";
 import { compareOrdinalIds, ordinalId } from "../../model/identifiers.ts";
+import { INCIDENTS_PER_NOTE, INCIDENT_TEXT_MAX, mergeIncidents } from "../../model/incidents.ts";
+import type { Incident } from "../../model/incidents.ts";
 import type { Stamp } from "../../model/inputs.ts";
 import { allAlerts, findAlert, lastSent } from "../state/alerts.ts";
 import { ALERTS_MAX } from "../state/limits.ts";
@@ -71,9 +73,14 @@ function deleteAlert({ state }: Configuring, command: CommandOf<"alert.delete">)
 
 /** It comes late or twice without harm. */
 function noteSent({ state, stamp }: Configuring, command: CommandOf<"alert.sent">): Reaction {
-  const alert = findAlert(state, command.alert);
+  let alert = findAlert(state, command.alert);
   const event = requireText(command.event, "event");
   if (!EVENT_ID.test(event)) throw invalid("event", "the id of an event is required");
+  if (command.incidents !== undefined) {
+    const incidents = mergeIncidents(alert.incidents ?? [], checkIncidents(command.incidents), stamp.wallTimeMs);
+    alert = { ...alert, incidents };
+    state.tables.alerts.put(alert.id, alert);
+  }
   const source = sourceOf(event);
   const before = lastSent(alert, stamp.epoch);
   const last = before[source];
@@ -85,6 +92,20 @@ function noteSent({ state, stamp }: Configuring, command: CommandOf<"alert.sent"
     state.tables.alerts.put(alert.id, { ...alert, sent });
   }
   return () => null;
+}
+
+function checkIncidents(value: unknown): readonly Incident[] {
+  const isText = (text: unknown): boolean => typeof text === "string" && text.length <= INCIDENT_TEXT_MAX;
+  const isValid = (one: Partial<Incident> | null): boolean =>
+    typeof one === "object" &&
+    one !== null &&
+    [one.kind, one.node, one.group, one.resource, one.subject, one.id, one.text].every(isText) &&
+    [one.reportedMs, one.changedMs].every(Number.isSafeInteger) &&
+    [one.isFlapping, one.isEnded].every((flag) => typeof flag === "boolean") &&
+    (one.end === null || (isText(one.end?.id) && isText(one.end?.text) && Number.isSafeInteger(one.end?.code)));
+  if (!Array.isArray(value) || value.length > INCIDENTS_PER_NOTE || !value.every(isValid))
+    throw invalid("incidents", `a list of at most ${INCIDENTS_PER_NOTE} incidents is required`);
+  return value as readonly Incident[];
 }
 
 function fromNowOn({ epoch, index, wallTimeMs }: Stamp): Pick<AlertRecord, "sinceWallMs" | "sent"> {

@@ -27,6 +27,8 @@ export interface EventFields {
   readonly node?: NodeId | null;
   readonly group?: string | null;
   readonly resource?: string | null;
+  /** Default: the name of the instance, if `group` is one. */
+  readonly subject?: string;
   readonly text: string;
   readonly next?: string | null;
   readonly cause?: EventId | null;
@@ -232,6 +234,7 @@ export class StepContext {
   event(name: ClusterEventName, fields: EventFields): EventId {
     const definition = EventCatalogue[name];
     const id = ordinalId(this.stamp.epoch, this.stamp.index, this.events.length + 1);
+    const subject = fields.subject ?? (fields.group?.includes("#") === true ? fields.group : undefined);
     const event: ClusterEvent = {
       id,
       code: definition.code,
@@ -243,6 +246,7 @@ export class StepContext {
       // Of an instance, such as web#2, it is the role.
       group: fields.group?.replace(/#.*$/, "") ?? null,
       resource: fields.resource ?? null,
+      ...(subject === undefined ? {} : { subject }),
       text: fields.text,
       next: fields.next ?? null,
     };

@@ -127,7 +127,7 @@ function settleInterface(
   // One that works may take what waits, or what is on a node whose adapter has failed.
   if (derived.state === "Up") context.touchWaiting();
   const name = `${context.nodeName(record.node)} - ${record.adapter}`;
-  const fields = { node: record.node, next: healthy ? null : "muster interface list" };
+  const fields = { node: record.node, subject: record.adapter, next: healthy ? null : "muster interface list" };
   if (derived.state === "Failed")
     context.event("InterfaceFailed", {
       ...fields,
@@ -191,7 +191,7 @@ function settleNetwork(
   const reason = context.reason(NETWORK_RULES[derived.state], why, healthy ? undefined : "muster interface list");
   context.state.tables.networkRuntime.put(network.id, { id: network.id, state: derived.state, reason });
   if (row.state === derived.state) return;
-  const fields = { next: healthy ? null : "muster interface list" };
+  const fields = { subject: network.id, next: healthy ? null : "muster interface list" };
   if (derived.state === "Partitioned")
     context.event("NetworkPartitioned", { ...fields, text: `Network '${network.name}' is partitioned: ${why}` });
   if (derived.state === "Down")

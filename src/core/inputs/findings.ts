@@ -22,10 +22,15 @@ export function reactToFindings(context: StepContext, { from, findings }: Findin
   // A failing disk keeps roles away from the node.
   if (before.some(({ code }) => code === "disk") !== after.some(({ code }) => code === "disk")) context.touchWaiting();
   for (const { code, text, command } of after)
-    if (!before.some((one) => one.code === code)) context.event("NodeProblem", { node, text, next: command });
+    if (!before.some((one) => one.code === code))
+      context.event("NodeProblem", { node, subject: code, text, next: command });
   for (const { code, text } of before)
     if (!after.some((one) => one.code === code))
-      context.event("NodeProblemOver", { node, text: `This is over on ${context.nodeName(node)}: ${text}` });
+      context.event("NodeProblemOver", {
+        node,
+        subject: code,
+        text: `This is over on ${context.nodeName(node)}: ${text}`,
+      });
 }
 
 /** A node that is gone finds nothing; one that was restarted has what it had found until it reports again. */

@@ -39,7 +39,8 @@ export function leaveLostInstance(context: StepContext, group: GroupRecord): boo
   const to = stays === null ? bestNode(context, group, owner) : null;
   if (to === null) return false;
   const failed = instancesNear(context, missing, owner).some((id) => hasFailed(context, id));
-  const why = `the instance of '${missing.role.name}' ${near(context, missing, owner)} ${failed ? "has failed" : "goes offline"}`;
+  const what = failed ? "has failed" : "goes offline";
+  const why = `the instance of '${missing.role.name}' ${near(context, missing, owner)} ${what}`;
   move(context, group, { to, kind: failed ? "failover" : "move", why });
   return true;
 }
@@ -118,7 +119,7 @@ export function touchFollowing(context: StepContext, group: GroupRecord): void {
   const all = followedBy(context.state, group).filter(({ rule }) => !rule.soft);
   noteReliance(context, group, all);
   if (all.length === 0) return;
-  // Once is enough, because only the input of a step stops a resource. More often, they would touch each other for ever.
+  // Only the input of a step stops a resource, so once is enough. Otherwise they would touch each other for ever.
   context.once(`instances near ${group.id}`, () => {
     for (const id of all.flatMap(({ role }) => instancesOf(context.state, role.id)))
       if (hasRunning(context.state, id) && !serves(context, id)) context.touched.add(id);

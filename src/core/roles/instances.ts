@@ -70,7 +70,7 @@ export function followInstance(context: StepContext, group: GroupRecord): boolea
   return true;
 }
 
-/** Why the group lacks the instance that it needs where it is, as the end of a sentence "it waits: …"; null = it can. */
+/** Why the group cannot use the instance on its node, as the end of a sentence "it waits: …"; null = it can. */
 export function whyNotServed(context: StepContext, group: GroupRecord): string | null {
   const { owner } = context.group(group.id);
   if (!isOfPrimary(group)) return whyInstanceIsMissing(context, group);

@@ -14,11 +14,15 @@ export function whyMayForm(state: ClusterState, members: readonly Member[]): "vo
   if (isQuorum(weights, voters)) return "votes";
   const witness = witnessState(state);
   // One that none of them sees gives them no vote.
-  const { findings } = state.tables;
-  const isSeen = members.some(
-    ({ node }) => findings.get(String(node))?.findings.some(({ code }) => code === "witness") !== true,
-  );
+  const blind = nodesWithoutWitness(state);
+  const isSeen = members.some(({ node }) => !blind.includes(node));
   return isSeen && witness?.state === "online" && isQuorumWithWitness(weights, voters, witness.id) ? "witness" : null;
+}
+
+/** Nodes that report that they do not see the witness which the others use. */
+export function nodesWithoutWitness(state: ClusterState): NodeId[] {
+  const { findings } = state.tables;
+  return state.nodeIds().filter((node) => findings.get(String(node))?.findings.some(({ code }) => code === "witness"));
 }
 
 /** The copy of a node that has a vote, or had one: which one it comes back with nobody knows before. */

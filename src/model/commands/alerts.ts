@@ -1,5 +1,7 @@
 import type { Subscription } from "../alerts.ts";
 import { EVENT_LEVELS } from "../events.ts";
+import { INCIDENTS_PER_NOTE } from "../incidents.ts";
+import type { Incident } from "../incidents.ts";
 import { command } from "./declaration.ts";
 import { as, choice, data, name, optional, secret, text } from "./field.ts";
 
@@ -46,6 +48,16 @@ export const alertCommands = {
     names: [],
     api: null,
     words: "Keep up to which event an alert was sent",
-    fields: { alert, event: data<string>("the event", { type: "string", pattern: "^[0-9]+[.][0-9]+[.][0-9]+$" }) },
+    fields: {
+      alert,
+      event: data<string>("the event", { type: "string", pattern: "^[0-9]+[.][0-9]+[.][0-9]+$" }),
+      incidents: optional(
+        data<readonly Incident[]>("incidents that have changed", {
+          type: "array",
+          items: { type: "object" },
+          maxItems: INCIDENTS_PER_NOTE,
+        }),
+      ),
+    },
   }),
 };

@@ -1,7 +1,27 @@
 import type { ClusterEvent } from "../../model/events.ts";
 
-/** What is sent of an event, as JSON. It is documented in docs/user-guide.md, "Be told". */
-export interface AlertMessage {
+/** What one message reports. */
+export interface Report {
+  /** The most important event. */
+  readonly event: ClusterEvent;
+  /**
+   * "problem": an incident begins. "update": it got worse, or a part of it is over. "resolved": it is over. "event":
+   * no end will be reported.
+   */
+  readonly status: "problem" | "update" | "resolved" | "event";
+  /** The same in all messages about one incident: the id of the first. null with the status "event". */
+  readonly incident: string | null;
+  /** Further sentences for people. */
+  readonly more: readonly string[];
+}
+
+/** The report of an event that is sent as it is. */
+export function reportOf(event: ClusterEvent): Report {
+  return { event, status: "event", incident: null, more: [] };
+}
+
+/** What is sent of a report, as JSON. It is documented in docs/user-guide.md, "Be told". */
+export interface AlertMessage extends Pick<Report, "status" | "incident"> {
   /** For people: chat services show it as it is. */
   readonly text: string;
   readonly cluster: string;
@@ -23,12 +43,15 @@ export interface AlertMessage {
   readonly sentBy: string;
 }
 
-export function messageOf(event: ClusterEvent, cluster: string, sentBy: string): AlertMessage {
+export function messageOf({ event, status, incident, more }: Report, cluster: string, sentBy: string): AlertMessage {
   const { id, code, level, text, next, node, group, resource, wallTimeMs } = event;
+  const heading = `${cluster}, ${status === "resolved" ? status : level}: ${text}`;
   return {
-    text: `${cluster}, ${level}: ${text}${next === null ? "" : `\nNext: ${next}`}`,
+    text: [heading, ...more, ...(next === null ? [] : [`Next: ${next}`])].join("\n"),
     cluster,
     level,
+    status,
+    incident,
     event: text,
     next,
     node,

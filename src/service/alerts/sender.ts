@@ -1,17 +1,23 @@
-import { alertingNode, alertsNow, findAlert, isAwaited } from "../../core/index.ts";
+import { alertingNode, alertsNow, findAlert, isAwaited, isIncidentOver } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { entryOf, selectEvents } from "../../history/events.ts";
 import type { EventQuery } from "../../history/events.ts";
-import { sourceOf } from "../../model/alerts.ts";
+import { reportsIncidents, sourceOf } from "../../model/alerts.ts";
 import type { AlertRecord, AlertTrial } from "../../model/alerts.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import { EVENT_LEVELS, EventCatalogue, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
+import { INCIDENTS_PER_NOTE, incidentKey, isOpen, mergeIncidents } from "../../model/incidents.ts";
+import type { Incident } from "../../model/incidents.ts";
 import type { Command } from "../../model/inputs.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { deliver } from "./delivery.ts";
-import { messageOf } from "./message.ts";
+import { isClosing, reportOfEnd, reportOfEvents } from "./incidents.ts";
+import type { Outcome } from "./incidents.ts";
+import { messageOf, reportOf } from "./message.ts";
+import type { Report } from "./message.ts";
 
 export interface AlertSenderOptions {
   readonly self: () => { readonly id: number; readonly name: string };
@@ -35,9 +41,13 @@ const AGE_MAX_MS = 24 * 3_600_000;
 const WAITING_MAX = 1_000;
 const PAUSE_MS = 1_000;
 const PAUSE_MAX_MS = 60_000;
+/** How often the sending node looks for incidents that are over. */
+const ENDS_EVERY_MS = 5_000;
 const NOTE_LIMIT_MS = 5_000;
 /** A trial arrives whatever a subscription picks. */
 const ALL_EVENTS = "select * from MSCluster_Event";
+/** For a note that only changes incidents: no node has this number, so no position moves. */
+const NO_EVENT = "0.0.0";
 const STOP_LIMIT_MS = 3_000;
 
 /** One alert at work. */
@@ -51,13 +61,16 @@ interface Work {
   timer: NodeJS.Timeout | null;
   /** What was sent and may not be noted in the state yet, by its source. */
   readonly sent: Map<string, string>;
+  /** Changes of incidents that are not noted in the state yet, by their key. */
+  readonly incidents: Map<string, Incident>;
 }
 
 const IDLE = { isRunning: false, hasNews: false, failures: 0, problem: null, timer: null };
 
 /**
- * Sends events to where alerts go. Every node remembers the events; the state says who sends them and which was the
- * last, so another node goes on where this one stopped. What a node wrote down for itself it sends itself.
+ * Sends events to where alerts go. Every node remembers the events; the state says who sends them, which was the
+ * last and which incidents are open, so another node goes on where this one stopped. What a node wrote down for
+ * itself it sends itself.
  */
 export class AlertSender {
   readonly #options: AlertSenderOptions;
@@ -65,6 +78,7 @@ export class AlertSender {
   /** As they were known last: a node that has to leave the cluster still has something to say. */
   #alerts: readonly AlertRecord[] = [];
   #later: NodeJS.Timeout | null = null;
+  #ends: NodeJS.Timeout | null = null;
   #isStopping = false;
 
   constructor(options: AlertSenderOptions) {
@@ -80,8 +94,11 @@ export class AlertSender {
     const isTurn = code === EventCatalogue.ViewActive.code;
     for (const alert of this.#alerts) {
       const isNew = this.#work.get(alert.id)?.to !== alert.to;
-      if (isTurn || isNew || rank <= EVENT_LEVELS.indexOf(alert.level)) this.#begin(alert);
+      const isEnd =
+        isClosing(code) && (this.#work.get(alert.id)?.isRunning === true || this.#incidents(alert).some(isOpen));
+      if (isTurn || isNew || isEnd || rank <= EVENT_LEVELS.indexOf(alert.level)) this.#begin(alert);
     }
+    this.#watchEnds();
   }
 
   /** What keeps alerts from being sent, in whole sentences; null = nothing does. */
@@ -130,7 +147,7 @@ export class AlertSender {
     };
     const { subscription } = alert;
     const isPicked = subscription === undefined ? {} : { subscription: { ...subscription, query: ALL_EVENTS } };
-    const problem = await this.#deliver({ ...alert, ...isPicked }, event);
+    const problem = await this.#deliver({ ...alert, ...isPicked }, reportOf(event));
     // What waits need not wait any longer.
     if (problem === null) this.#wake(alert);
     return { node, problem };
@@ -139,7 +156,7 @@ export class AlertSender {
   /** Ends when what is being sent has arrived and is noted; the rest is for others, or for the next start. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    if (this.#later !== null) clearTimeout(this.#later);
+    for (const timer of [this.#later, this.#ends]) if (timer !== null) clearTimeout(timer);
     for (const { timer } of this.#work.values()) if (timer !== null) clearTimeout(timer);
     const running = async (): Promise<void> => {
       while ([...this.#work.values()].some(({ isRunning }) => isRunning)) await sleepMs(20);
@@ -154,6 +171,27 @@ export class AlertSender {
       this.#later = null;
       this.onEvent({ level: "critical", code: EventCatalogue.ViewActive.code });
     }, PAUSE_MS).unref();
+  }
+
+  /** No event says that an incident has stayed over for long enough. */
+  #watchEnds(): void {
+    if (this.#isStopping || !this.#alerts.some(reportsIncidents) || !this.#isAlerting()) return;
+    this.#ends ??= setTimeout(() => {
+      this.#ends = null;
+      this.#refresh();
+      for (const alert of this.#alerts) if (this.#nextEnd(alert).report !== null) this.#begin(alert);
+      this.#watchEnds();
+    }, ENDS_EVERY_MS).unref();
+  }
+
+  #incidents({ id, incidents = [] }: AlertRecord): readonly Incident[] {
+    return mergeIncidents(incidents, [...(this.#work.get(id)?.incidents.values() ?? [])], Date.now());
+  }
+
+  #nextEnd(alert: AlertRecord): Outcome {
+    const state = this.#options.state();
+    if (state === null || !this.#isAlerting() || !reportsIncidents(alert)) return { report: null, changed: [] };
+    return reportOfEnd(this.#incidents(alert), (one) => isIncidentOver(state, one), Date.now());
   }
 
   #refresh(): void {
@@ -171,7 +209,7 @@ export class AlertSender {
     const known = this.#work.get(id);
     if (known?.to === to) return known;
     if (known !== undefined && known.timer !== null) clearTimeout(known.timer);
-    const work: Work = known ?? { ...IDLE, to, sent: new Map() };
+    const work: Work = known ?? { ...IDLE, to, sent: new Map(), incidents: new Map() };
     // What failed with the former address says nothing about the new one.
     Object.assign(work, { to, failures: 0, problem: null, timer: null });
     this.#work.set(id, work);
@@ -204,23 +242,50 @@ export class AlertSender {
     while (work.hasNews && work.timer === null && !this.#isStopping) {
       work.hasNews = false;
       const waiting = await this.#waiting(id, work);
+      if (!(await this.#sendEvents(id, waiting, work))) continue;
+      await this.#note(id, work);
+      // An event that has come meanwhile may have opened the incident again.
+      if (!work.hasNews) await this.#sendEnd(id, work);
       // Another node may have taken over what this one could not send.
-      if (waiting.length === 0) Object.assign(work, { failures: 0, problem: null });
-      for (const event of waiting) {
-        this.#refresh();
-        const alert = this.#alerts.find((one) => one.id === id);
-        work.hasNews = true;
-        // Somebody may have changed it, or another node may have taken over.
-        if (alert === undefined || this.#isStopping || !this.#isMine(event)) break;
-        if (!(await this.#send(alert, event, work))) break;
-      }
+      if (work.timer === null) Object.assign(work, { failures: 0, problem: null });
     }
   }
 
+  /** @param waiting see {@link #waiting} @returns whether all of them are done */
+  async #sendEvents(id: string, waiting: readonly (readonly ClusterEvent[])[], work: Work): Promise<boolean> {
+    for (const events of waiting) {
+      this.#refresh();
+      const alert = this.#alerts.find((one) => one.id === id);
+      const last = events.at(-1)!;
+      // The alert may have been changed, or another node may have taken over.
+      if (alert === undefined || this.#isStopping || !this.#isMine(last)) return false;
+      const { report, changed } = reportsIncidents(alert)
+        ? reportOfEvents(this.#incidents(alert), events, alert.level, Date.now())
+        : { report: reportOf(last), changed: [] };
+      if (report === null && changed.length === 0) continue;
+      if (report !== null && !(await this.#send(alert, report, work))) return false;
+      for (const one of changed) work.incidents.set(incidentKey(one), one);
+      work.sent.set(sourceOf(last.id), last.id);
+      if (report !== null) await this.#note(id, work);
+    }
+    return true;
+  }
+
+  async #sendEnd(id: string, work: Work): Promise<void> {
+    this.#refresh();
+    const alert = this.#alerts.find((one) => one.id === id);
+    if (alert === undefined || this.#isStopping) return;
+    const { report, changed } = this.#nextEnd(alert);
+    if (report === null || !(await this.#send(alert, report, work))) return;
+    for (const one of changed) work.incidents.set(incidentKey(one), one);
+    await this.#note(id, work);
+    work.hasNews = true;
+  }
+
   /** @returns whether it has arrived */
-  async #send(alert: AlertRecord, event: ClusterEvent, work: Work): Promise<boolean> {
+  async #send(alert: AlertRecord, report: Report, work: Work): Promise<boolean> {
     const { pauseMs = PAUSE_MS } = this.#options;
-    const problem = await this.#deliver(alert, event);
+    const problem = await this.#deliver(alert, report);
     // It goes somewhere else by now.
     if (work.to !== alert.to) return false;
     work.problem = problem;
@@ -235,49 +300,75 @@ export class AlertSender {
       return false;
     }
     work.failures = 0;
-    work.sent.set(sourceOf(event.id), event.id);
-    await this.#note(alert.id, work);
     return true;
   }
 
-  async #deliver({ to, subscription }: AlertRecord, event: ClusterEvent): Promise<string | null> {
+  async #deliver({ to, subscription }: AlertRecord, report: Report): Promise<string | null> {
     const { cluster, self, indicationOf, deliver: send = deliver } = this.#options;
-    const indication = subscription === undefined ? undefined : indicationOf?.(subscription.query, event);
+    const indication = subscription === undefined ? undefined : indicationOf?.(subscription.query, report.event);
     if (indication === null) return null;
-    return send(to, messageOf(event, cluster, self().name), indication).catch(
+    return send(to, messageOf(report, cluster, self().name), indication).catch(
       (error: NodeJS.ErrnoException) => `it cannot be sent (${error.code ?? error.name})`,
     );
   }
 
-  /** The newest that this node has to send there, oldest first. */
-  async #waiting(id: string, work: Work): Promise<readonly ClusterEvent[]> {
+  /** The newest events that this node has to handle, oldest first. Those in one list make one message at most. */
+  async #waiting(id: string, work: Work): Promise<readonly (readonly ClusterEvent[])[]> {
     const alert = this.#alerts.find((one) => one.id === id);
     if (alert === undefined) return [];
-    const events = await this.#options.known({
-      level: alert.level,
-      sinceMs: Date.now() - AGE_MAX_MS,
-      limit: WAITING_MAX,
-    });
+    const query = { level: alert.level, sinceMs: Date.now() - AGE_MAX_MS, limit: WAITING_MAX };
+    const isGrouped = reportsIncidents(alert);
+    const events = await (isGrouped ? this.#withClosing(query) : this.#options.known(query));
     const sent = { ...alert.sent };
     for (const [source, event] of work.sent) if (compareOrdinalIds(event, sent[source] ?? "") > 0) sent[source] = event;
-    return events.filter((event) => isAwaited({ ...alert, sent }, event) && this.#isMine(event));
+    const awaited = { ...alert, sent, level: isGrouped ? "information" : alert.level } as const;
+    const mine = events.filter((event) => isAwaited(awaited, event) && this.#isMine(event));
+    return [...Map.groupBy(mine, (event) => (isGrouped ? entryOf(event.id) : event.id)).values()];
+  }
+
+  /** Closing events are informational. They are asked for separately, so that a flood of them hides no warning. */
+  async #withClosing(query: EventQuery): Promise<readonly ClusterEvent[]> {
+    const { known } = this.#options;
+    const all = { ...query, level: "information" } as const;
+    const newest = await known(all);
+    const last = newest.findLast(({ id }) => !isOwnEvent(id))?.id;
+    // What happened between the two queries is for the next round: closing events before it would be skipped.
+    const isInTime = ({ id }: ClusterEvent): boolean =>
+      last === undefined || isOwnEvent(id) || compareOrdinalIds(id, last) <= 0;
+    const older = newest.length < query.limit ? [] : (await known(query)).filter(isInTime);
+    const events = new Map([...older, ...newest].map((event) => [event.id, event]));
+    return selectEvents([...events.values()], { ...all, limit: 2 * query.limit });
   }
 
   #isMine({ id }: ClusterEvent): boolean {
+    return isOwnEvent(id) ? sourceOf(id) === String(this.#options.self().id) : this.#isAlerting();
+  }
+
+  /** Whether it is this node's turn to send what all nodes know. */
+  #isAlerting(): boolean {
     const { self, state, isActive } = this.#options;
-    if (isOwnEvent(id)) return sourceOf(id) === String(self().id);
     const known = state();
     return known !== null && isActive() && alertingNode(known) === self().id;
   }
 
   /** Tells the cluster how far it is; without a view that waits for the next one. */
   async #note(alert: string, work: Work): Promise<void> {
-    const { command, isActive } = this.#options;
     this.#refresh();
-    for (const [source, event] of work.sent) {
-      const noted = this.#alerts.find(({ id }) => id === alert)?.sent[source] ?? "";
-      if (isActive() && compareOrdinalIds(event, noted) > 0)
-        await command({ verb: "alert.sent", alert, event }, NOTE_LIMIT_MS).catch(() => undefined);
+    const noted = this.#alerts.find(({ id }) => id === alert)?.sent ?? {};
+    const ahead = [...work.sent].filter(([source, event]) => compareOrdinalIds(event, noted[source] ?? "") > 0);
+    const positions = ahead.map(([, event]) => event);
+    while (this.#options.isActive() && positions.length + work.incidents.size > 0) {
+      const incidents = [...work.incidents.values()].slice(0, INCIDENTS_PER_NOTE);
+      // The position advances with the last incidents, so that the next sender lacks none of them.
+      const event = (work.incidents.size <= INCIDENTS_PER_NOTE ? positions.pop() : undefined) ?? NO_EVENT;
+      const note = { verb: "alert.sent", alert, event, ...(incidents.length === 0 ? {} : { incidents }) } as const;
+      try {
+        await this.#options.command(note, NOTE_LIMIT_MS);
+      } catch {
+        // It is noted with the next event, or in the next view.
+        return;
+      }
+      for (const one of incidents) work.incidents.delete(incidentKey(one));
     }
   }
 }

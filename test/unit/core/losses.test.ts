@@ -102,6 +102,9 @@ test("a witness that the other node does not see does not save the cluster", () 
   assert.match(textOf(driver), /^If node1 is lost, the cluster stops/);
   assert.equal(core.whatIf(driver.state, [{ what: "nodeDown", node: "node1" }]).stopped, true);
   assert.equal(core.whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]).stopped, false);
+  const { survives, sentences } = core.describeQuorum(driver.state);
+  assert.deepEqual([survives?.nodes, survives?.notNodes, survives?.oneByOneAtLeast], [["node2"], ["node1"], 0]);
+  assert.equal(sentences[0], "The cluster survives the loss of node2, but not of node1.");
 });
 
 test("on one machine nothing is advised that it cannot have: no further node, no witness", () => {

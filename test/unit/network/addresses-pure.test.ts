@@ -109,6 +109,25 @@ test("the adapter is that of the subnet, one that is up before one that is not",
   );
 });
 
+test("with OverrideAddressMatch, adapters of containers do not count", () => {
+  const wish = { address: "10.99.0.1", prefixLength: 24, anyNetwork: true };
+  const links = ["docker0", "eth0", "veth1"].map((name, index) => ({
+    index,
+    name,
+    hardwareAddress: "",
+    loopback: false,
+    isUp: true,
+  }));
+  assert.deepEqual(
+    chooseAdapter(wish, links, [], () => ["docker0", "veth1"]),
+    { adapter: "eth0", prefixLength: 24 },
+  );
+  assert.throws(
+    () => chooseAdapter(wish, links, [], () => ["veth1"]),
+    /needs exactly one that leads to other machines/,
+  );
+});
+
 test("ARP: probes say nothing of the sender, announcements do; who conflicts", () => {
   const own = "0a:00:00:00:00:01";
   const probe = decodeArp(arpProbe(own, "10.1.1.1"));

@@ -10,7 +10,7 @@ import { selectEvents } from "../../../src/history/events.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import { deliver } from "../../../src/service/alerts/delivery.ts";
-import { messageOf } from "../../../src/service/alerts/message.ts";
+import { messageOf, reportOf } from "../../../src/service/alerts/message.ts";
 import type { AlertMessage } from "../../../src/service/alerts/message.ts";
 import { AlertSender } from "../../../src/service/alerts/sender.ts";
 import { until } from "../../endtoend/support/until.ts";
@@ -109,7 +109,7 @@ test("a node without a majority says so itself, and tells the cluster later what
 
 test("what is wrong with a receiver or a program is said without what may be secret", async () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-alerts-"));
-  const message: AlertMessage = messageOf(OWN, "test", "node2");
+  const message: AlertMessage = messageOf(reportOf(OWN), "test", "node2");
   const server = createServer((_request, response) => response.writeHead(403).end("secret"));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;

@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import { events } from "../../../src/core/index.ts";
+import { selectEvents } from "../../../src/history/events.ts";
+import { EVENT_LEVELS, EventCatalogue } from "../../../src/model/events.ts";
+import type { ClusterEvent, EventLevel } from "../../../src/model/events.ts";
+import { INCIDENT_KINDS } from "../../../src/model/incidents.ts";
+import type { AlertMessage } from "../../../src/service/alerts/message.ts";
+import { AlertSender } from "../../../src/service/alerts/sender.ts";
+import { Driver } from "../core/driver.ts";
+
+const MINUTE_MS = 60_000;
+
+/** Three nodes with a sender each, on the real core and on simulated time. */
+class Cluster {
+  readonly driver = Driver.started(3);
+  readonly own: ClusterEvent[] = [];
+  readonly #test: TestContext;
+  readonly #senders = new Map<number, AlertSender>();
+  readonly #seen = new Set<string>();
+  #messages: AlertMessage[] = [];
+
+  constructor(context: TestContext, level: EventLevel = "warning") {
+    this.#test = context;
+    context.mock.timers.enable({ apis: ["Date", "setTimeout"], now: 1_800_000_000_000 });
+    this.driver.now = Date.now();
+    this.driver.do({ verb: "cluster.set", properties: { QuarantineThreshold: 0 } });
+    for (const name of ["db", "web"]) this.driver.role(name, { preferred: ["node3", "node2"] });
+    this.driver.do({ verb: "alert.create", name: "ops", to: "https://example.com/", level });
+    for (const id of [1, 2, 3]) this.#start(id);
+  }
+
+  #start(id: number): void {
+    const sender: AlertSender = new AlertSender({
+      self: () => ({ id, name: `node${id}` }),
+      cluster: "test",
+      state: () => this.driver.state,
+      isActive: () => this.driver.up.has(id) && this.#senders.get(id) === sender,
+      known: async (query) => selectEvents([...events(this.driver.state), ...this.own], query),
+      command: async (command) => this.driver.do(command),
+      rpc: { askOthers: async () => [] },
+      deliver: async (_to, message) => {
+        this.#messages.push(message);
+        return null;
+      },
+    });
+    this.#senders.set(id, sender);
+  }
+
+  down(node: number): void {
+    this.driver.down(node);
+    this.driver.settle();
+  }
+
+  /** Its service remembers nothing. */
+  up(node: number): void {
+    this.#start(node);
+    this.driver.up.add(node);
+    this.driver.view({ inventories: false });
+    this.driver.inventory(node, []);
+    this.driver.settle();
+  }
+
+  /** @returns the messages that were sent meanwhile */
+  async wait(ms: number): Promise<AlertMessage[]> {
+    for (let passed = 0; passed < ms; passed += 5_000) {
+      for (const event of [...events(this.driver.state), ...this.own].filter(({ id }) => !this.#seen.has(id))) {
+        this.#seen.add(event.id);
+        for (const sender of this.#senders.values()) sender.onEvent(event);
+      }
+      await turn();
+      this.driver.wait(5_000);
+      this.#test.mock.timers.tick(5_000);
+    }
+    await turn();
+    return this.#messages.splice(0);
+  }
+}
+
+const brief = (messages: readonly AlertMessage[]): string[] =>
+  messages.map(({ status, event }) => `${status}: ${event}`);
+const statuses = (messages: readonly AlertMessage[]): string[] => messages.map(({ status }) => status);
+
+test("a power-off is one message, the return of its roles one, and that of the node one", async (context) => {
+  const cluster = new Cluster(context);
+  cluster.down(3);
+  const [lost, back, ...more] = await cluster.wait(10 * MINUTE_MS);
+  assert.equal(
+    lost?.text,
+    "test, critical: node3 was removed from the active view: it stopped responding.\n" +
+      "Role 'db' fails over from node3 to node2: node3 is down.\n" +
+      "Role 'web' fails over from node3 to node2: node3 is down.\nNext: muster node list",
+  );
+  assert.equal(
+    back?.text,
+    "test, information: Role 'db' is online on node2.\nRole 'web' is online on node2.\n" +
+      "Still open: node3 was removed from the active view: it stopped responding.",
+  );
+  assert.deepEqual(more, []);
+  cluster.up(3);
+  const end = await cluster.wait(60 * MINUTE_MS);
+  assert.deepEqual(brief(end), ["resolved: node3 joined the active view."]);
+  assert.deepEqual([lost.incident, back.incident, end[0]!.incident], [lost.id, lost.id, lost.id]);
+});
+
+test("another node reports the end of what a lost sender has reported, and does not repeat it", async (context) => {
+  const cluster = new Cluster(context);
+  cluster.driver.fails("web-program");
+  const [failed] = await cluster.wait(5_000);
+  assert.equal(failed?.sentBy, "node1");
+  cluster.down(1);
+  cluster.driver.fails("web-program");
+  cluster.driver.settle();
+  const messages = await cluster.wait(10 * MINUTE_MS);
+  assert.deepEqual(brief(messages), [
+    "problem: node1 was removed from the active view: it stopped responding.",
+    "resolved: Role 'web' is online on node2.",
+  ]);
+  assert.deepEqual([messages[1]!.sentBy, messages[1]!.incident], ["node2", failed.id]);
+});
+
+test("a node that flaps is reported twice at most, and its end when it is steady", async (context) => {
+  for (const [upMs, expected] of [
+    [10_000, ["problem"]],
+    [2 * MINUTE_MS, ["problem", "resolved", "problem"]],
+  ] as const) {
+    const cluster = new Cluster(context);
+    const messages: AlertMessage[] = [];
+    for (let round = 0; round < 10; round++) {
+      cluster.down(1);
+      messages.push(...(await cluster.wait(10_000)));
+      cluster.up(1);
+      messages.push(...(await cluster.wait(upMs)));
+    }
+    assert.deepEqual(statuses(messages), expected);
+    assert.deepEqual(statuses(await cluster.wait(60 * MINUTE_MS)), ["resolved"]);
+    context.mock.timers.reset();
+  }
+});
+
+test("a role that stays failed is one incident, which ends when the role is deleted", async (context) => {
+  const cluster = new Cluster(context, "error");
+  const { driver } = cluster;
+  driver.do({ verb: "group.set", group: "web", properties: { FailoverThreshold: 0 } });
+  const messages: AlertMessage[] = [];
+  for (let round = 0; round < 6; round++) {
+    driver.fails("web-program");
+    messages.push(...(await cluster.wait(round % 2 === 0 ? 5_000 : 60 * MINUTE_MS)));
+  }
+  driver.do({ verb: "group.delete", group: "web", force: true });
+  messages.push(...(await cluster.wait(20 * MINUTE_MS)));
+  assert.deepEqual(statuses(messages), ["problem", "update", "resolved"]);
+  assert.equal(new Set(messages.map(({ incident }) => incident)).size, 1);
+});
+
+test("the end of what a node without a majority has reported itself is reported too", async (context) => {
+  const cluster = new Cluster(context);
+  const { code, level } = EventCatalogue.QuorumLost;
+  const of = { cause: null, clusterTimeMs: 0, node: "node2", group: null, resource: null, next: null };
+  cluster.own.push({ ...of, id: `0.2.${Date.now()}`, code, level, wallTimeMs: Date.now(), text: "No majority." });
+  assert.deepEqual(brief(await cluster.wait(10 * MINUTE_MS)), [
+    "problem: No majority.",
+    "resolved: This is over: No majority.",
+  ]);
+});
+
+test("two problems of one node are two incidents", async (context) => {
+  const cluster = new Cluster(context);
+  const find = (...codes: readonly ("witness" | "alerts")[]): Promise<AlertMessage[]> => {
+    const findings = codes.map((code) => ({ code, text: `${code}.`, command: null }));
+    cluster.driver.step({ kind: "findings", from: cluster.driver.member(2), findings });
+    return cluster.wait(MINUTE_MS);
+  };
+  assert.deepEqual(brief(await find("witness")), ["problem: witness."]);
+  assert.deepEqual(brief(await find("witness", "alerts")), ["problem: alerts."]);
+  assert.deepEqual(brief(await find("alerts")), ["resolved: This is over on node2: witness."]);
+});
+
+test("an alert of level information gets every event", async (context) => {
+  const cluster = new Cluster(context, "information");
+  await cluster.wait(5_000);
+  const before = events(cluster.driver.state).length;
+  cluster.down(3);
+  const ids = (await cluster.wait(10 * MINUTE_MS)).map(({ id }) => id);
+  assert.deepEqual(
+    ids,
+    events(cluster.driver.state)
+      .slice(before)
+      .map(({ id }) => id),
+  );
+});
+
+test("an event opens one kind of incident at most, and is a warning or worse", () => {
+  const opening = Object.values(INCIDENT_KINDS).flatMap(({ opens }) => opens);
+  assert.equal(new Set(opening).size, opening.length);
+  for (const name of opening)
+    assert.ok(EVENT_LEVELS.indexOf(EventCatalogue[name].level) <= EVENT_LEVELS.indexOf("warning"), name);
+});
