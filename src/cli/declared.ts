@@ -103,7 +103,14 @@ function addOption(command: Program, option: string, field: Field): void {
           : written === "length"
             ? "time"
             : valueWord(schema);
-  const form = choices !== null ? `: ${choices.join(", ")}` : written === "list" ? "; with commas" : "";
+  const form =
+    choices !== null
+      ? `: ${choices.join(", ")}`
+      : written !== "list"
+        ? ""
+        : command.name() === "set" && option !== "addresses"
+          ? "; with commas; +=A adds, -=A removes"
+          : "; with commas";
   const added = new Option(`--${option} <${value}>`, `${words}${form}`);
   command.addOption(isOptional ? added : added.makeOptionMandatory());
 }

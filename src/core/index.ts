@@ -114,3 +114,4 @@ export { pendingOfRole } from "./answers/restart-pending.ts";
 export { watchSettings } from "./answers/setting-changes.ts";
 export { runningAddressOf } from "./state/started-values.ts";
 export { withAdvice } from "./answers/advice.ts";
+export { withWholeFields } from "./commands/list-fields.ts";

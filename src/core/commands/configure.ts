@@ -12,6 +12,7 @@ import { groupsHandlers } from "./groups.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { commandsFor, followRoles } from "./instances.ts";
 import { keysHandlers } from "./keys.ts";
+import { withWholeFields } from "./list-fields.ts";
 import { movesHandlers } from "./moves.ts";
 import { networkDiscoveryHandlers } from "./network-discovery.ts";
 import { networksHandlers } from "./networks.ts";
@@ -70,7 +71,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   // It changes the secrets of instances together with those of their roles, and neither has to follow the other.
   if (verb === "keys.record") return handler(configuring, command);
   refuseOnHold(configuring.state, command as Command);
-  const reactions = commandsFor(configuring.state, command as Command).map((one) =>
+  const reactions = commandsFor(configuring.state, withWholeFields(configuring.state, command as Command)).map((one) =>
     handler(configuring, one as CommandOf<Verb>),
   );
   const follow = followRoles(configuring.state);

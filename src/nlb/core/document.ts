@@ -69,6 +69,12 @@ export function clusterOf(document: NlbDocument, now: ClusterParameters): Cluste
   };
 }
 
+/** @param names of the hosts of the cluster @throws MusterError if the document has settings for another one */
+export function refuseUnknownHosts({ hosts = {} }: NlbDocument, names: readonly string[]): void {
+  const unknown = Object.keys(hosts).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw invalid(`hosts.${unknown}`, `there is no such host. Hosts: ${names.join(", ")}`);
+}
+
 /** What a host says about the rules of a cluster. @param id the host's */
 export function hostRulesOf(
   own: Readonly<Record<string, Partial<HostRule>>> = {},
@@ -78,6 +84,10 @@ export function hostRulesOf(
   const given = new Map(Object.entries(own).map(([key, values]) => [ruleKey(ruleOfKey(key)), values]));
   const keys = cluster.rules.map(ruleKey);
   for (const key of given.keys()) if (!keys.includes(key)) throw invalid(`hosts.${id}`, `there is no rule '${key}'`);
+  for (const [key, values] of given) {
+    const unknown = Object.keys(values ?? {}).find((name) => !Object.hasOwn(defaultHostRule(id), name));
+    if (unknown !== undefined) throw invalid(`hosts.${id}.${key}.${unknown}`, "write weight or handlingPriority");
+  }
   return Object.fromEntries(keys.map((key) => [key, { ...defaultHostRule(id), ...given.get(key) }]));
 }
 

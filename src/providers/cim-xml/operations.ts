@@ -53,6 +53,9 @@ export const operations: Readonly<Record<string, (asked: Asked) => Promise<Piece
     const named = inside(call, "ModifiedInstance", "VALUE.NAMEDINSTANCE");
     const { values } = readInstance(inside(call, "ModifiedInstance", "INSTANCE"));
     const wanted = propertyList(call);
+    // A mistyped name would leave its change out, and the call would succeed.
+    const of = provider.class(namespace, readPath(named).className);
+    for (const name of wanted ?? []) propertyNamed(of, name);
     const changed = [...values].filter(([name]) => wanted === null || wanted.has(name.toLowerCase()));
     await provider.modify(namespace, readPath(named), new Map(changed));
     return null;

@@ -6,6 +6,7 @@ import {
   keptProperties,
   valuesAfter,
   whyNowhere,
+  withWholeFields,
 } from "../../core/index.ts";
 import type { ClusterState, ExaminationResult } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
@@ -68,7 +69,8 @@ export async function refuseNowhere({ name, nodes, excluded, ...examination }: P
 }
 
 /** What the nodes are to be asked; null = the command is not about that, or it is forced. */
-export function proposedBy(state: ClusterState, command: Command): Proposed | null {
+export function proposedBy(state: ClusterState, given: Command): Proposed | null {
+  const command = given.verb === "resource.set" ? withWholeFields(state, given) : given;
   if (command.verb === "resource.create" && command.force !== true) {
     const type = describeResourceTypes(state).find((known) => isCalled(known.name, wholeTypeName(command.type)));
     if (type === undefined) return null;

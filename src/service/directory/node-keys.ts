@@ -41,6 +41,8 @@ export class NodeKeys {
   #retiring: string | null = null;
   #stored: readonly Buffer[] = [];
   #wire: readonly Buffer[] = [];
+  /** The cluster's own address, at which any node may answer; null = there is none, or it is not known yet. */
+  clusterAddress: string | null = null;
 
   /** Reads and checks the files, and changes nothing. @throws MusterError MUSTER_FILE_DAMAGED */
   constructor(directory: string, configuration: ClusterConfiguration, host: HostSettings) {
@@ -173,7 +175,8 @@ export class NodeKeys {
 
   #addresses(): readonly string[] {
     const { nodes } = readMembers(this.#directory, this.#configuration);
-    return nodes.find(({ id }) => id === this.#host.id)?.addresses ?? [];
+    const own = nodes.find(({ id }) => id === this.#host.id)?.addresses ?? [];
+    return this.clusterAddress === null ? own : [...own, this.clusterAddress];
   }
 
   #changed(): void {

@@ -1,5 +1,6 @@
-import { keyDuty, keyRotation, nodesInView, sealedValues } from "../../core/index.ts";
+import { keyDuty, keyRotation, nodesInView, sealedValues, ownAddressOf } from "../../core/index.ts";
 import type { ClusterState, KeyDuty } from "../../core/index.ts";
+import { parseAddress } from "../../model/addresses.ts";
 import { MusterError } from "../../model/errors.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
@@ -295,6 +296,8 @@ export class KeyKeeper {
 
   async #renewCertificate(): Promise<void> {
     const { keys, log } = this.#options;
+    const state = this.#options.isActive() ? this.#options.state() : null;
+    if (state !== null) keys.clusterAddress = parseAddress(ownAddressOf(state) ?? "")?.toString() ?? null;
     this.#isAuthorityDue = isOutOfDate(keys.current.authority, Date.now());
     if (await keys.renewCertificate(Date.now())) log("this node has renewed its certificate");
   }

@@ -48,6 +48,16 @@ test("+= keeps the other variables, secrets stay hidden, and a change that is ta
   assert.doesNotMatch(await muster("resource set 'app program' Environment-=DB_PASSWORD"), /Restart pending/);
 });
 
+test("+= and -= change the lists of options", async () => {
+  await muster("role create lists --preferred-owners n1");
+  assert.match(await muster("role set lists --preferred-owners +=n3,N1"), /preferred-owners n1 → n1,n3\n/);
+  assert.match(await muster("role set lists --preferred-owners -=n1"), /preferred-owners n1,n3 → n3\n/);
+  assert.match(await muster("role set lists --preferred-owners -=n1"), /'n1' is not in the list/);
+  assert.match(await muster("role set lists --starts-after +=app"), /starts-after \(none\) → app\n/);
+  assert.match(await muster("resource set 'app program' --possible-owners +=n1"), /Nothing was changed/);
+  assert.match(await muster("resource set 'app program' --possible-owners -=n3"), /possible-owners all → n1,n2\n/);
+});
+
 test("a refused command has changed nothing", async () => {
   const before = await muster("cluster export");
   assert.match(await muster("role set app missing Priority=low"), /missing/);

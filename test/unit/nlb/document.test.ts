@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf, differences, documentOf, hostRulesOf } from "../../../src/nlb/core/document.ts";
+import { clusterOf, differences, documentOf, hostRulesOf, refuseUnknownHosts } from "../../../src/nlb/core/document.ts";
 import { DEFAULT_RULE, defaultHostRule, HEARTBEAT_PROFILES, ruleKey } from "../../../src/nlb/core/parameters.ts";
 import type { ClusterParameters, PortRule } from "../../../src/nlb/core/parameters.ts";
 import { Random } from "../../simulation/random.ts";
@@ -60,4 +60,10 @@ test("what differs is said, and what cannot be is refused with its place", () =>
   assert.throws(() => clusterOf({ primaryAddress: "192.0.2.99" }, CLUSTER), /primaryAddress: the cluster here is/);
   assert.throws(() => clusterOf({ ...document, rules: { "port 80": {} } }, CLUSTER), /rules.port 80: write it as/);
   assert.throws(() => hostRulesOf({ "tcp all:1-1": {} }, CLUSTER, 1), /no rule 'tcp all:1-1'/);
+});
+
+test("settings of a mistyped host, or under a mistyped name, are refused", () => {
+  const own = { [ruleKey(DEFAULT_RULE)]: { wieght: 3 } as object };
+  assert.throws(() => hostRulesOf(own, CLUSTER, 1), /wieght/);
+  assert.throws(() => refuseUnknownHosts({ primaryAddress: "192.0.2.10", hosts: { wbe1: {} } }, ["web1"]), /wbe1/);
 });

@@ -181,7 +181,9 @@ describe("CIM-XML", () => {
       assert.match((await errorOf(changed(ROLE, "web", property("Priority", text, "uint32")))).text, /Priority/);
     assert.equal((await errorOf(changed(ROLE, "web", property("Colour", "red")))).code, 12);
     const list = { PropertyList: `<VALUE.ARRAY>${value("Priority")}${value("Nothing")}</VALUE.ARRAY>` };
-    await post(changed(ROLE, "web", property("Priority", "high") + property("State", "3"), list));
+    const values = property("Priority", "high") + property("State", "3");
+    assert.equal((await errorOf(changed(ROLE, "web", values, list))).code, 12, "a change must not be dropped");
+    await post(changed(ROLE, "web", values, { PropertyList: `<VALUE.ARRAY>${value("Priority")}</VALUE.ARRAY>` }));
     assert.equal(await read("web", "Priority"), "3000");
     const some = operation("GetInstance", { InstanceName: role("web"), ...list });
     assert.equal((await post(some)).children[0]!.children[0]!.children.length, 1);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +10,7 @@ import type { ClusterState } from "../../../src/core/index.ts";
 import { writeMembership } from "../../../src/host/create.ts";
 import type { MusterError } from "../../../src/model/errors.ts";
 import { JOIN_TOKENS_PREFIX } from "../../../src/model/keys.ts";
+import { GroupType } from "../../../src/model/states.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { certify, createRequest } from "../../../src/security/certificates.ts";
 import { createKeySet } from "../../../src/security/key-set.ts";
@@ -201,4 +203,15 @@ test("a forced removal is a reminder, and no fault, until a rotation follows", a
   local.down(3);
   local.do({ verb: "node.evict", node: "node3", force: true });
   assert.deepEqual(core.describeHealth(local.state, null).maintenance, [], "a cluster on one machine cannot rotate");
+});
+
+test("the cluster's own address gets into the certificate of a node", async () => {
+  const cluster = await Cluster.create();
+  const has = (): boolean =>
+    new X509Certificate(cluster.node(1).keys.identity.certificate).checkIP("10.0.0.50") !== undefined;
+  cluster.driver.do({ verb: "group.create", name: "core", properties: { GroupType: GroupType.CoreCluster } });
+  const address = { type: "IP Address", privateProperties: { Address: "10.0.0.50" }, force: true };
+  cluster.driver.do({ verb: "resource.create", name: "own", group: "core", ...address });
+  assert.equal(has(), false);
+  await cluster.run([1], has);
 });

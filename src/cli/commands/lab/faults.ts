@@ -3,6 +3,7 @@ import type { Command as Program } from "commander";
 import type { Lab } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { json, list, talk } from "../../output.ts";
+import { timeIn } from "../nlb/values.ts";
 import { change, common, numberOf, open, scaled } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
 
@@ -14,6 +15,8 @@ interface CutCommandOptions extends LabCommandOptions {
   readonly direction?: string;
   readonly unplug?: boolean;
 }
+
+const DELAY_MAX_MS = 60_000;
 
 interface DelayCommandOptions extends LabCommandOptions {
   readonly network?: string;
@@ -56,7 +59,7 @@ export function cableCommands(lab: Program): void {
 
   common(lab.command("delay").argument("<host>").description("make a host's cables slow or lossy, each way"))
     .option("--network <name>", "on this network only")
-    .option("--delay <ms>", "milliseconds; needs netem in the kernel")
+    .option("--delay <time>", "such as 20ms; needs netem in the kernel")
     .option("--rate <rate>", "a second, as 500kbit or 10mbit")
     .option("--loss <percent>", "of the packets")
     .action((host: string, { network, delay, rate, loss, ...options }: DelayCommandOptions) =>
@@ -65,7 +68,7 @@ export function cableCommands(lab: Program): void {
         (found) =>
           found.delay(host, {
             network,
-            delayMs: numberOf("--delay", delay),
+            delayMs: delay === undefined ? undefined : timeIn(1, delay, "--delay", 1, DELAY_MAX_MS),
             rateBitsPerSecond: rate === undefined ? undefined : scaled("--rate", rate, /^(\d+)(|k|m|g)bit$/),
             lossPercent: numberOf("--loss", loss),
           }),

@@ -34,6 +34,9 @@ export async function sendChanges(
   options: NlbChangeOptions,
   changes: readonly ClusterChange[],
 ): Promise<readonly ClusterChangeOutcome[]> {
+  // If one would be refused, none is sent.
+  if (changes.length > 1 && options.dryRun !== true)
+    for (const change of changes) await send({ ...options, dryRun: true }, "POST", "changes", change);
   const outcomes: ClusterChangeOutcome[] = [];
   for (const change of changes) outcomes.push(await send<ClusterChangeOutcome>(options, "POST", "changes", change));
   for (const { host, problem } of outcomes.at(-1)?.hosts ?? [])

@@ -1,8 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { Command as Program } from "commander";
-import { clusterOf, differences, documentOf, hostRulesOf } from "../../../nlb/core/document.ts";
+import { clusterOf, differences, documentOf, hostRulesOf, refuseUnknownHosts } from "../../../nlb/core/document.ts";
 import type { NlbDocument } from "../../../nlb/core/document.ts";
 import type { HostParameters } from "../../../nlb/core/parameters.ts";
+import { validateHost } from "../../../nlb/core/validation.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
 import { writeWhole } from "../../../platform/whole-file.ts";
@@ -57,12 +58,21 @@ async function exportTo(file: string | undefined, options: NlbOptions): Promise<
 async function diff(file: string, options: NlbOptions): Promise<void> {
   const wanted = readYaml<NlbDocument>(readInput(file));
   const { status, hosts } = await look(options);
+  checkHosts(wanted, { status, hosts });
   const then = hosts.map((host) => ({ ...host, rules: rulesThen(wanted, status, host) }));
   const found = differences(documentOf(status.cluster, hosts), documentOf(clusterOf(wanted, status.cluster), then));
   if (options.json === true) json(found);
   else for (const line of found) data(line);
   if (found.length > 0) process.exitCode = DIFFERS_EXIT_CODE;
   else talk("The cluster is as the file says.");
+}
+
+/** The settings of a host must not be dropped in silence. */
+function checkHosts(wanted: NlbDocument, { status, hosts }: Now): void {
+  refuseUnknownHosts(wanted, [...new Set([...hosts, ...status.hosts].flatMap(({ name }) => name ?? []))]);
+  for (const { name, state } of status.hosts)
+    if (state === "notHeard" && wanted.hosts?.[name ?? ""] !== undefined)
+      talk(`Host ${name} is not heard, so its settings are left out. Repeat the command when it is back.`);
 }
 
 function rulesThen(
@@ -76,15 +86,18 @@ function rulesThen(
 async function apply(file: string, options: NlbChangeOptions): Promise<void> {
   const wanted = readYaml<NlbDocument>(readInput(file));
   const { status, hosts } = await look(options);
+  checkHosts(wanted, { status, hosts });
   const cluster = clusterOf(wanted, status.cluster);
   const { primaryAddress: _stays, ...values } = cluster;
   const isSame = differences(documentOf(status.cluster, []), documentOf(cluster, [])).length === 0;
-  const outcomes = isSame ? [] : await sendChanges(options, [{ kind: "set", values }]);
   const changed = hosts.flatMap((host) => {
     const rules = rulesThen(wanted, status, host);
     const [before, after] = [host, { ...host, rules }].map((one) => documentOf(cluster, [one]).hosts);
     return differences(before, after).length === 0 ? [] : [{ ...host, rules }];
   });
+  // What a host would refuse is refused before the cluster is changed.
+  for (const host of changed) validateHost(host, cluster);
+  const outcomes = isSame ? [] : await sendChanges(options, [{ kind: "set", values }]);
   // A dry run has made no rule of which hosts could say anything.
   if (options.dryRun !== true || isSame)
     for (const { id, rules } of changed)
