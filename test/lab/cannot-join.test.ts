@@ -16,7 +16,7 @@ test("a node that cannot catch up is not up, says why, lets views rest, and join
       "nft 'add table inet firewall; add chain inet firewall output { type filter hook output priority 0; }; " +
         "add rule inet firewall output tcp dport 3344 drop'",
     );
-    await cluster.try("n3", "node", "start", "--no-wait");
+    const starting = cluster.try("n3", "node", "start");
     await cluster.until("n3 has said why it cannot join", async () => {
       const { state, reason } = await n3();
       assert.notEqual(state, "Up");
@@ -29,5 +29,6 @@ test("a node that cannot catch up is not up, says why, lets views rest, and join
 
     await sh(lab.host("n3"), "nft delete table inet firewall");
     await cluster.untilUp("n1", 3);
+    await starting;
   });
 });
