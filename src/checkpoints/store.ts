@@ -68,20 +68,20 @@ export class CheckpointStore {
   /**
    * Takes away what no resource needs any more.
    *
-   * @param needed digests by resource
-   * @returns resources of which the needed contents are missing
+   * @param needed the digests of all versions, by resource
+   * @returns the needed contents that are missing, as resource and digest
    */
-  async tidy(needed: ReadonlyMap<ResourceId, string>): Promise<readonly ResourceId[]> {
-    const missing = new Set(needed.keys());
+  async tidy(needed: ReadonlyMap<ResourceId, readonly string[]>): Promise<readonly (readonly [ResourceId, string])[]> {
+    const all = [...needed].flatMap(([resource, digests]) => digests.map((digest) => [resource, digest] as const));
+    const missing = new Map(all.map((one) => [nameOf(...one), one]));
     // What is remembered from here on was not asked about.
     const unneeded = [...this.#known.keys()].filter((resource) => !needed.has(resource));
     for (const resource of unneeded) await this.remember(resource, undefined);
     for (const name of await readdir(this.#directory).catch(() => [])) {
-      const [, resource = "", digest = ""] = SAVED.exec(name) ?? [];
-      if (digest !== "" && needed.get(resource) === digest) missing.delete(resource);
-      else if (name !== KNOWN && (await this.#isOld(name))) await rm(join(this.#directory, name), { force: true });
+      if (missing.delete(name) || name === KNOWN) continue;
+      if (await this.#isOld(name)) await rm(join(this.#directory, name), { force: true });
     }
-    return [...missing];
+    return [...missing.values()];
   }
 
   async #isOld(name: string): Promise<boolean> {

@@ -78,6 +78,7 @@ export { explainGroup } from "./answers/explain.ts";
 export { explainRole } from "./answers/explain-role.ts";
 export { explainNode, explainResource } from "./answers/explain-parts.ts";
 export { dryRunSliced, refusalOf, rolesTouchedSliced, whatIfSliced, dryRun, whatIf } from "./answers/plan.ts";
+export { Rehearsal } from "./answers/rehearsal.ts";
 export { describeQuorum, explainQuorum } from "./answers/quorum.ts";
 export { describeHeartbeat, wantedRecord } from "./votes/heartbeat.ts";
 export { configuredWitness, knownWeights, wantedWeights, witnessState } from "./votes/votes.ts";
@@ -95,6 +96,7 @@ export { copiesOnNode, isExclusiveService, newestCopyCheck } from "./state/unman
 export { describeReadiness, isCheckedOn, pathsThatFollow } from "./answers/readiness.ts";
 export { readinessDigestOf } from "./state/readiness-digest.ts";
 export { nodesStillChecking } from "./state/readiness.ts";
+export { versionsOf } from "./state/checkpoint-versions.ts";
 export { recordedFailure } from "./state/recorded.ts";
 export { providersOf } from "./state/providers.ts";
 export { parseDependency } from "./state/dependency.ts";

@@ -57,6 +57,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       return `${nameOf(input.from.node)} reports its adapters, and which nodes it reaches through them.`;
     case "copies":
       return `${nameOf(input.from.node)} reports which services run there without the cluster: ${input.units.length}.`;
+    case "readiness":
+      return `${nameOf(input.from.node)} reports the resources that it could not start: ${input.problems.length}.`;
     case "released":
       return `${nameOf(input.released.node)} has stopped what it ran before its restart.`;
     default:

@@ -1,4 +1,4 @@
-import type { ClusterDocument } from "./cluster-document.ts";
+import type { ClusterDocument, DocumentChanges } from "./cluster-document.ts";
 import type { DatabaseValue } from "./objects.ts";
 
 /**
@@ -14,6 +14,21 @@ export interface ClusterBackup {
   readonly document: ClusterDocument;
   /** The free part of the database. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
+}
+
+/** Something in a backup that cannot be restored as it is. */
+export interface RestoreObstacle {
+  /** "resource db", "witness". */
+  readonly what: string;
+  /** Whole sentences. */
+  readonly problem: string;
+  /** What the restore does about it: "not restored", "role 'db' stays offline". */
+  readonly outcome: string;
+}
+
+/** The commands that restore what can be restored, and what stands in the way of the rest. */
+export interface RestorePlan extends DocumentChanges {
+  readonly obstacles: readonly RestoreObstacle[];
 }
 
 export const BACKUP_FORMAT = 1;

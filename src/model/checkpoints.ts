@@ -14,6 +14,9 @@ export const CHECKPOINTS_BYTES_MAX = 512 * 1024 * 1024;
 /** Names of kept files that are told. */
 export const CHECKPOINT_KEPT_MAX = 20;
 
+/** Earlier versions that are kept: the newest ones, and beside them the newest with which the resource worked. */
+export const CHECKPOINT_VERSIONS = { newest: 5, worked: 2 } as const;
+
 /** What the cluster knows of the files of one resource. The files themselves lie on the disks of the nodes. */
 export interface CheckpointRecord {
   /** Of the role, when a node last took the files: what comes from an earlier one is too late. */
@@ -24,6 +27,10 @@ export interface CheckpointRecord {
   readonly saved: SavedFiles | null;
   /** Why the newest files are not saved: a sentence; null = they are. */
   readonly problem: string | null;
+  /** Newest first; absent = none. */
+  readonly earlier?: readonly SavedFiles[];
+  /** An administrator has gone back to `saved`, and no node has written those files yet. Until then nothing is saved. */
+  readonly isRolledBack?: true;
 }
 
 export interface SavedFiles {
@@ -35,18 +42,28 @@ export interface SavedFiles {
   /** Files, directories and links. */
   readonly files: number;
   readonly bytes: number;
+  /** Counts the saves of the resource; absent = 1, in data of earlier releases. */
+  readonly version?: number;
+  /** The resource has started with these files and stayed online. */
+  readonly hasWorked?: true;
+}
+
+export interface VersionView {
+  readonly version: number;
+  readonly node: string;
+  readonly atWallMs: number;
+  readonly files: number;
+  readonly bytes: number;
+  readonly hasWorked: boolean;
 }
 
 /** The files of one resource, as people see them. */
 export interface CheckpointsView {
   readonly paths: readonly string[];
   /** null = not yet. */
-  readonly saved: {
-    readonly node: string;
-    readonly atWallMs: number;
-    readonly files: number;
-    readonly bytes: number;
-  } | null;
+  readonly saved: VersionView | null;
+  /** The versions that `muster resource rollback` can go back to, newest first. */
+  readonly earlier: readonly VersionView[];
   /** Why the newest are not saved; null = they are, or will be in a moment. */
   readonly problem: string | null;
 }

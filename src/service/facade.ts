@@ -10,6 +10,7 @@ import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
+import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";
 import type { UnitFixRequest } from "./checks/unit-watch.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
@@ -85,6 +86,8 @@ export interface ServiceFacade {
    *   reads files that the steps name, so it is only for callers who could carry the steps out
    */
   whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan>;
+  /** Which of the commands of a restore can be carried out. Tries the witness and asks the nodes; changes nothing. */
+  planRestore(state: ClusterState, commands: readonly Command[]): Promise<PlannedRestore>;
   /** Facts of a node of the cluster; null when it does not answer. */
   information(nodeName: string): Promise<NodeInformation | null>;
   /** Age of the oldest readiness check of this node; null = it has no result yet. */

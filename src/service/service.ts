@@ -22,6 +22,8 @@ import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
+import { planRestore } from "./admission/restore-plan.ts";
+import type { PlannedRestore } from "./admission/restore-plan.ts";
 import { openCommand, openTarget, sealCommand } from "./admission/secret-values.ts";
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
@@ -419,13 +421,28 @@ export class ClusterService implements ServiceFacade {
     return plan;
   }
 
-  #check(command: Command): void {
-    checkCommand(this.state(), command, { isGated: this.configuration.host !== undefined });
+  planRestore(from: ClusterState, commands: readonly Command[]): Promise<PlannedRestore> {
+    return planRestore(from, commands, {
+      registration: async (command) => {
+        const agent = this.agents.missing(command);
+        return agent === null ? null : this.agents.registration(agent);
+      },
+      admit: async (state, command) => {
+        const meant = openCommand(state, this.secrets, command);
+        this.#check(meant, state);
+        await proofOf(meant, this.configuration.clusterId);
+      },
+      examine: (state, command) => this.#refuseNowhere(sealCommand(state, this.secrets, command), state),
+    });
+  }
+
+  #check(command: Command, state = this.state()): void {
+    checkCommand(state, command, { isGated: this.configuration.host !== undefined });
   }
 
   /** @returns null if there is nothing to ask the nodes */
-  #refuseNowhere(command: Command): Promise<void> | null {
-    const proposed = proposedBy(this.state(), command);
+  #refuseNowhere(command: Command, state = this.state()): Promise<void> | null {
+    const proposed = proposedBy(state, command);
     if (proposed === null) return null;
     return refuseNowhere(proposed, (node, examination) =>
       this.#rpc.ask<ExaminationResult>(node, "examine", examination),

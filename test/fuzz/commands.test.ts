@@ -289,6 +289,17 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     .map((given) => [
       { verb: "resource.create", type: "Generic Application", privateProperties: { CommandLine: "true" }, ...given },
     ]),
+  "resource.rollback": fc.record({ version: fc.integer({ min: 1, max: 2 }) }, { requiredKeys: [] }).map((given) => [
+    { verb: "resource.set", resource: "idle-program", checkpoints: ["/srv/idle"] },
+    ...["a", "b"].map((letter) => ({
+      verb: "checkpoint.record",
+      resource: "idle-program",
+      node: 1,
+      generation: 9,
+      saved: { digest: letter.repeat(64), files: 1, bytes: 1 },
+    })),
+    { verb: "resource.rollback", resource: "idle-program", ...given },
+  ]),
   "checkpoint.record": fc
     .record({ node: nodeName, generation: fc.nat(9), problem: name })
     .map((given) => [{ verb: "checkpoint.record", resource: "idle-program", ...given }]),

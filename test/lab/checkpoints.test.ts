@@ -84,7 +84,7 @@ describe("files that follow a resource", () => {
         const shown = await cluster.muster("n1", "resource", "show", "shop");
         assert.match(
           shown,
-          /Files that follow it: \/etc\/shop\. Saved by n\d at .*\nThe newest are not saved: They are/,
+          /Files that follow it: \/etc\/shop\.\nVERSION[^]*\nThe newest are not saved: They are/,
         );
         await shell(lab, "n1", `rm ${DIRECTORY}/large`);
         await cluster.until("it is over", async () => !/not saved/.test(await cluster.muster("n3", "status")));

@@ -1,4 +1,4 @@
-import { changesBackTo, describeBackup, fork } from "../../core/index.ts";
+import { changesBackTo, describeBackup, describeNodes, fork } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
@@ -8,9 +8,11 @@ import { version } from "../../model/version.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";
-import { ClusterBackupSchema, DocumentChangesSchema } from "../schemas/document.ts";
+import { ClusterBackupSchema, RestorePlanSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
 import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, inWords } from "./document.ts";
+
+const CHECK_LIMIT_MS = 10_000;
 
 /** What the cluster keeps, and the way back to it. Only for those who may do everything: it holds all secrets. */
 export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
@@ -45,18 +47,25 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "clusterRestore",
         tags: ["cluster"],
-        summary: "The commands that make the cluster what it was when a backup was made",
+        summary: "The commands that make the cluster what it was when a backup was made, and what is in the way",
         querystring: ChangesQuerySchema,
         body: ClusterBackupSchema,
-        response: { 200: DocumentChangesSchema, ...failures },
+        response: { 200: RestorePlanSchema, ...failures },
       },
     },
     async (request) => {
       const { body, query } = request;
+      // A restore is often repeated right after a missing program was installed.
+      await facade.checkReadiness(
+        describeNodes(facade.state()).map(({ name }) => name),
+        CHECK_LIMIT_MS,
+      );
       await beforeReading(facade, { consistent: "true" });
       const state = fork(facade.state());
       const backup = { ...body, document: resealed(body.document, facade.secrets) };
-      return mutable(await runnerOf(request)(inWords(state, changesBackTo(state, backup, query.delete === "true"))));
+      const wanted = changesBackTo(state, backup, query.delete === "true");
+      const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
+      return mutable({ ...(await runnerOf(request)(inWords(state, { ...wanted, commands }))), obstacles });
     },
   );
 }

@@ -141,3 +141,14 @@ export const DocumentChangesSchema = Type.Object({
   restartPending: Type.Optional(PendingChangesSchema),
   warnings: Type.Optional(Type.Array(text("About a value that may not mean what its author thinks."))),
 });
+
+export const RestorePlanSchema = Type.Object({
+  ...DocumentChangesSchema.properties,
+  obstacles: Type.Array(
+    Type.Object({
+      what: text("Such as 'resource db'."),
+      problem: Type.String(),
+      outcome: text("What the commands do about it."),
+    }),
+  ),
+});

@@ -46,6 +46,15 @@ export const GroupSchema = component(
   }),
 );
 
+const VersionSchema = Type.Object({
+  version: Type.Number(),
+  node: Type.String(),
+  atWallMs: Type.Number(),
+  files: Type.Number(),
+  bytes: Type.Number(),
+  hasWorked: Type.Boolean({ description: "The resource has started with these files and stayed online." }),
+});
+
 export const ResourceSchema = component(
   "Resource",
   Type.Object({
@@ -72,14 +81,8 @@ export const ResourceSchema = component(
       Type.Object(
         {
           paths: Type.Array(Type.String()),
-          saved: orNull(
-            Type.Object({
-              node: Type.String(),
-              atWallMs: Type.Number(),
-              files: Type.Number(),
-              bytes: Type.Number(),
-            }),
-          ),
+          saved: orNull(VersionSchema),
+          earlier: Type.Array(VersionSchema, { description: "What a rollback can go back to, newest first." }),
           problem: orNull(text("Why the newest are not saved.")),
         },
         { description: "Files and directories that follow it from node to node." },

@@ -1,7 +1,6 @@
 import type { Command as Program } from "commander";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
-import type { ClusterBackup } from "../../model/backup.ts";
-import type { DocumentChanges } from "../../model/cluster-document.ts";
+import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
@@ -9,8 +8,12 @@ import { asking, changing, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { data, json, talk } from "../output.ts";
-import { carryOut, readInput } from "./cluster-document.ts";
+import { runRestore, sayObstacles } from "../restore.ts";
+import { readInput, talkOfOthers } from "./cluster-document.ts";
 import type { DeleteOptions } from "./cluster-document.ts";
+
+/** The nodes examine every resource of the backup first. */
+const PLAN_LIMIT_MS = 1_800_000;
 
 /** What is kept in the Cluster Database, in a file, and back. */
 export function backupCommands(cluster: Program): void {
@@ -49,11 +52,21 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   if (given.clusterId !== id && options.key === undefined && holdsSecrets(given))
     throw invalid("--key", "another cluster made this backup, and its secrets need the file 'key' of that cluster");
   const backup = options.key === undefined ? given : openBackup(given, options.key);
-  const changes = await client.send<DocumentChanges>("POST", "/v1/backup/changes", {
+  const plan = await client.send<RestorePlan>("POST", "/v1/backup/changes", {
     body: backup,
     query: { delete: options.delete === true ? "true" : undefined },
+    timeoutMs: PLAN_LIMIT_MS,
   });
-  await carryOut(client, changes, { ...options, limitMs });
+  sayObstacles(plan.obstacles);
+  talkOfOthers(plan, options);
+  if (options.dryRun !== true) {
+    const roles = Object.keys(backup.document.roles ?? {});
+    return runRestore(client, plan, { roles, limitMs, isJson: options.json === true });
+  }
+  if (options.json === true) json(plan);
+  else for (const { words } of plan.commands) data(words);
+  const isSame = plan.commands.length + plan.obstacles.length === 0;
+  talk(isSame ? "The cluster is as the backup says." : "Nothing was changed.");
 }
 
 function parse(text: string, file: string): ClusterBackup {

@@ -100,7 +100,7 @@ function unchangedText({ restartPending: pending = [] }: DocumentChanges): strin
   return pending.length === 0 ? "The cluster is as the file says." : "The configuration is as the file says.";
 }
 
-function talkOfOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
+export function talkOfOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
   if (others.length > 0 && deletes !== true)
     talk(`Not in the file, and left alone: ${others.join(", ")}. To delete them, add --delete.`);
 }
@@ -130,7 +130,7 @@ function isWitness({ command }: DocumentChanges["commands"][number]): boolean {
 }
 
 /** One command after the other; all of them are rehearsed first. */
-export async function carryOut(
+async function carryOut(
   client: ClusterClient,
   changes: DocumentChanges,
   options: ChangeOptions & DeleteOptions & { readonly limitMs: number },

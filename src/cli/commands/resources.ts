@@ -68,14 +68,20 @@ function resourceText(one: ResourceView, ofType: PropertyTable): string {
 
 function filesText({ checkpoints }: ResourceView): string[] {
   if (checkpoints === null) return [];
-  const { paths, saved, problem } = checkpoints;
-  const last =
-    saved === null
-      ? "They have not been saved yet."
-      : `Saved by ${saved.node} at ${moment(saved.atWallMs).slice(0, 19)}: ${saved.files} files, ${saved.bytes} bytes.`;
-  return [
-    `Files that follow it: ${list(paths)}. ${last}${problem === null ? "" : `\nThe newest are not saved: ${problem}`}`,
+  const { paths, saved, earlier, problem } = checkpoints;
+  const rows = [...(saved === null ? [] : [saved]), ...earlier].map((one) => [
+    one === saved ? `${one.version} (current)` : String(one.version),
+    moment(one.atWallMs).slice(0, 19),
+    one.node,
+    `${one.files} files, ${one.bytes} bytes`,
+    one.hasWorked ? "yes" : "-",
+  ]);
+  const lines = [
+    `Files that follow it: ${list(paths)}.`,
+    saved === null ? "They have not been saved yet." : table(["VERSION", "SAVED", "BY", "SIZE", "WORKED"], rows),
+    ...(problem === null ? [] : [`The newest are not saved: ${problem}`]),
   ];
+  return [lines.join("\n")];
 }
 
 /** Resource types: what a resource can be. */

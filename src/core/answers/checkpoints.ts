@@ -2,6 +2,7 @@ import type { CheckpointsView } from "../../model/checkpoints.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { quote } from "../context/words.ts";
+import { versionOf, versionsOf } from "../state/checkpoint-versions.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /** What people are shown of the files that follow resources. Reads only. */
@@ -11,11 +12,38 @@ export function describeCheckpoints(
   { id, checkpoints }: ResourceRecord,
 ): CheckpointsView | null {
   if (checkpoints === undefined) return null;
-  const { saved = null, problem = null } = tables.checkpoints.get(id) ?? {};
-  if (saved === null) return { paths: checkpoints, saved, problem };
-  const { node, atWallMs, files, bytes } = saved;
-  const name = tables.nodes.get(String(node))?.name ?? `node ${node}`;
-  return { paths: checkpoints, saved: { node: name, atWallMs, files, bytes }, problem };
+  const record = tables.checkpoints.get(id);
+  const [saved = null, ...earlier] = versionsOf(record).map((one) => ({
+    version: versionOf(one),
+    node: tables.nodes.get(String(one.node))?.name ?? `node ${one.node}`,
+    atWallMs: one.atWallMs,
+    files: one.files,
+    bytes: one.bytes,
+    hasWorked: one.hasWorked === true,
+  }));
+  return { paths: checkpoints, saved, earlier, problem: record?.problem ?? null };
+}
+
+/** If the resource has failed with files that have never worked: that, and the way back. null = it has not. */
+export function changedFiles(state: ClusterState, resource: ResourceRecord): HealthLine | null {
+  const { groupRuntime, nodes, resourceRuntime } = state.tables;
+  if (resourceRuntime.get(resource.id)?.state !== "Failed") return null;
+  const { saved = null, earlier = [] } = describeCheckpoints(state, resource) ?? {};
+  const good = earlier.find(({ hasWorked }) => hasWorked);
+  if (saved === null || saved.hasWorked || good === undefined) return null;
+  const owner = nodes.get(String(groupRuntime.get(resource.group)?.owner))?.name ?? saved.node;
+  return {
+    text:
+      `The files of '${resource.name}' were changed on ${saved.node} since it last worked. Fix them on ${owner}, ` +
+      `which has the role now, or go back to version ${good.version}.`,
+    command: `muster resource rollback ${quote(resource.name)}`,
+  };
+}
+
+/** The same for all resources. */
+export function failedWithNewFiles(state: ClusterState): HealthLine[] {
+  const { checkpoints, resources } = state.tables;
+  return checkpoints.keys().flatMap((id) => (resources.has(id) ? (changedFiles(state, resources.get(id)!) ?? []) : []));
 }
 
 /** For `why`. */

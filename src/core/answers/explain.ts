@@ -11,6 +11,7 @@ import { whyNotReady } from "../state/readiness.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
+import { changedFiles } from "./checkpoints.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
 import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
@@ -115,7 +116,9 @@ function changes(
   resources: readonly ExplainedResource[],
 ): string[] {
   const view = describeGroup(state, group.id);
-  const sentences: string[] = [];
+  const sentences = resourcesOf(state, group.id)
+    .flatMap(({ record }) => changedFiles(state, record) ?? [])
+    .map(({ text, command }) => `${text} To go back: ${command}`);
   for (const resource of resources) {
     if (resource.nextAttemptMs !== null)
       sentences.push(

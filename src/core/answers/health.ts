@@ -9,7 +9,7 @@ import { hasInstances, instancesOf, primaryOf } from "../state/instances.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
 import { witnessState } from "../votes/votes.ts";
-import { unsavedFiles } from "./checkpoints.ts";
+import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
@@ -60,6 +60,7 @@ export function brokenThings(
     ...brokenRoles(groups),
     ...failedInside(state, groups),
     ...unsavedFiles(state),
+    ...failedWithNewFiles(state),
     ...rolesOnHold(state, groups),
     ...brokenNetworks(state),
     ...brokenWitness(state),

@@ -11,15 +11,20 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { quote } from "../context/words.ts";
+import { rollbackTarget, versionOf, versionsOf, withNewVersion } from "../state/checkpoint-versions.ts";
 import { TEXT_LENGTH_MAX } from "../state/limits.ts";
 import { findNode, findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
+import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { runningHandlers } from "./running.ts";
 
 /** Files that follow a resource: which, and what became of them (Windows: checkpoints). */
 
 export const checkpointHandlers = {
   "checkpoint.record": recordCheckpoint,
+  "resource.rollback": rollBack,
 } satisfies Partial<Handlers>;
 
 /**
@@ -71,17 +76,21 @@ function recordCheckpoint({ state, stamp }: Configuring, command: CommandOf<"che
   if (!Number.isSafeInteger(generation) || generation < 0) throw invalid("generation", "a whole number is required");
   if (resource.checkpoints === undefined) throw invalid("resource", `no files follow '${resource.name}'`);
   const before = state.tables.checkpoints.get(resource.id) ?? null;
-  if (before !== null && before.generation > generation)
+  if (before !== null && isOutdated(before, command))
     throw new MusterError("MUSTER_CHECKPOINT_OUTDATED", { resource: resource.name });
   const saved = command.saved === undefined ? null : checkSaved(command.saved, node, stamp.wallTimeMs);
   const kept = command.restored === undefined ? null : checkKept(command.restored);
   const problem = command.problem === undefined ? null : requireText(command.problem, "problem");
   if (saved !== null) refuseTooMuch(state, resource, saved);
+  const [current = null, ...earlier] = versionsOf(before).map((one): SavedFiles =>
+    one.digest === command.worked ? { ...one, hasWorked: true } : one,
+  );
   const after: CheckpointRecord = {
     generation,
     holder: saved === null && kept === null ? (before?.holder ?? null) : node,
-    saved: saved ?? before?.saved ?? null,
+    ...(saved === null ? { saved: current, earlier } : withNewVersion(state, resource.id, saved)),
     problem: saved === null ? (problem?.slice(0, TEXT_LENGTH_MAX) ?? before?.problem ?? null) : null,
+    ...(before?.isRolledBack === true && kept === null ? { isRolledBack: true } : {}),
   };
   state.tables.checkpoints.put(resource.id, after);
   return (context) => {
@@ -104,6 +113,41 @@ function recordCheckpoint({ state, stamp }: Configuring, command: CommandOf<"che
         next: `muster resource show ${quote(resource.name)}`,
       });
     return null;
+  };
+}
+
+/** After a rollback, what the resource writes while it stops must not become the newest version again. */
+function isOutdated(before: CheckpointRecord, command: CommandOf<"checkpoint.record">): boolean {
+  if (before.generation > command.generation) return true;
+  if (before.isRolledBack !== true) return false;
+  const { saved, restored } = command;
+  return saved !== undefined || (restored !== undefined && restored?.digest !== before.saved?.digest);
+}
+
+/** Makes an earlier version the current one, and restarts the resource, which puts the files in place. */
+function rollBack(configuring: Configuring, command: CommandOf<"resource.rollback">): Reaction {
+  const { state, stamp } = configuring;
+  const resource = findResource(state, command.resource);
+  const record = state.tables.checkpoints.get(resource.id);
+  const earlier = record?.earlier ?? [];
+  if (record === undefined || earlier.length === 0)
+    throw invalid("resource", `'${resource.name}' has no earlier version of files that follow it`);
+  const target =
+    command.version === undefined ? rollbackTarget(record) : earlier.find((one) => versionOf(one) === command.version);
+  if (target === undefined) throw invalid("version", `the earlier versions are ${earlier.map(versionOf).join(", ")}`);
+  const files = withNewVersion(state, resource.id, { ...target, atWallMs: stamp.wallTimeMs });
+  state.tables.checkpoints.put(resource.id, { ...record, ...files, holder: null, problem: null, isRolledBack: true });
+  const restart = runningHandlers["resource.restart"](configuring, { verb: "resource.restart", resource: resource.id });
+  const note =
+    `The files of '${resource.name}' are set back to version ${versionOf(target)}, as version ` +
+    `${versionOf(files.saved!)}. The replaced files remain as version ${versionOf(record.saved!)}.`;
+  return (context) => {
+    const group = groupOf(state, resource);
+    sayChanged(context, group.name, note, resource.name);
+    const copy = whyCopyForbidsStop(state, group);
+    if (copy !== null) return `${note} They take effect at its next start, not now: ${copy}.`;
+    restart(context);
+    return note;
   };
 }
 

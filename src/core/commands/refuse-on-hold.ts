@@ -16,6 +16,7 @@ const ACTING: ReadonlySet<Verb> = new Set<Verb>([
   "resource.online",
   "resource.offline",
   "resource.restart",
+  "resource.rollback",
   "resource.fail",
   "resource.move",
   "cluster.balance",

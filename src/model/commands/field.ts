@@ -88,6 +88,8 @@ export const length = (words: string, longestMs: number) =>
 
 export const flag = (words: string) => field<boolean>({ type: "boolean" }, words, "flag");
 
+export const count = (words: string) => field<number>({ type: "integer", minimum: 1 }, words, "count");
+
 /** So many, or as many as there can be. */
 export const countOrAll = (words: string, most: number) =>
   field<number | "all">(

@@ -3,7 +3,13 @@ import type { SavedFiles } from "../checkpoints.ts";
 import type { NodeId } from "../identifiers.ts";
 import type { ResourceTypeRecord } from "../objects.ts";
 import { command } from "./declaration.ts";
-import { as, data, dependency, flag, name, names, optional, orNone, paths, properties, text } from "./field.ts";
+import { as, count, data, dependency, flag, name, names, optional, orNone, paths, properties, text } from "./field.ts";
+
+interface Restored {
+  readonly kept: readonly string[];
+  /** Absent in logs of earlier releases. */
+  readonly digest?: string;
+}
 
 const resource = name("the resource");
 const needs = dependency("the resources it needs, with commas, or an expression such as '[a] and ([b] or [c])'");
@@ -76,13 +82,24 @@ export const resourceCommands = {
       generation: data<number>("of the role on that node", { type: "integer", minimum: 0 }),
       saved: optional(data<Pick<SavedFiles, "digest" | "files" | "bytes">>("what was saved", { type: "object" })),
       restored: optional(
-        data<{ readonly kept: readonly string[] }>("the files are there now; local ones were kept beside them", {
+        data<Restored>("the files with this digest are there now; local ones were kept beside them", {
           type: "object",
           properties: { kept: { type: "array", maxItems: CHECKPOINT_KEPT_MAX, items: { type: "string" } } },
         }),
       ),
       problem: optional(text("why they are not saved", 1_000)),
+      worked: optional(text("the digest of the files with which the resource has started and stayed online", 64)),
     },
+  }),
+  "resource.rollback": command({
+    names: [{ name: "resource rollback", said: "Rolled back the files of '{resource}'." }],
+    api: "POST /resources/:resource/rollback",
+    words: "Go back to an earlier version of the files that follow a resource, and restart it",
+    fields: {
+      resource,
+      version: optional(as("to", count("a version that 'resource show' lists; default: the last that worked"))),
+    },
+    settles: "online",
   }),
   /** Makes a type known or replaces its description; services send it for modules they find. */
   "type.register": command({

@@ -14,11 +14,15 @@ const PAUSE_MAX_MS = 60_000;
 /** Whatever the system says, or does not, of changes. */
 const LOOK_EVERY_MS = 60_000;
 const RETRY_MS = 10_000;
+/** A resource that has stayed online for so long works with the files that it started with. */
+const WORKS_AFTER_MS = 10_000;
+
+type Saver = Pick<ResourceFiles, "save" | "noteWorked">;
 
 /** Saves the files of one resource that is online here whenever they change. */
 export class FileFollower {
   readonly generation: Generation;
-  readonly files: Pick<ResourceFiles, "save">;
+  readonly files: Saver;
   readonly #watch = new FileWatch(() => this.#soon(GATHER_MS));
   #resource: ResourceRecord;
   #timer: NodeJS.Timeout | null = null;
@@ -27,8 +31,11 @@ export class FileFollower {
   #pauseMs = PAUSE_MIN_MS;
   #saving: Promise<void> | null = null;
   #isOver = false;
+  #hasJustStarted: boolean;
 
-  constructor(resource: ResourceRecord, generation: Generation, files: Pick<ResourceFiles, "save">) {
+  /** @param hasJustStarted the resource has come online with the files as they are now */
+  constructor(resource: ResourceRecord, generation: Generation, files: Saver, hasJustStarted = false) {
+    this.#hasJustStarted = hasJustStarted;
     this.#resource = resource;
     this.generation = generation;
     this.files = files;
@@ -82,12 +89,18 @@ export class FileFollower {
     this.#saving = this.#save().finally(() => (this.#saving = null));
   }
 
+  #noteWorked(files: FileSet): void {
+    if (!this.#isOver) this.files.noteWorked(this.#resource, this.generation, files).catch(() => undefined);
+  }
+
   async #save(): Promise<void> {
     const { what, files } = await this.files
       .save(this.#resource, this.generation)
       .catch(() => ({ what: "failed", files: null }) as const);
     if (what === "over") return this.close();
     if (this.#isOver) return;
+    if (this.#hasJustStarted && files !== null) setTimeout(() => this.#noteWorked(files), WORKS_AFTER_MS).unref();
+    this.#hasJustStarted = false;
     if (what === "saved") {
       const nowMs = monotonicMs();
       const isRestless = nowMs - this.#savedMs < 2 * this.#pauseMs;

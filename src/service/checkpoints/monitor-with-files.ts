@@ -18,7 +18,7 @@ type StateReport = Extract<MonitorReport, { readonly kind: "state" }>;
 
 /** What an incarnation of the service does for the files of its resources. */
 export interface IncarnationFiles {
-  readonly files: Pick<ResourceFiles, "take" | "save">;
+  readonly files: Pick<ResourceFiles, "take" | "save" | "noteWorked">;
   readonly nodeName: string;
   /**
    * Until when an order may still be begun that was held up here; null = the cluster wants something else by now, or
@@ -193,7 +193,7 @@ export class MonitorWithFiles implements MonitorHost {
         if (report.kind !== "state") return listener.onReport(report);
         const { resource, generation, state } = report;
         if (state === "online" && this.#followed.get(resource)?.generation !== generation)
-          this.#follow(resource, generation);
+          this.#follow(resource, generation, true);
         const follower = state === "offline" || state === "failed" ? this.#followed.get(resource) : undefined;
         if (follower === undefined) return listener.onReport(report);
         this.#followed.delete(resource);
@@ -210,13 +210,13 @@ export class MonitorWithFiles implements MonitorHost {
     };
   }
 
-  #follow(id: ResourceId, generation: number): void {
+  #follow(id: ResourceId, generation: number, hasJustStarted = false): void {
     const resource = this.#orders.get(id)?.resource;
     const before = this.#followed.get(id);
     if (resource?.checkpoints === undefined) return this.#end(id);
     if (before?.generation === generation && before.files === this.#incarnation.files) return before.update(resource);
     before?.close();
-    this.#followed.set(id, new FileFollower(resource, generation, this.#incarnation.files));
+    this.#followed.set(id, new FileFollower(resource, generation, this.#incarnation.files, hasJustStarted));
   }
 
   #end(id: ResourceId): void {

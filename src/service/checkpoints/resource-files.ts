@@ -3,6 +3,7 @@ import { CannotFollow, readFiles, statOf } from "../../checkpoints/read.ts";
 import type { Sealing } from "../../checkpoints/sealing.ts";
 import type { CheckpointStore, KnownFiles } from "../../checkpoints/store.ts";
 import { writeFiles } from "../../checkpoints/write.ts";
+import { versionsOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { CHECKPOINT_KEPT_MAX, isWithin } from "../../model/checkpoints.ts";
 import type { ErrorBody } from "../../model/errors.ts";
@@ -69,8 +70,8 @@ export class ResourceFiles {
       const refusal = await record(claim);
       if (refusal !== null) return refusal.code !== "MUSTER_CHECKPOINT_OUTDATED";
     }
-    const { saved = null, holder = null } = row() ?? {};
-    if (saved === null || isShared) return true;
+    const { saved = null, holder = null, isRolledBack = false } = row() ?? {};
+    if (saved === null || (isShared && !isRolledBack)) return true;
     const known = store.known(id);
     // What was changed here since it ran here is what it shall start with.
     if (holder === self.id && known !== undefined && (await isAllThere(checkpoints))) return true;
@@ -88,7 +89,8 @@ export class ResourceFiles {
       now: () => new Date(),
     });
     await store.remember(id, this.#digests(files));
-    const refusal = await record({ ...claim, restored: { kept: kept.slice(0, CHECKPOINT_KEPT_MAX) } });
+    const restored = { kept: kept.slice(0, CHECKPOINT_KEPT_MAX), digest: saved.digest };
+    const refusal = await record({ ...claim, restored });
     return refusal?.code !== "MUSTER_CHECKPOINT_OUTDATED";
   }
 
@@ -124,6 +126,15 @@ export class ResourceFiles {
       if (state().tables.checkpoints.get(id)?.problem === problem) return { what: "failed", files };
       return { what: (await record({ ...say, problem })) === null ? "failed" : "over", files };
     }
+  }
+
+  /** The resource has started with these files and stayed online: a rollback prefers their version. */
+  async noteWorked({ id }: ResourceRecord, generation: Generation, files: FileSet): Promise<void> {
+    const { self, sealing, state, record } = this.#options;
+    const worked = sealing.digest(files);
+    const version = versionsOf(state().tables.checkpoints.get(id)).find(({ digest }) => digest === worked);
+    if (version === undefined || version.hasWorked === true) return;
+    await record({ verb: "checkpoint.record", resource: id, node: self.id, generation, worked });
   }
 
   #digests({ files }: FileSet): KnownFiles {
@@ -191,7 +202,8 @@ export class ResourceFiles {
   async verify(): Promise<void> {
     const { store, sealing } = this.#options;
     let isWhole = true;
-    for (const [resource, digest] of this.#needed()) {
+    const all = [...this.#needed()].flatMap(([resource, digests]) => digests.map((digest) => ({ resource, digest })));
+    for (const { resource, digest } of all) {
       const own = await store.read(resource, digest);
       if (own === null) continue;
       const sealed = sealing.reseal(own, digest);
@@ -212,21 +224,18 @@ export class ResourceFiles {
   }
 
   async #look(): Promise<void> {
-    const needed = this.#needed();
-    for (const resource of await this.#options.store.tidy(needed))
-      await this.#fetchFromAny({ resource, digest: needed.get(resource)! });
+    for (const [resource, digest] of await this.#options.store.tidy(this.#needed()))
+      await this.#fetchFromAny({ resource, digest });
     if (!this.#isVerified) await this.verify();
   }
 
-  /** The digest of the newest contents, by resource. */
-  #needed(): ReadonlyMap<ResourceId, string> {
+  /** The digests of all versions, newest first, by resource. */
+  #needed(): ReadonlyMap<ResourceId, readonly string[]> {
     const { checkpoints } = this.#options.state().tables;
-    return new Map(
-      checkpoints.keys().flatMap((id) => {
-        const { saved = null } = checkpoints.get(id) ?? {};
-        return saved === null ? [] : [[id, saved.digest] as const];
-      }),
-    );
+    const all = checkpoints
+      .keys()
+      .map((id) => [id, versionsOf(checkpoints.get(id)).map(({ digest }) => digest)] as const);
+    return new Map(all.filter(([, digests]) => digests.length > 0));
   }
 }
 

@@ -21,6 +21,7 @@ import type { UnitFix } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
+import { planRestore } from "../../../src/service/admission/restore-plan.ts";
 import type { UnitFixRequest } from "../../../src/service/checks/unit-watch.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
 import { ChangeLog } from "../../../src/service/events/change-log.ts";
@@ -38,6 +39,8 @@ export class FacadeOfCore implements ServiceFacade {
   readonly configuration: ClusterConfiguration;
   readonly directory: string;
   lease = async (): Promise<null> => null;
+  planRestore: ServiceFacade["planRestore"] = (state, commands) =>
+    planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {
     for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))

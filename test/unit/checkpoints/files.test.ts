@@ -202,8 +202,8 @@ describe("what a node keeps", () => {
     await store.write("r1.2", digest("b"), Buffer.from("new"));
     const hourAgo = new Date(Date.now() - 3_600_000);
     fs.utimesSync(join(directory, `r1.2.${digest("a")}`), hourAgo, hourAgo);
-    const missing = await store.tidy(new Map([["r1.3", digest("c")]]));
-    assert.deepEqual(missing, ["r1.3"]);
+    const missing = await store.tidy(new Map([["r1.3", [digest("c")]]]));
+    assert.deepEqual(missing, [["r1.3", digest("c")]]);
     assert.equal(await store.read("r1.2", digest("a")), null);
     assert.equal(String(await store.read("r1.2", digest("b"))), "new");
     assert.equal(fs.statSync(join(directory, `r1.2.${digest("b")}`)).mode & 0o777, 0o600);

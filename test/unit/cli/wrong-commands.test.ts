@@ -76,6 +76,7 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "resource start": null,
   "resource stop": null,
   "resource restart": null,
+  "resource rollback": ["resource rollback 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "resource hold": null,
   "resource release": ["resource release 'web program'", "MUSTER_NOT_ON_HOLD"],
   "resource fail": ["resource fail 'idle program'", "MUSTER_RESOURCE_NOT_ONLINE"],

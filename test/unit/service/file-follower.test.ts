@@ -34,7 +34,7 @@ function follow(...paths: readonly string[]): { readonly saved: string[]; readon
     return { what, files };
   };
   const resource = { id: "r1.1", name: "kea", checkpoints: paths } as unknown as ResourceRecord;
-  const follower = new FileFollower(resource, 1, { save });
+  const follower = new FileFollower(resource, 1, { save, noteWorked: async () => undefined });
   followers.push(follower);
   return { saved, follower };
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
 import { Sealing } from "../../../src/checkpoints/sealing.ts";
 import { CheckpointStore } from "../../../src/checkpoints/store.ts";
+import { describeHealth, describeResource } from "../../../src/core/index.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import { ResourceFiles } from "../../../src/service/checkpoints/resource-files.ts";
 import type { Contents, Saved } from "../../../src/service/checkpoints/resource-files.ts";
@@ -176,5 +177,50 @@ describe("contents", () => {
     for (const node of nodes.slice(1)) node.keep = keep;
     assert.equal(await save(1, 1), "saved");
     assert.equal(driver.state.tables.checkpoints.get(kea().id)!.problem, null);
+  });
+});
+
+describe("earlier versions", () => {
+  const versions = (): number[] =>
+    describeResource(driver.state, "kea").checkpoints!.earlier.map(({ version }) => version);
+  const edit = (text: string): Promise<Saved> => write(1, text).then(() => save(1, 1));
+  const works = (): Promise<void> =>
+    on(1, async (files) => files.noteWorked(kea(), 1, (await files.save(kea(), 1)).files!));
+
+  test("the one that worked outlasts many edits, and a rollback puts it on the node that has the role", async () => {
+    await edit("good");
+    await works();
+    for (let number = 2; number <= 9; number++) await edit(`typo ${number}`);
+    assert.deepEqual(versions(), [8, 7, 6, 5, 4, 1]);
+    await take(2, 2);
+    driver.do({ verb: "resource.rollback", resource: "kea" });
+    assert.equal(await save(2, 2), "over", "what is saved while it stops does not undo the rollback");
+    await take(2, 2);
+    assert.deepEqual([await read(2), await names(2)], ["good", ["a"]]);
+    driver.do({ verb: "resource.rollback", resource: "kea", version: 9 });
+    await take(3, 3);
+    assert.equal(await read(3), "typo 9");
+    await write(3, "fixed");
+    assert.equal(await save(3, 3), "saved");
+  });
+
+  test("a rollback also works where all nodes share the files", async () => {
+    nodes[0] = makeNode(1, true);
+    for (const text of ["good", "typo"]) await edit(text);
+    driver.refused({ verb: "resource.rollback", resource: "kea", version: 7 }, "MUSTER_INVALID_ARGUMENT");
+    driver.do({ verb: "resource.rollback", resource: "kea" });
+    await take(1, 1);
+    assert.equal(await read(1), "good");
+  });
+
+  test("status names the change and the way back when the resource fails with new files", async () => {
+    await edit("good");
+    await works();
+    await edit("typo");
+    driver.command({ verb: "group.online", group: "lan" });
+    driver.answer(driver.orders.shift()!, "failed", "syntax error");
+    const line = describeHealth(driver.state, null).broken.at(-1)!;
+    assert.match(line.text, /changed on node1 since it last worked.*version 1/);
+    assert.equal(line.command, "muster resource rollback kea");
   });
 });

@@ -1,0 +1,90 @@
+import type { ClusterClient } from "../client/cluster-client.ts";
+import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
+import type { Command } from "../model/commands/index.ts";
+import { MusterError } from "../model/errors.ts";
+import type { GroupView } from "../model/views.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { data, json, list, table, talk } from "./output.ts";
+import { stateWord, whereIs } from "./where.ts";
+
+/** Carries out the plan of a restore as far as it goes, and reports what runs and what does not. */
+
+const INCOMPLETE_EXIT_CODE = 1;
+const ASK_EVERY_MS = 200;
+/** Errors after which no further command could work, or its effect is not known. */
+const FATAL = new Set(["MUSTER_NO_QUORUM", "MUSTER_NOT_REACHABLE", "MUSTER_TIMEOUT"]);
+
+export interface RestoreRun {
+  /** Names of the roles in the backup. */
+  readonly roles: readonly string[];
+  /** For each command, and then for the roles to come online. */
+  readonly limitMs: number;
+  readonly isJson: boolean;
+}
+
+/** Prints what cannot be restored as it is. */
+export function sayObstacles(obstacles: readonly RestoreObstacle[]): void {
+  if (obstacles.length > 0) talk("Not everything can be restored as it was:");
+  for (const { what, problem, outcome } of obstacles) talk(`  ${what}: ${outcome}. ${problem}`);
+}
+
+/** Sets the exit code if something is missing. @throws MusterError if the cluster stops answering */
+export async function runRestore(client: ClusterClient, plan: RestorePlan, run: RestoreRun): Promise<void> {
+  const obstacles = [...plan.obstacles];
+  const incomplete = new Set<string>();
+  const roleOfResource = new Map<string, string>();
+  for (const { command, words } of plan.commands) {
+    if (command.verb === "resource.create") roleOfResource.set(command.name, command.group);
+    const role = roleOf(command, roleOfResource);
+    if (command.verb.endsWith(".online") && role !== undefined && incomplete.has(role)) continue;
+    talk(words);
+    await client.command(command, { timeoutMs: run.limitMs }).catch((error: unknown) => {
+      const { code, message } = MusterError.from(error);
+      if (FATAL.has(code)) throw error;
+      talk(`  failed: ${message}`);
+      obstacles.push({ what: words, problem: message, outcome: "not restored" });
+      if (role !== undefined) incomplete.add(role);
+    });
+  }
+  const roles = await settledRoles(client, run);
+  const isWhole = obstacles.length === 0 && roles.every(({ wantedState, state }) => !isMissing(wantedState, state));
+  if (run.isJson) json({ ...plan, obstacles, roles });
+  else if (plan.commands.length + obstacles.length > 0 && roles.length > 0)
+    data(
+      table(
+        ["ROLE", "STATE", "OWNER", "WHY"],
+        roles.map((role) => rowOf(role, obstacles)),
+      ),
+    );
+  if (isWhole)
+    return talk(plan.commands.length === 0 ? "The cluster is as the backup says." : "Everything is restored.");
+  const missing = obstacles.filter(({ outcome }) => outcome.startsWith("not restored")).map(({ what }) => what);
+  if (missing.length > 0) talk(`Not restored: ${list(missing)}.`);
+  talk("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");
+  process.exitCode = INCOMPLETE_EXIT_CODE;
+}
+
+function isMissing(wanted: GroupView["wantedState"], state: GroupView["state"]): boolean {
+  return wanted === "Online" && state !== "Online" && state !== "PartialOnline";
+}
+
+function roleOf(command: Command, roleOfResource: ReadonlyMap<string, string>): string | undefined {
+  if ("group" in command && typeof command.group === "string") return command.group;
+  return "resource" in command ? roleOfResource.get(String(command.resource)) : undefined;
+}
+
+/** The roles of the backup, once none is starting any more or the time is over. */
+async function settledRoles(client: ClusterClient, { roles, limitMs }: RestoreRun): Promise<readonly GroupView[]> {
+  const names = new Set(roles.map((name) => name.toLowerCase()));
+  for (const untilMs = monotonicMs() + limitMs; ; await sleepMs(ASK_EVERY_MS)) {
+    const views = (await client.ask("role list")).filter(({ name }) => names.has(name.toLowerCase()));
+    const isStarting = ({ state, waitsFor }: GroupView): boolean => state === "Pending" && waitsFor.length === 0;
+    if (!views.some(isStarting) || monotonicMs() >= untilMs) return views;
+  }
+}
+
+function rowOf(role: GroupView, obstacles: readonly RestoreObstacle[]): string[] {
+  const obstacle = obstacles.find(({ outcome }) => outcome.endsWith(`role '${role.name}' stays offline`));
+  const why = obstacle?.problem ?? (role.state === "Online" ? "" : role.reason.text);
+  return [role.name, stateWord(role), whereIs(role), why];
+}

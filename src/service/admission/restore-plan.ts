@@ -1,0 +1,146 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { describeNodes, describeResources, explainRole, Rehearsal } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import type { RestoreObstacle } from "../../model/backup.ts";
+import { MusterError } from "../../model/errors.ts";
+import type { Command } from "../../model/inputs.ts";
+
+/**
+ * A restore runs on a bad day: nodes, programs or the witness of the backup may be missing. Its commands are tried on a
+ * fork first. What would be refused is left out or adjusted, and a role that cannot run stays offline.
+ */
+
+export interface RestoreChecks {
+  /** What must be registered before the command: the type of an OCF agent. @throws MusterError if no node has it */
+  readonly registration: (command: Command) => Promise<Command | null>;
+  /** The checks that need this machine, such as the proof of a witness. @throws MusterError */
+  readonly admit: (state: ClusterState, command: Command) => Promise<void>;
+  /** Asks the nodes. Reads `state` before it returns. @throws MusterError MUSTER_RUNS_NOWHERE */
+  readonly examine: (state: ClusterState, command: Command) => Promise<void> | null;
+}
+
+export interface PlannedRestore {
+  readonly commands: readonly Command[];
+  readonly obstacles: readonly RestoreObstacle[];
+}
+
+/** @param state a fork, which must not change meanwhile */
+export async function planRestore(
+  state: ClusterState,
+  wanted: readonly Command[],
+  checks: RestoreChecks,
+): Promise<PlannedRestore> {
+  const planner = new Planner(state, checks);
+  for (const command of wanted) {
+    await planner.add(command);
+    await nextTurn();
+  }
+  return planner;
+}
+
+class Planner implements PlannedRestore {
+  readonly commands: Command[] = [];
+  readonly obstacles: RestoreObstacle[] = [];
+  readonly #before: ClusterState;
+  readonly #rehearsal: Rehearsal;
+  readonly #checks: RestoreChecks;
+  readonly #nodes: ReadonlySet<string>;
+  /** Names of the roles that are not started, in lower case. */
+  readonly #offline = new Set<string>();
+  /** The role of each resource, by its name in lower case. */
+  readonly #roles: Map<string, string>;
+
+  constructor(state: ClusterState, checks: RestoreChecks) {
+    this.#before = state;
+    this.#rehearsal = new Rehearsal(state);
+    this.#checks = checks;
+    this.#nodes = new Set(describeNodes(state).map(({ name }) => name.toLowerCase()));
+    this.#roles = new Map(describeResources(state).map(({ name, group }) => [name.toLowerCase(), group]));
+  }
+
+  async add(given: Command): Promise<void> {
+    if (given.verb === "resource.create") this.#roles.set(given.name.toLowerCase(), given.group);
+    const isStart = given.verb === "group.online" || given.verb === "resource.online";
+    if (isStart && this.#staysOffline(this.#roleOf(given)!)) return;
+    const command = this.#withKnownNodes(given);
+    try {
+      const registration = await this.#checks.registration(command);
+      if (registration !== null) this.#rehearsal.assume({ what: "command", command: registration });
+      await this.#checks.admit(this.#rehearsal.after, command);
+      const nowhere = await this.#checks.examine(this.#rehearsal.after, command)?.then(
+        () => null,
+        (error: unknown) => MusterError.from(error),
+      );
+      // A resource that exists keeps the values with which it may be running.
+      if (nowhere instanceof MusterError && command.verb !== "resource.create") throw nowhere;
+      const forced = nowhere instanceof MusterError ? ({ ...command, force: true } as Command) : command;
+      const refusal = this.#rehearsal.assume({ what: "command", command: forced });
+      if (refusal !== null) throw MusterError.fromBody(refusal);
+      this.commands.push(forced);
+      if (nowhere instanceof MusterError) this.#note(command, nowhere.message, "restored");
+    } catch (error) {
+      this.#note(command, MusterError.from(error).message, "not restored");
+    }
+  }
+
+  /** A role that an earlier restore left offline still does if no node is ready for it. */
+  #staysOffline(role: string): boolean {
+    if (this.#offline.has(role.toLowerCase())) return true;
+    if (this.#before.groupIdNamed(role) === undefined) return false;
+    const { nodes } = explainRole(this.#rehearsal.after, role);
+    const unready = nodes.filter(({ obstacle }) => obstacle === "notReady");
+    if (unready.length === 0 || nodes.some(({ canHost }) => canHost)) return false;
+    const problem = unready.map(({ node, reason }) => `${node} ${reason}.`).join(" ");
+    this.obstacles.push({ what: `role ${role}`, problem, outcome: `role '${role}' stays offline` });
+    this.#offline.add(role.toLowerCase());
+    return true;
+  }
+
+  /** Lists of owners lose the nodes that this cluster does not have. */
+  #withKnownNodes(command: Command): Command {
+    const field = command.verb.startsWith("group.") ? "preferredOwners" : "possibleOwners";
+    const named = (command as Partial<Record<typeof field, readonly string[] | null>>)[field] ?? [];
+    const known = named.filter((name) => this.#nodes.has(name.toLowerCase()));
+    if (known.length === named.length) return command;
+    const problem = `This cluster has no node ${named.filter((name) => !known.includes(name)).join(", ")}.`;
+    if (field === "possibleOwners" && known.length === 0) {
+      this.#note(command, problem, "restored without its possible owners");
+      return { ...command, possibleOwners: null } as Command;
+    }
+    const list = field === "possibleOwners" ? "possible owners" : "preferred owners";
+    this.obstacles.push({ what: subjectOf(command), problem, outcome: `left out of its ${list}` });
+    return { ...command, [field]: known } as Command;
+  }
+
+  /** A role with a part that is missing or cannot run is not started. One that runs is left running. */
+  #note(command: Command, problem: string, outcome: string): void {
+    const role = this.#roleOf(command);
+    const isNew = role !== null && this.#before.groupIdNamed(role) === undefined;
+    if (role !== null) this.#offline.add(role.toLowerCase());
+    const consequence = isNew ? `; role '${role}' stays offline` : "";
+    this.obstacles.push({ what: subjectOf(command), problem, outcome: `${outcome}${consequence}` });
+  }
+
+  #roleOf(command: Command): string | null {
+    if (command.verb === "group.create") return command.name;
+    if ("group" in command && typeof command.group === "string") return command.group;
+    return "resource" in command ? (this.#roles.get(String(command.resource).toLowerCase()) ?? null) : null;
+  }
+}
+
+const NOUNS: Readonly<Record<string, string>> = {
+  group: "role",
+  groupset: "order",
+  affinity: "rule",
+  faultdomain: "site",
+  quorum: "witness",
+  cluster: "cluster settings",
+};
+
+/** "resource db", "witness". */
+function subjectOf(command: Command): string {
+  const [kind = ""] = command.verb.split(".");
+  const fields = command as unknown as Readonly<Record<string, unknown>>;
+  const name = kind === "cluster" ? undefined : ["name", kind, "set", "rule", "domain"].find((key) => key in fields);
+  return [NOUNS[kind] ?? kind, ...(name === undefined ? [] : [String(fields[name])])].join(" ");
+}
