@@ -60,7 +60,18 @@ test("one command takes back a bad edit of files that follow a resource", async 
   writeFileSync(file, "good");
   const line = `CommandLine=sh -c 'grep -q good ${file} && exec sleep 1000'`;
   await launcher.json("role", "create", "site", "FailoverThreshold=0");
-  await launcher.json("resource", "create", "site-a", "--role", "site", "--type", "program", "--checkpoints", file, line);
+  await launcher.json(
+    "resource",
+    "create",
+    "site-a",
+    "--role",
+    "site",
+    "--type",
+    "Generic Application",
+    "--checkpoints",
+    file,
+    line,
+  );
   await launcher.json("role", "start", "site");
   const saved = async () => (await launcher.get<ResourceView>("/v1/resources/site-a")).checkpoints?.saved;
   await until("the files are known to work", async () => (await saved())?.hasWorked === true);

@@ -82,10 +82,7 @@ describe("files that follow a resource", () => {
         assert.match(await cluster.muster("n3", "status"), /files of 'shop' are not saved: They are larger than 4M/);
         assert.match(await cluster.muster("n1", "why", "shop", "--of", "resource"), /not saved/);
         const shown = await cluster.muster("n1", "resource", "show", "shop");
-        assert.match(
-          shown,
-          /Files that follow it: \/etc\/shop\.\nVERSION[^]*\nThe newest are not saved: They are/,
-        );
+        assert.match(shown, /Files that follow it: \/etc\/shop\.\nVERSION[^]*\nThe newest are not saved: They are/);
         await shell(lab, "n1", `rm ${DIRECTORY}/large`);
         await cluster.until("it is over", async () => !/not saved/.test(await cluster.muster("n3", "status")));
       });

@@ -41,11 +41,13 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
       else if (draw < 0.19) shutDown(world, cluster, slot);
       else if (draw < 0.21) cluster.cables.disturb();
       else if (draw < 0.23) replaceSwitch(world, cluster);
+      else if (draw < 0.26) cluster.installations.disturb(cluster.nodes.get(slot.node)?.machine.state);
       else cluster.command(slot.node, administrators.get(world)!());
     },
     calm: (world) => {
       const cluster = clusterOf(world);
       cluster.cables.heal();
+      cluster.installations.heal();
       for (const monitor of cluster.monitors.values()) monitor.becomeWell();
       // Administrators put everything back to work once the trouble is over.
       const heal = (): void => {

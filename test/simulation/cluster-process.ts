@@ -15,6 +15,7 @@ import { Cables } from "./cables.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { CoreChecks } from "./core-checks.ts";
 import { CoreCoverage } from "./core-coverage.ts";
+import { Installations } from "./installations.ts";
 import { Machine, SimulatedMonitor } from "./monitors.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
 import { ReplicaProcess } from "./replica-process.ts";
@@ -23,11 +24,13 @@ import type { ProcessEnvironment, ProcessFactory, SimulatedProcess, Slot, World 
 /** Every so many entries a state is taken apart and put together, and must go on like the original. */
 const SHADOW_EVERY = 40;
 const SHADOW_FOR = 20;
+const READINESS_EVERY_MS = 700;
 
 /** What belongs to a whole simulated cluster beside its nodes. */
 export class SimulatedCluster {
   readonly machine: Machine;
   readonly cables: Cables;
+  readonly installations: Installations;
   readonly monitors = new Map<number, SimulatedMonitor>();
   readonly nodes = new Map<number, ClusterNode>();
   /** Monitors between two lives of a service, while the cluster is on hold. */
@@ -39,7 +42,8 @@ export class SimulatedCluster {
   constructor(world: World) {
     this.#world = world;
     this.#coverage = new CoreCoverage(world.coverage);
-    this.machine = new Machine(world);
+    this.installations = new Installations(world);
+    this.machine = new Machine(world, this.installations);
     this.cables = new Cables(world);
   }
 
@@ -166,6 +170,17 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     kept?.monitor.continueFor(self, onReport);
     this.#heldUntilMs = kept?.untilMs ?? null;
     this.node = new ClusterNode(options, durable, weights, this.#surroundings(environment));
+    this.#checkReadiness();
+  }
+
+  #checkReadiness(): void {
+    this.#world.scheduler.after(READINESS_EVERY_MS, () =>
+      this.#world.run(this.#slot, this.#self, () => {
+        const news = this.#cluster.installations.newsOf(this.#self, this.node.machine.state);
+        if (news !== null) this.node.reportReadiness(news);
+        this.#checkReadiness();
+      }),
+    );
   }
 
   protected get replica(): ClusterNode["replica"] {

@@ -1,4 +1,4 @@
-import { describeNode, nextDeadline } from "../../src/core/index.ts";
+import { describeNode, nextDeadline, readinessDigestOf } from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
 import type { GroupRow, ResourceRow } from "../../src/core/state/records.ts";
 import type { LogEntry } from "../../src/log/types.ts";
@@ -15,6 +15,7 @@ import {
   otherInstanceOn,
   scoreOn,
   unservedRole,
+  resourcesOf,
   wantsOnline,
 } from "./rules.ts";
 
@@ -47,6 +48,7 @@ export class CoreChecks {
     this.#instancesAreApart(place, state, result);
     if (before !== null) {
       this.#placesAreAllowed(place, state, input, before.groups);
+      this.#servingRolesAvoidUnreadyNodes(place, state, before.groups, before.resources);
       for (const effect of result.effects) {
         if (effect.action === "offline")
           this.#lockIsRespected(
@@ -216,6 +218,27 @@ export class CoreChecks {
       const broken = brokenRule(state, group, to);
       if (broken !== null)
         throw new BrokenInvariant(`${place}: '${group.name}' is sent to ${node.name}, but ${broken}`);
+    }
+  }
+
+  /** A role that serves does not set out for a node that has reported that it could not start it. */
+  #servingRolesAvoidUnreadyNodes(
+    place: string,
+    state: ClusterState,
+    groupsBefore: ReadonlyMap<string, GroupRow>,
+    resourcesBefore: ReadonlyMap<string, ResourceRow>,
+  ): void {
+    for (const [id, was] of groupsBefore) {
+      const { movingTo = null, moveKind } = state.tables.groupRuntime.get(id) ?? {};
+      const group = state.tables.groups.get(id);
+      if (group === undefined || movingTo === null || was.movingTo !== null || moveKind === "failover") continue;
+      const resources = resourcesOf(state, group);
+      if (was.announced !== "Online" || resources.some((one) => resourcesBefore.get(one.id)?.state !== "Online"))
+        continue;
+      const problems = state.tables.readiness.get(String(movingTo))?.problems ?? {};
+      const missing = resources.find((one) => problems[one.id]?.digest === readinessDigestOf(one));
+      if (missing !== undefined)
+        throw new BrokenInvariant(`${place}: '${group.name}' moves to n${movingTo}, which lacks '${missing.name}'`);
     }
   }
 

@@ -4,6 +4,7 @@ import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
 import { BrokenInvariant } from "./checker.ts";
+import type { Installations } from "./installations.ts";
 import type { Slot, World } from "./world.ts";
 
 /** What takes longer to end is killed. */
@@ -37,8 +38,11 @@ export class Machine {
   readonly #world: World;
   readonly #copies = new Map<string, Copy>();
 
-  constructor(world: World) {
+  readonly installations: Installations;
+
+  constructor(world: World, installations: Installations) {
     this.#world = world;
+    this.installations = installations;
   }
 
   running(): readonly { readonly resource: string; readonly node: number; readonly generation: number }[] {
@@ -255,6 +259,8 @@ export class SimulatedMonitor {
     this.#tell(level, "");
     this.#later(2 + this.#world.random.next() * 80, () => {
       if (this.#levels.get(resource.id) !== level || level.effect !== effect || level.state !== "onlinePending") return;
+      if (this.#machine.installations.lacks(this.#slot.node, resource))
+        return this.#set(level, "failed", "it is not installed");
       if (this.#world.random.chance(this.#world.isCalm ? 0 : 0.05))
         return this.#set(level, "failed", "it did not start");
       const copy: Copy = {

@@ -61,8 +61,7 @@ class World implements MonitorListener {
     const pending = <Value>(all: Pending<Value>[]): Promise<Value> =>
       new Promise((resolve, reject) => all.push({ resolve, reject }));
     this.monitor = new MonitorWithFiles(inner, {
-      files: { noteWorked: async () => undefined,
- take: () => pending(this.takes), save: () => pending(this.saves) },
+      files: { noteWorked: async () => undefined, take: () => pending(this.takes), save: () => pending(this.saves) },
       nodeName: "n2",
       mayStartUntilMs: () => this.untilMs,
     });
