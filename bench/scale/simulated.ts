@@ -2,6 +2,7 @@ import { describeGroups } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import { ClusterNode } from "../../src/node/node.ts";
 import { genesisRows } from "../../test/simulation/cluster-process.ts";
+import { Installations } from "../../test/simulation/installations.ts";
 import { Machine, SimulatedMonitor } from "../../test/simulation/monitors.ts";
 import type { QuorumMode } from "../../test/simulation/quorum-mode.ts";
 import { World } from "../../test/simulation/world.ts";
@@ -92,7 +93,7 @@ class Simulated {
 
   /** As the simulator's own, without what watches every step: that would be most of what is counted. */
   #factory(world: World): ProcessFactory {
-    const machine = new Machine(world);
+    const machine = new Machine(world, new Installations(world));
     return (options, durable, weights, environment) => {
       const { slot, claim: _claim, ...given } = environment;
       const { self } = options;

@@ -46,12 +46,12 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   console: { files: ["pages"], needs: ["chromium"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },
   "end to end": {
-    files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "secrets"],
+    files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "restore", "secrets"],
     needs: [],
   },
   lab: {
-    files: ["bad-moments", "checkers", "interrupted-join", "keys", "known-copies", "network-faults", "node-faults"],
-    needs: [...MACHINES, "systemctl", "dbus-daemon", "pg_createcluster"],
+    files: ["bad-moments", "checkers", "interrupted-join", "keys", "known-copies", "network-faults", "node-faults", "sabotage"],
+    needs: [...MACHINES, "systemctl", "dbus-daemon", "pg_createcluster", "python3"],
   },
 };
 

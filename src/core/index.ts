@@ -97,6 +97,7 @@ export { describeReadiness, isCheckedOn, pathsThatFollow } from "./answers/readi
 export { readinessDigestOf } from "./state/readiness-digest.ts";
 export { nodesStillChecking } from "./state/readiness.ts";
 export { versionsOf } from "./state/checkpoint-versions.ts";
+export { originalId } from "./state/instances.ts";
 export { recordedFailure } from "./state/recorded.ts";
 export { providersOf } from "./state/providers.ts";
 export { parseDependency } from "./state/dependency.ts";

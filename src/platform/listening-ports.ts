@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 
 /** States in the kernel's tables. */
 const LISTENS = "0A";
@@ -44,6 +45,13 @@ export function takesDatagrams(port: number): boolean {
 
 function allListening(processId: number | "self"): ListeningSocket[] {
   return ["tcp", "tcp6"].flatMap((table) => socketsIn(processId, table, LISTENS));
+}
+
+/** TCP ports on which something listens at all addresses, so that no other program can. Does not block the thread. */
+export async function wildcardPorts(): Promise<ReadonlySet<number>> {
+  const tables = ["tcp", "tcp6"].map((table) => readFile(`/proc/self/net/${table}`, "latin1").catch(() => ""));
+  const listeners = (await Promise.all(tables)).join("").matchAll(new RegExp(`: 0+:(\\w{4}) 0+:0000 ${LISTENS} `, "g"));
+  return new Set([...listeners].map(([, port]) => Number.parseInt(port!, 16)));
 }
 
 function socketsIn(processId: number | "self", table: string, wanted: string): ListeningSocket[] {

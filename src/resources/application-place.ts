@@ -1,7 +1,9 @@
 import { basename, resolve } from "node:path";
 import { parseCommandLine } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
+import { PORT } from "../model/references.ts";
 import type { Examining, PrivateValues, ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
+import { wildcardPorts } from "../platform/listening-ports.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { findUser } from "../platform/users.ts";
 
@@ -49,8 +51,16 @@ export async function whyNotHere(values: PrivateValues, place: Examining): Promi
     (await whyNoCommand(values, "CommandLine", place, directory, path)) ??
     (await whyNoCommand(values, "HealthCheckCommand", place, directory, path)) ??
     about("User", user === "" ? null : await probe.whyNoUser(user)) ??
-    about("CurrentDirectory", place.isReadinessCheck ? await probe.whyNoSpace(directory) : null)
+    about("CurrentDirectory", place.isReadinessCheck ? await probe.whyNoSpace(directory) : null) ??
+    (await whyPortIsTaken(values, place))
   );
+}
+
+/** In a readiness check: whether another process has the resource's Port. A clause; null = none does. */
+export async function whyPortIsTaken(values: PrivateValues, { probe, mayRunHere }: Examining): Promise<string | null> {
+  const port = Number(values[PORT] ?? 0);
+  if (port === 0 || mayRunHere || !(await probe.once("ports", wildcardPorts)).has(port)) return null;
+  return `${PORT}: another process listens on port ${port}. To find it: ss -ltnp sport = :${port}`;
 }
 
 /** Programs whose first argument, unless it is an option, is a script that must exist. */

@@ -1,4 +1,4 @@
-import { describeNodes, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
+import { describeReadiness, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -52,8 +52,8 @@ import { readAfterNow, sendCommand } from "./sending.ts";
 import { UserTypes } from "./user-types.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
 
-/** A drain waits no longer for fresh readiness checks. */
-const DRAIN_CHECK_MS = 3_000;
+/** A command waits no longer for fresh readiness checks. */
+const FRESH_CHECK_MS = 3_000;
 
 export interface ServiceOptions {
   readonly directory: string;
@@ -335,16 +335,19 @@ export class ClusterService implements ServiceFacade {
     await withinMs(Promise.all(answers), limitMs, null);
   }
 
-  /** Commands that place roles are decided on what the nodes know of the latest change; a drain, of this moment. */
+  /** Commands that place roles are decided on current readiness, as far as the nodes report it in time. */
   async #awaitReadiness(command: Command): Promise<void> {
     const { verb } = command;
-    if (verb === "node.pause" && command.drain === true)
-      await this.checkReadiness(
-        describeNodes(this.state()).map(({ name }) => name),
-        DRAIN_CHECK_MS,
-      );
-    if (verb === "group.online" || verb === "group.move" || verb === "resource.online")
-      await this.#current().subsystems.readiness.untilAllChecked();
+    const isDrain = verb === "node.pause" && command.drain === true;
+    if (!isDrain && verb !== "group.online" && verb !== "group.move" && verb !== "resource.online") return;
+    await this.#current().subsystems.readiness.untilAllChecked();
+    // A move is often repeated right after its obstacle was fixed. A drain must not rest on a minute-old result.
+    const role = verb === "group.move" ? String(command.group).toLowerCase() : null;
+    if (!isDrain && role === null) return;
+    const nodes = describeReadiness(this.state())
+      .filter(({ problems }) => isDrain || problems.some((one) => one.role.toLowerCase() === role))
+      .map(({ node }) => node);
+    if (nodes.length > 0) await this.checkReadiness(nodes, FRESH_CHECK_MS);
   }
 
   state(): ClusterState {

@@ -1,4 +1,4 @@
-import { clusterNumber } from "../core/index.ts";
+import { clusterNumber, originalId } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { Engine } from "../engine/contract.ts";
 import type { LeaseHost } from "../lease/thread/host.ts";
@@ -132,9 +132,10 @@ function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): Read
     self: member,
     state,
     examine: (proposal) => monitor.examine(proposal),
-    // Without a lease all nodes share one machine.
+    // Without a lease all nodes share one machine. Another instance of the resource counts as well.
     mayRunHere: (id) =>
-      lease === null || monitor.inventory().some((one) => one.resource === id && one.state !== "failed"),
+      lease === null ||
+      monitor.inventory().some((one) => originalId(one.resource) === originalId(id) && one.state !== "failed"),
     valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
     report: (report) => incarnation.over || node.reportReadiness(report),
   });

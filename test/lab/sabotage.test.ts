@@ -103,8 +103,6 @@ async function createRoles(cluster: LabCluster): Promise<void> {
   await create(...shop!, ...first, "--unit", "shop");
   for (const resource of ["app program", "shop service"])
     await cluster.muster("n3", "resource", "set", resource, "--possible-owners", "n1,n2");
-  // The lab has one network.
-  await cluster.muster("n3", "cluster", "set", "AcceptedRisk=1");
 }
 
 /** The hosts that answer a client at the addresses of the roles; "" = none does. */

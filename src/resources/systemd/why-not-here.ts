@@ -3,7 +3,7 @@ import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { claimOf, claimedUnits, hasSystemd } from "../../monitor/processes/role-units.ts";
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
 import type { Probe } from "../../platform/probe.ts";
-import { about, text, whyNoCommand, whyNoWords } from "../application-place.ts";
+import { about, text, whyNoCommand, whyNoWords, whyPortIsTaken } from "../application-place.ts";
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
 import { pidFileCopy } from "./pid-file.ts";
@@ -54,6 +54,10 @@ async function whyNotReady(
     const missing = about(view.name, await whyUnitFails(view, place));
     if (missing !== null) return missing;
   }
+  const taken = await whyPortIsTaken(values, place);
+  // A copy of the unit itself, or its socket, gives the port up when the role starts here.
+  if (taken !== null && family.triggers.length === 0 && (await inspectUnit(manager, unit, true)).running.length === 0)
+    return taken;
   const data = text(values, DATA_DIRECTORY);
   return data === ""
     ? null

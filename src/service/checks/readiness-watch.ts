@@ -199,8 +199,11 @@ export class ReadinessWatch {
     const { record, digest } = this.#wanted.get(id)!;
     const atMs = this.#nowMs();
     this.#running.add(id);
+    const ranHere = this.#options.mayRunHere(id);
     const problem = await this.#examine(record).catch((error: unknown) => (error as Error).message);
     this.#running.delete(id);
+    // It was started meanwhile, so the check may have found its own port in use.
+    if (!ranHere && this.#options.mayRunHere(id)) return this.recheck(id);
     const before = this.#results.get(id);
     // A check that did not finish leaves the last result, until that is too old.
     if (this.#wanted.get(id)?.digest === digest && (problem !== undefined || before === undefined))

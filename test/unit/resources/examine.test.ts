@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import type { Examined } from "../../../src/monitor/examine.ts";
@@ -83,4 +85,17 @@ test("a full working directory is a problem", { skip: process.getuid?.() !== 0 }
   } finally {
     execFileSync("umount", [directory]);
   }
+});
+
+test("a port is taken if another process listens on it at all addresses", async (t) => {
+  const listen = async (host: string): Promise<PropertyBag> => {
+    const server = createServer();
+    t.after(() => server.close());
+    await new Promise<void>((resolve) => server.listen(0, host, resolve));
+    return { CommandLine: "sleep 1", Port: (server.address() as AddressInfo).port };
+  };
+  const everywhere = await listen("0.0.0.0");
+  assert.match((await readiness(everywhere)) ?? "", /^Port: another process listens/);
+  assert.equal(await examine(everywhere), null, "before it is created, that may be the copy which it replaces");
+  assert.equal(await readiness(await listen("127.0.0.2")), null, "another role may have the port at its own address");
 });
