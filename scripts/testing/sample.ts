@@ -50,7 +50,16 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     needs: [],
   },
   lab: {
-    files: ["bad-moments", "checkers", "interrupted-join", "keys", "known-copies", "network-faults", "node-faults", "sabotage"],
+    files: [
+      "bad-moments",
+      "checkers",
+      "interrupted-join",
+      "keys",
+      "known-copies",
+      "network-faults",
+      "node-faults",
+      "sabotage",
+    ],
     needs: [...MACHINES, "systemctl", "dbus-daemon", "pg_createcluster", "python3"],
   },
 };

@@ -29,7 +29,7 @@ export interface CheckpointRecord {
   readonly problem: string | null;
   /** Newest first; absent = none. */
   readonly earlier?: readonly SavedFiles[];
-  /** An administrator has gone back to `saved`, and no node has written those files yet. Until then nothing is saved. */
+  /** `saved` comes from a rollback, and no node has written those files yet. Until then nothing is saved. */
   readonly isRolledBack?: true;
 }
 

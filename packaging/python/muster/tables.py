@@ -64,6 +64,7 @@ COMMANDS = {
     "resource depend": ["PUT", "/resources/{resource}/dependency", ["resource"], {}],
     "resource delete": ["DELETE", "/resources/{resource}", ["resource"], {}],
     "resource move": ["POST", "/resources/{resource}/move", ["resource"], {}],
+    "resource rollback": ["POST", "/resources/{resource}/rollback", ["resource"], {}],
     "node set": ["PATCH", "/nodes/{node}", ["node"], {}],
     "node drain": ["POST", "/nodes/{node}/pause", ["node"], {"drain": True}],
     "node pause": ["POST", "/nodes/{node}/pause", ["node"], {"drain": False}],

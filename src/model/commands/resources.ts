@@ -5,7 +5,7 @@ import type { ResourceTypeRecord } from "../objects.ts";
 import { command } from "./declaration.ts";
 import { as, count, data, dependency, flag, name, names, optional, orNone, paths, properties, text } from "./field.ts";
 
-interface Restored {
+export interface Restored {
   readonly kept: readonly string[];
   /** Absent in logs of earlier releases. */
   readonly digest?: string;
