@@ -59,6 +59,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "network-faults",
       "node-faults",
       "sabotage",
+      "shutdown",
     ],
     needs: [...MACHINES, "systemctl", "dbus-daemon", "pg_createcluster", "python3"],
   },

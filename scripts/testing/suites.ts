@@ -51,6 +51,9 @@ const LAB_PROGRAMS = [
   "lp",
   "kea-dhcp4",
   "busybox",
+  "named",
+  "nsupdate",
+  "ocf-tester",
 ];
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
 export const WIRE = ["ip", "nft", "openssl", "ping"];

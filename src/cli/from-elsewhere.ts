@@ -158,11 +158,11 @@ Set-ClusterResourceDependency | resource depend RESOURCE --needs '[a] and ([b] o
 Set-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Set-ClusterStorageSpacesDirectDisk | - | ${WINDOWS}
 Set-WorkgroupClusterRemotingConfiguration | - | ${WINDOWS}
-Start-Cluster | node start | On each machine.
+Start-Cluster | cluster start | Where the service is stopped, first: muster node start
 Start-ClusterGroup | role start ROLE
 Start-ClusterNode | node start | With --force-quorum and --prevent-quorum, too.
 Start-ClusterResource | resource start RESOURCE
-Stop-Cluster | node stop | On each machine.
+Stop-Cluster | cluster stop | It stops the roles. The services keep running until the machines are powered off.
 Stop-ClusterGroup | role stop ROLE
 Stop-ClusterNode | node stop
 Stop-ClusterResource | resource stop RESOURCE
@@ -296,7 +296,7 @@ cluster netinterface /status | interface list
 pcs status | status
 pcs cluster setup | cluster create NAME
 pcs cluster start | node start
-pcs cluster stop | node stop
+pcs cluster stop | node stop | With --all: muster cluster stop
 pcs cluster destroy | cluster destroy
 pcs cluster node add | node token; node join TOKEN
 pcs cluster node remove | node remove NODE

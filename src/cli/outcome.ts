@@ -44,6 +44,7 @@ export function roleOutcome(
   const { role, resources } = seen;
   const { name, state, reason } = role;
   if (asked.settled === "offline") return stopOutcome(seen, nowMs);
+  if (reason.rule === "cluster stopped") return instead(`${name} starts with the cluster: muster cluster start`);
   if (role.queuedMoveTo !== null) return done(`The move of ${name} to ${role.queuedMoveTo} is queued: ${reason.text}`);
   if (role.wantedState === "Offline" && asked.settled === "online" && state === "Offline")
     return instead(`${name} is offline: ${reason.text}`);
@@ -161,6 +162,23 @@ export function holdOutcome({ hold }: Pick<ClusterView, "hold">): Outcome {
   return hold.phase === "beginning"
     ? pending("The cluster is not on hold yet: what is under way comes to its end first")
     : done("");
+}
+
+export function clusterStopOutcome({ stop }: Pick<ClusterView, "stop">): Outcome {
+  if (stop === null) return instead("The cluster was started again");
+  return stop.running.length === 0 ? done("") : pending(`Not stopped yet: ${list(stop.running)}`);
+}
+
+export function clusterStartOutcome(roles: readonly GroupView[]): Outcome {
+  const missing = roles.filter(
+    ({ wantedState, state, reason }) => wantedState === "Online" && state !== "Online" && reason.rule !== "by hand",
+  );
+  const coming = missing.filter(({ state, reason }) => state === "Pending" || reason.rule === "start delay");
+  if (coming.length > 0) return pending(`Not online yet: ${list(missing.map(({ name }) => name))}`);
+  const waiting = missing.filter(({ reason }) => reason.rule === "start order");
+  const stuck = missing.find((role) => !waiting.includes(role));
+  if (stuck !== undefined) return instead(`${stuck.name} is ${inWords(stuck.state)}: ${stuck.reason.text}`);
+  return waiting.length === 0 ? done("") : pending(`Not online yet: ${list(waiting.map(({ name }) => name))}`);
 }
 
 function inWords(state: string): string {

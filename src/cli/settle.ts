@@ -7,7 +7,16 @@ import type { ClusterEvent } from "../model/events.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { tellWhenInterrupted } from "./interruption.ts";
-import { holdOutcome, nodeOutcome, placesOf, resourceOutcome, roleOutcome, same } from "./outcome.ts";
+import {
+  clusterStartOutcome,
+  clusterStopOutcome,
+  holdOutcome,
+  nodeOutcome,
+  placesOf,
+  resourceOutcome,
+  roleOutcome,
+  same,
+} from "./outcome.ts";
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import { duration } from "./output.ts";
 
@@ -157,7 +166,8 @@ function look(client: ClusterClient, { settled, noun, name, node, before }: Sent
     case "node":
       return lookAtNode(client, settled, name, isWhole);
     default:
-      return client.ask("cluster show").then(holdOutcome);
+      if (settled === "started") return client.ask("role list").then(clusterStartOutcome);
+      return client.ask("cluster show").then(settled === "stopped" ? clusterStopOutcome : holdOutcome);
   }
 }
 

@@ -91,6 +91,13 @@ function holdLines(hold: HoldView | null): string[] {
   ];
 }
 
+/** A node of the last release does not report it. */
+function stopLines({ stop = null }: Partial<Pick<ClusterAnswer, "stop">>): string[] {
+  if (stop === null) return [];
+  const what = stop.running.length === 0 ? "STOPPED: no role runs." : `STOPPING: waiting for ${list(stop.running)}.`;
+  return [`${what} Start it: muster cluster start`];
+}
+
 function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
   const { answeredBy, health } = cluster;
   const { groupsOnline } = cluster;
@@ -98,6 +105,7 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
   const counts = `${up.length} of ${cluster.nodes} nodes up, ${groupsOnline} of ${cluster.groups} roles online`;
   const parts = [
     ...holdLines(cluster.hold),
+    ...stopLines(cluster),
     answeredBy.phase === "active"
       ? `Cluster ${cluster.name} ${LEVEL_WORDS[health.level]}: ${counts}.`
       : `Cluster ${cluster.name} is not well: ${answeredBy.node} is in no active view.`,

@@ -8,6 +8,7 @@ export const TAKING_OUT = {
     ["empty it, and leave its service running", "node drain N", "move away", "node resume N"],
     ["update or restart the machine", "node stop N", "move away", "node start N"],
     ["change the network, and no role shall move", "cluster hold", "keep running, even unheard", "cluster release"],
+    ["power all machines off", "cluster stop", "stop in order, and stay", "cluster start"],
     ["use the machine for something else", "node remove N", "move away first: node drain N", "node join TOKEN"],
     ["confirm that a lost machine is off, after a hold", "node declare-off N", "start elsewhere", "node start N"],
   ],

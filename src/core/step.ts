@@ -22,6 +22,7 @@ import { reactToView } from "./inputs/view.ts";
 import { settleDrains, settleFailback } from "./nodes/drain.ts";
 import { touchFreed } from "./roles/placing.ts";
 import { serveTouched } from "./roles/serve.ts";
+import { stopForShutdown } from "./roles/shutdown.ts";
 import { REQUEST_FAILURES_KEPT, SERVE_ROUNDS_MAX } from "./state/limits.ts";
 import { recordedFailure } from "./state/recorded.ts";
 import { ONLY } from "./state/state.ts";
@@ -216,6 +217,7 @@ function finish(state: ClusterState, stamp: Stamp): void {
 function serveAll(context: StepContext): void {
   for (let round = 0; round < SERVE_ROUNDS_MAX; round++) {
     serveTouched(context);
+    stopForShutdown(context);
     if (!touchFreed(context)) return;
   }
 }

@@ -77,6 +77,8 @@ export const EventCatalogue = {
   NodeAdded: { code: 20008, level: "information", title: "a node was added to the configuration" },
   HoldBegan: { code: 20050, level: "warning", title: "the cluster was put on hold: it changes nothing by itself" },
   HoldEnded: { code: 20051, level: "information", title: "the cluster is no longer on hold" },
+  ClusterStopping: { code: 20052, level: "warning", title: "an administrator stopped the cluster" },
+  ClusterStarting: { code: 20053, level: "information", title: "an administrator started the cluster" },
   NodeStopping: { code: 20009, level: "information", title: "the service of a node is about to stop" },
   GroupPlaced: { code: 20010, level: "information", title: "a role got an owner" },
   GroupMoving: { code: 20011, level: "information", title: "a role is being moved" },

@@ -201,6 +201,8 @@ export interface ReportedStatus {
   readonly busy?: boolean;
   /** It still runs, and its last health check failed. */
   readonly checkFailed?: boolean;
+  /** What its type wants to know at its next start, on any node. */
+  readonly memo?: string;
   /** The newest warning since it was started. */
   readonly warning?: ResourceWarning;
   /** The last answer of its ScoreCommand. */
@@ -216,6 +218,7 @@ export interface Score {
 }
 
 export const SCORE_REASON_MAX = 200;
+export const MEMO_LENGTH_MAX = 200;
 
 /** Something went wrong, and the resource keeps running. */
 export interface ResourceWarning {

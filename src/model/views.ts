@@ -65,6 +65,8 @@ export interface ClusterView {
   readonly health: HealthView;
   /** null = it is not on hold, and every node has heard so. */
   readonly hold: HoldView | null;
+  /** After `muster cluster stop`: the roles that have not stopped yet. null = the cluster is not stopped. */
+  readonly stop: { readonly running: readonly string[] } | null;
   readonly properties: Readonly<Record<string, PropertyValue>>;
   /** How soon a silent node is missed; null or absent = the engine of this cluster does not go by these properties. */
   readonly heartbeat?: HeartbeatView | null;

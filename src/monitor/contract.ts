@@ -37,6 +37,8 @@ export type MonitorOrder =
       readonly instance?: InstanceInfo;
       /** It was online a moment ago, here or elsewhere: its type may take shortcuts. */
       readonly handover?: true;
+      /** What its type has kept for this start; absent = nothing. */
+      readonly memo?: string;
       readonly reason: string;
       /** Do not begin after this moment: the order is too old to be trusted (docs/safety.md, rule 14). */
       readonly startBeforeMs: number;

@@ -103,6 +103,8 @@ export interface ResourceContext {
   readonly isHandover: boolean;
   /** It was started on this node before, and its role has not moved since. */
   readonly isRestart: boolean;
+  /** What an earlier start, on any node, last passed to {@link ResourceContext.setMemo}; null = nothing. */
+  readonly memo: string | null;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
   /** The directory Muster was started in. */
@@ -163,6 +165,12 @@ export interface ResourceContext {
    * @throws Error naming what is not known
    */
   setStatus(status: TypeStatus): void;
+  /**
+   * Has the cluster store a text for the next start. That takes a moment, and is lost if the node fails meanwhile.
+   *
+   * @throws Error if it is longer than 200 characters
+   */
+  setMemo(text: string): void;
   /**
    * From now on traffic of the address passes this node's gate, while the node's lease holds. Before the address is
    * there: what the gate does not know passes it. Without a gate (the embedded engine) nothing happens.

@@ -64,7 +64,9 @@ export class MonitorOrders {
     }
     const type = agentTypeOf(this.#way.state(), resource.type);
     const address = runningAddressOf(this.#way.state(), resource);
+    const memo = this.#way.state().tables.memos.get(resource.id)?.text;
     const optional = {
+      ...(memo === undefined ? {} : { memo }),
       ...(address === null ? {} : { address }),
       ...(type === undefined ? {} : { type }),
       ...(providers === undefined ? {} : { providers }),

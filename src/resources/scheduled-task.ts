@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { Cron } from "croner";
 import { parseCommandLine } from "../model/command-line.ts";
 import { invalid } from "../model/errors.ts";
@@ -9,6 +10,9 @@ import type { SystemUser } from "../platform/users.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 
+/** How often a run that has exceeded TimeLimit looks whether the hold is over. */
+const HOLD_LOOK_MS = 1_000;
+
 interface Task {
   readonly user: SystemUser | null;
   schedule: Cron | null;
@@ -17,6 +21,12 @@ interface Task {
   isStopping: boolean;
   /** The last request for a run at once that was seen. */
   request: number;
+  /** Identifies the schedule that it was started with. */
+  readonly scheduleId: string;
+  /** Wall time up to which every run has finished, or was reported as missed. */
+  doneUntilMs: number;
+  /** Runs may have been missed since then: it has just started, or has been on hold. */
+  mayHaveMissed: boolean;
 }
 
 /**
@@ -37,23 +47,30 @@ export const scheduledTask = defineResourceType<Task>({
 
   whyNotHere,
 
-  open: async ({ values }) => ({
-    user: await userOf(values),
-    schedule: null,
-    run: null,
-    isStopping: false,
-    request: Number(values[RUN_REQUEST]),
-  }),
+  async open({ values, memo }) {
+    const schedule = `${text(values, "Schedule")} ${text(values, "TimeZone")}`;
+    const scheduleId = createHash("sha256").update(schedule).digest("hex").slice(0, 8);
+    const [id, untilMs] = (memo ?? "").split(" ");
+    return {
+      user: await userOf(values),
+      schedule: null,
+      run: null,
+      isStopping: false,
+      request: Number(values[RUN_REQUEST]),
+      scheduleId,
+      // A new schedule has missed nothing.
+      doneUntilMs: id === scheduleId ? Number(untilMs) : Date.now(),
+      mayHaveMissed: true,
+    };
+  },
 
   online(context, task) {
     const schedule = scheduleOf(context.values);
     task.schedule = schedule;
-    const missed = context.isHandover ? missedRun(schedule, Number(context.values["CatchUp"]), new Date()) : null;
-    schedule.schedule(() => void begin(context, task));
+    schedule.schedule(() => due(context, task));
     context.log(`the next run is at ${schedule.nextRun()?.toLocaleString() ?? "no time"}`);
-    if (missed === null) return;
-    context.log(`the run of ${missed.toLocaleString()} was due while the role moved: it begins now`);
-    void begin(context, task);
+    recordDone(context, task, task.doneUntilMs);
+    catchUp(context, task);
   },
 
   looksAlive(context, task) {
@@ -63,6 +80,7 @@ export const scheduledTask = defineResourceType<Task>({
       context.log("an administrator asked for a run: it begins now");
       void begin(context, task);
     }
+    catchUp(context, task);
     return true;
   },
 
@@ -70,12 +88,9 @@ export const scheduledTask = defineResourceType<Task>({
     task.schedule?.stop();
     task.isStopping = true;
     if (task.run === null) return;
-    task.run.signalGroup("SIGTERM");
-    const limitMs = Number(context.values["StopTimeout"]);
     const progress = setInterval(() => context.progress(), 1_000);
-    const exit = await withinMs(task.run.exited, limitMs, null);
+    await stopRun(context, task.run);
     clearInterval(progress);
-    context.log(exit === null ? `the run did not end within ${limitMs} ms and is killed` : "the run was ended early");
   },
 
   close: (_context, task) => task.schedule?.stop(),
@@ -104,10 +119,49 @@ function isTimeZone(zone: string): boolean {
   }
 }
 
-/** The last time that lies between that long ago and now; null = there was none. */
-export function missedRun(schedule: Cron, withinLastMs: number, now: Date): Date | null {
-  const [last] = withinLastMs === 0 ? [] : schedule.previousRuns(1, now);
-  return last !== undefined && now.getTime() - last.getTime() <= withinLastMs ? last : null;
+/** The newest run that was due after `doneUntilMs` (wall time) and not after `now`; null = there was none. */
+export function missedRun(schedule: Cron, doneUntilMs: number, now: Date): Date | null {
+  // previousRuns leaves out the current second.
+  const last = schedule.previousRuns(2, new Date(now.getTime() + 1_000)).find((run) => run <= now);
+  return last !== undefined && last.getTime() > doneUntilMs ? last : null;
+}
+
+function due(context: ResourceContext, task: Task): void {
+  if (!context.isOnHold) return void begin(context, task);
+  task.mayHaveMissed = true;
+  context.log("a run is due, and is not started, because the task is on hold");
+}
+
+/** Starts the newest run that was missed, or reports it. */
+function catchUp(context: ResourceContext, task: Task): void {
+  if (!task.mayHaveMissed || context.isOnHold || task.run !== null || task.schedule === null) return;
+  task.mayHaveMissed = false;
+  const now = new Date();
+  const missed = missedRun(task.schedule, task.doneUntilMs, now);
+  if (missed === null) return;
+  const zone = text(context.values, "TimeZone");
+  // Swedish has the format of ISO 8601.
+  const time = missed.toLocaleString("sv-SE", zone === "" ? {} : { timeZone: zone });
+  if (now.getTime() - missed.getTime() < Number(context.values["CatchUp"])) {
+    context.log(`the run of ${time} was missed or interrupted: it begins now (CatchUp)`);
+    return void begin(context, task);
+  }
+  context.warn(`the run of ${time} was missed or interrupted, and is not caught up (CatchUp)`);
+  recordDone(context, task, now.getTime());
+}
+
+function recordDone(context: ResourceContext, task: Task, untilMs: number): void {
+  task.doneUntilMs = untilMs;
+  context.setMemo(`${task.scheduleId} ${untilMs}`);
+}
+
+/** SIGTERM, and SIGKILL after StopTimeout. */
+async function stopRun(context: ResourceContext, child: RoleProcess): Promise<void> {
+  const limitMs = Number(context.values["StopTimeout"]);
+  child.signalGroup("SIGTERM");
+  if ((await withinMs(child.exited, limitMs, null)) !== null) return context.log("the run was ended early");
+  context.log(`the run did not end within ${limitMs} ms and is killed`);
+  child.signalGroup("SIGKILL");
 }
 
 /** A run that fails, or is still under way at the next time, is said; the task goes on. */
@@ -124,7 +178,10 @@ async function begin(context: ResourceContext, task: Task): Promise<void> {
   } finally {
     task.run = null;
     // One that is on its way out was interrupted, and stays busy to the end: an event tells of it.
-    if (!task.isStopping && !context.signal.aborted) context.setStatus({ busy: false });
+    if (!task.isStopping && !context.signal.aborted) {
+      recordDone(context, task, Date.now());
+      context.setStatus({ busy: false });
+    }
   }
 }
 
@@ -134,9 +191,10 @@ async function run(context: ResourceContext, task: Task): Promise<string | null>
   const child = context.spawn(command, words, { ...placeOf(context, task.user), main: false });
   task.run = child;
   const limitMs = Number(context.values["TimeLimit"]);
-  const exit = limitMs === 0 ? await child.exited : await withinMs(child.exited, limitMs, null);
+  let exit = limitMs === 0 ? await child.exited : await withinMs(child.exited, limitMs, null);
+  while (exit === null && context.isOnHold) exit = await withinMs(child.exited, HOLD_LOOK_MS, null);
   if (exit === null) {
-    child.signalGroup("SIGKILL");
+    await stopRun(context, child);
     await child.exited;
     return `its run was ended after ${limitMs} ms (TimeLimit)`;
   }

@@ -1,38 +1,60 @@
-import { clusterNumber, describeGroups, describeNode } from "../core/index.ts";
+import { clusterHold, clusterNumber, describeGroups, describeNode } from "../core/index.ts";
+import { MusterError } from "../model/errors.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { ServiceFacade } from "./facade.ts";
 
 /** How long a node that is about to stop waits for the cluster to hear of it. */
 const COMMAND_LIMIT_MS = 5_000;
+const COMMAND_ATTEMPTS = 3;
+/** The view changes whenever another node stops. If none has formed after this time, none will. */
+const NO_VIEW_LIMIT_MS = 10_000;
 const LOOK_MS = 50;
 const MINUTE_MS = 60_000;
 const EVICTED_LIMIT_MS = 20 * MINUTE_MS;
 
 /**
- * Before the service of a node stops its roles leave, as DrainOnShutdown says, and its vote moves (Windows: forming and
- * joining). It waits no longer than ShutdownTimeoutInMinutes, and not at all where there is nobody to go to.
+ * Before the service of a node stops, its roles leave as DrainOnShutdown says, the others stop in order, and its vote
+ * moves (Windows: forming and joining). It waits no longer than ShutdownTimeoutInMinutes, and not without a view.
  *
- * @param hurried whether somebody insists meanwhile: then nothing is waited for any more
+ * @param hurried whether a second signal has come: then nothing is waited for any more
  */
 export async function leaveInGoodOrder(
   service: ServiceFacade,
   hurried: () => boolean,
   log: (line: string) => void,
 ): Promise<void> {
-  const { status, nodeName: node } = service;
-  if (status.phase !== "active" || status.members.length < 2) return;
+  if (service.status.phase !== "active" && service.status.phase !== "forming") return;
   try {
-    await service.command({ verb: "node.shutdown", node, final: true }, COMMAND_LIMIT_MS);
+    await announce(service);
     const minutes = clusterNumber(service.state(), "ShutdownTimeoutInMinutes");
     const deadlineMs = monotonicMs() + minutes * MINUTE_MS;
-    while (!hurried() && !describeNode(service.state(), node).mayStop) {
+    let lastViewMs = monotonicMs();
+    while (!hurried() && !describeNode(service.state(), service.nodeName).mayStop) {
+      const { status } = service;
+      if (status.phase === "active") lastViewMs = monotonicMs();
+      else if (monotonicMs() - lastViewMs > NO_VIEW_LIMIT_MS) return log(`stops without a view: ${status.reason}`);
       if (monotonicMs() > deadlineMs)
         return log(`stops although its roles have not left within ${minutes} min (ShutdownTimeoutInMinutes)`);
       await sleepMs(LOOK_MS);
     }
   } catch (error) {
-    // Without a view there is nobody to leave to.
     log(`stops without leaving the cluster properly: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+/** @throws MusterError when the cluster has not heard of it */
+async function announce(service: ServiceFacade): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    // On hold, no role moves.
+    const stays = clusterHold(service.state()) === null ? {} : { drain: false };
+    try {
+      const command = { verb: "node.shutdown", node: service.nodeName, final: true, ...stays } as const;
+      const { error } = await service.command(command, COMMAND_LIMIT_MS);
+      if (error === null) return;
+      throw MusterError.fromBody(error);
+    } catch (error) {
+      if (attempt === COMMAND_ATTEMPTS || service.status.phase === "waiting") throw error;
+    }
   }
 }
 

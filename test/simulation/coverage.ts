@@ -78,10 +78,12 @@ const RAREST: readonly string[] = [
 
 /**
  * Events that need what the simulator has not: a service that writes them down for itself, machines that are added and
- * evicted, an engine with a token, and real health checks and stops.
+ * evicted, an engine with a token, real health checks and stops, and a stop of the whole cluster.
  */
 const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
+  "ClusterStarting",
+  "ClusterStopping",
   "DuplicateAddress",
   "HealthCheckFailed",
   "HealthCheckPassed",
@@ -93,12 +95,14 @@ const EVENTS_ELSEWHERE: readonly string[] = [
 ];
 
 /**
- * Reasons that need systemd or nodes that are evicted, last for less than a step, or are no decision: what a node
- * without a view answers.
+ * Reasons that need systemd, a real shutdown or nodes that are evicted, last for less than a step, or are no decision:
+ * what a node without a view answers.
  */
 const ELSEWHERE: readonly string[] = [
+  "reason of a group: cluster stopped",
   "reason of a group: inventories",
   "reason of a group: no majority",
+  "reason of a group: node stops",
   "reason of a group: unmanaged copy",
   "reason of a node: evicted",
   "reason of a node: initial",
@@ -106,6 +110,7 @@ const ELSEWHERE: readonly string[] = [
   "reason of a resource: no majority",
   "reason of a resource: permit",
   "reason of a resource: provider stopped",
+  "reason of a resource: shutdown",
   "reason of a resource: spare",
 ];
 

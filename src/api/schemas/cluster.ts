@@ -101,6 +101,7 @@ export const ClusterSchema = Type.Object({
   problems: Type.Array(text("A whole sentence about what is not as it should be.")),
   health: ref(HealthSchema),
   hold: orNull(ref(HoldSchema)),
+  stop: orNull(Type.Object({ running: Type.Array(text("A role that has not stopped yet.")) })),
   properties: PropertyBagSchema,
   heartbeat: Type.Optional(orNull(ref(HeartbeatSchema))),
   clusterTimeMs: Type.Number(),

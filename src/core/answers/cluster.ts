@@ -4,6 +4,7 @@ import { hideSecrets } from "../../model/secrets.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { ClusterView } from "../../model/views.ts";
+import { isClusterStopped, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownWeights } from "../votes/votes.ts";
@@ -36,6 +37,7 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
     problems: health.broken.map(({ text }) => text),
     health,
     hold: describeHold(state),
+    stop: describeStop(state),
     properties: {
       ...hideSecrets(clusterProperties, effectiveProperties(clusterProperties, cluster?.properties ?? {})),
       ClusterFunctionalLevel: PROTOCOL_VERSION,
@@ -45,4 +47,10 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
     clusterTimeMs: position?.clusterTimeMs ?? 0,
     wallTimeMs: position?.wallTimeMs ?? 0,
   };
+}
+
+function describeStop(state: ClusterState): ClusterView["stop"] {
+  if (!isClusterStopped(state)) return null;
+  const ids = state.nodeIds().flatMap((node) => runningOn(state, node));
+  return { running: ids.flatMap((id) => state.tables.groups.get(id)?.name ?? []) };
 }

@@ -34,6 +34,7 @@ import { compareText, foldName } from "../state/order.ts";
 import { initialGroupRow, initialNodeRow, initialResourceRow } from "../state/records.ts";
 import type { GroupRow, NodeRow } from "../state/records.ts";
 import { findGroup, findNode, findResource, findType, resourceTypes } from "../state/resolve.ts";
+import { nodeStops, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copyWaitOf } from "../state/unmanaged-copies.ts";
@@ -56,6 +57,17 @@ export function describeNode(state: ClusterState, name: string): NodeView {
   return viewOfNode(state, findNode(state, name));
 }
 
+/**
+ * Its roles and its vote have left. A vote stays when all nodes stop at once: then its node waits for the roles of the
+ * others too, which would lose their lease without it.
+ */
+function mayStop(state: ClusterState, id: NodeId): boolean {
+  const isBusy = (node: NodeId): boolean =>
+    nodeRow(state, node).drainStatus === "InProgress" || (nodeStops(state, node) && runningOn(state, node).length > 0);
+  if (!nodeRow(state, id).leaving || isBusy(id) || !votesAreSettled(state)) return false;
+  return voteOf(state, id) === 0 || !state.nodeIds().some((node) => nodeStops(state, node) && isBusy(node));
+}
+
 function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
   const row = nodeRow(state, node.id);
   return nodeAsSeen(state, {
@@ -70,7 +82,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     drainTarget:
       row.drain?.target === undefined || row.drain.target === null ? null : nodeName(state, row.drain.target),
     stopping: row.leaving,
-    mayStop: row.leaving && row.drainStatus !== "InProgress" && votesAreSettled(state),
+    mayStop: mayStop(state, node.id),
     faultDomain: pathOf(state, node.id),
     quarantinedUntil: quarantinedUntil(state, node.id),
     addresses: node.addresses ?? [],

@@ -4,7 +4,8 @@ import { affinityRulesHandlers } from "./affinity-rules.ts";
 import { alertsHandlers } from "./alerts.ts";
 import { auditHandlers } from "./audit.ts";
 import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
-import { coreRecordHandlers } from "./core-record.ts";
+import { clusterStopHandlers } from "./cluster-stop.ts";
+import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
 import { faultDomainsHandlers } from "./fault-domains.ts";
 import { groupSetsHandlers } from "./group-sets.ts";
@@ -42,6 +43,7 @@ const handlers: Handlers = {
   ...affinityRulesHandlers,
   ...networkDiscoveryHandlers,
   ...networksHandlers,
+  ...clusterStopHandlers,
   ...coreRecordHandlers,
   ...resourceTypesHandlers,
   ...databaseHandlers,
@@ -77,6 +79,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   forgetCheckpoints(configuring.state);
+  forgetMemos(configuring.state);
   return (context) => {
     noteStartedValues(context);
     const notes = reactions.map((reaction) => reaction(context));

@@ -1,10 +1,12 @@
 import { invalid } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
 import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
 import { unrecordedAccounts, unrecordedQuarantines } from "../context/recording.ts";
 import { RECORDS_PER_REQUEST_MAX } from "../state/limits.ts";
 import { requireBag, findNode, requireText, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
 import { noteOwner } from "../state/unrecorded.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { accountFor } from "./on-hold.ts";
@@ -35,6 +37,7 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
     state.tables.nodes.put(String(record.id), { ...record, quarantinedUntilWallMs: untilWallMs });
   }
   accountFor(state, accounted);
+  recordMemos(state, command.memos ?? []);
   for (const [id, node] of owners) {
     const group = state.tables.groups.get(requireText(id, "defaultOwners"));
     if (
@@ -67,4 +70,20 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
     else recording.remove(ONLY);
     return null;
   };
+}
+
+function recordMemos(state: ClusterState, memos: NonNullable<CommandOf<"core.record">["memos"]>): void {
+  if (!Array.isArray(memos) || memos.length > RECORDS_PER_REQUEST_MAX)
+    throw invalid("memos", `a list of at most ${RECORDS_PER_REQUEST_MAX} is required`);
+  for (const memo of memos) {
+    const [id, text] = Array.isArray(memo) ? memo : [];
+    if (typeof id !== "string" || typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
+      throw invalid("memos", `pairs of a resource and a text of at most ${MEMO_LENGTH_MAX} characters are required`);
+    if (state.tables.resources.has(id)) state.tables.memos.put(id, { text });
+  }
+}
+
+/** A deleted resource leaves no memo behind. */
+export function forgetMemos({ tables: { resources, memos } }: ClusterState): void {
+  for (const id of resources.former.keys()) if (!resources.has(id)) memos.remove(id);
 }

@@ -9,6 +9,7 @@ import { machinesOf } from "../networks/links.ts";
 import { checkAddresses } from "../networks/node-addresses.ts";
 import { bringBackDrained, drain, retryDrains } from "../nodes/drain.ts";
 import { endQuarantine, forgetQuarantine } from "../nodes/quarantine.ts";
+import { whyNotNow } from "../placement/obstacles.ts";
 import { heldReturns, isReturnPending, nodeAvailable } from "../roles/failback.ts";
 import { giveAwayWhatIsLost } from "../roles/on-hold.ts";
 import { balance, rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
@@ -138,7 +139,10 @@ function shutDownNode({ state }: Configuring, command: CommandOf<"node.shutdown"
     }
     const cause = context.event("NodeStopping", { node: node.id, text, next: resume ?? null });
     context.setNode(node.id, { leaving: true, stops, reason: context.reason("stopping", text, resume) });
-    if (drains) drain(context, node.id, { target: null, force: false, retry: false }, cause);
+    // In a cluster that shuts down as a whole, a drain could only fail.
+    const isHopeless =
+      stops && state.nodeIds().every((id) => ["down", "stopping"].includes(whyNotNow(context, id)?.code ?? ""));
+    if (drains && !isHopeless) drain(context, node.id, { target: null, force: false, retry: false }, cause);
     return null;
   };
 }

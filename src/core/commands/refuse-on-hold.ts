@@ -20,11 +20,15 @@ const ACTING: ReadonlySet<Verb> = new Set<Verb>([
   "resource.fail",
   "resource.move",
   "cluster.balance",
+  "cluster.stop",
+  "cluster.start",
   "node.shutdown",
 ]);
 
 /** @throws MusterError MUSTER_ON_HOLD */
 export function refuseOnHold(state: ClusterState, command: Command): void {
+  // The service stops in any case. Its roles stop in order, and none moves.
+  if (command.verb === "node.shutdown" && command.final === true && command.drain === false) return;
   const acts =
     ACTING.has(command.verb) ||
     (command.verb === "node.pause" && command.drain === true) ||

@@ -8,6 +8,9 @@ import type { StepContext } from "./context.ts";
  */
 const HANDOVER_MS = 60_000;
 
-export function handoverOf(context: StepContext, { servedUntilMs }: ResourceRow): Pick<Effect, "handover"> {
+export function handoverOf(context: StepContext, row: ResourceRow): Pick<Effect, "handover"> {
+  const { servedUntilMs, hasFailedStart } = row;
+  // That start may have met another holder.
+  if (hasFailedStart === true) return {};
   return servedUntilMs !== null && context.now - servedUntilMs < HANDOVER_MS ? { handover: true } : {};
 }

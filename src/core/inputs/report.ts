@@ -88,6 +88,7 @@ function reportedOnline(context: StepContext, input: ReportInput, resource: Reso
     processId: input.processId,
     restartAtMs: null,
     waitsFor: null,
+    ...(row.hasFailedStart === true ? { hasFailedStart: false } : {}),
     reason: context.reason("online", `It is online on ${where}.`),
   });
   context.event("ResourceOnline", {
@@ -120,6 +121,7 @@ function reportedFailed(context: StepContext, input: ReportInput, resource: Reso
     );
     context.setResource(row.id, { lastEffect: effect });
   }
+  if (row.state === "OnlinePending") context.setResource(row.id, { hasFailedStart: true });
   if (input.copy !== undefined) noteProcessCopy(context, input.from.node, row.id, input.copy);
   const next = input.exceeded === undefined ? null : raise(context.state, resource, input.exceeded);
   failResource(context, row.id, input.reason === "" ? "no reason was given" : trimEnd(input.reason), next);

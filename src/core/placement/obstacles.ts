@@ -3,6 +3,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import type { ObstacleCode } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
+import { isClusterStopped } from "../state/shutdown.ts";
 import { cutOffAddress } from "./adapters.ts";
 import { affinityOf } from "./affinity.ts";
 import type { AffinityView } from "./affinity.ts";
@@ -93,6 +94,7 @@ export function whyNotNow(context: StepContext, node: NodeId): Obstacle | null {
   if (row.state === "Joining") return { code: "joining", text: "is joining" };
   if (context.state.tables.nodes.get(String(node))?.paused === true) return { code: "paused", text: "is paused" };
   if (row.leaving) return { code: "stopping", text: "is about to stop" };
+  if (isClusterStopped(context.state)) return { code: "stopping", text: "takes no roles while the cluster is stopped" };
   if (!row.inventoryKnown) return { code: "notReported", text: "has not yet reported what it runs" };
   // A node whose service dropped out too often is a member that hosts nothing (Windows: quarantine).
   if (context.state.tables.quarantines.has(String(node))) return { code: "quarantined", text: "is quarantined" };

@@ -15,6 +15,7 @@ import type { ResourceWithRow } from "../state/group-state.ts";
 import { primaryOf, roleOf, titleOf } from "../state/instances.ts";
 import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
+import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { followScores, noteElection } from "./election.ts";
@@ -44,7 +45,8 @@ const ROUNDS_MAX = 8;
 export function advanceGroup(context: StepContext, id: string): void {
   const group = context.state.tables.groups.get(id);
   if (group === undefined) return;
-  if (context.view?.open === true && !isLeftAlone(context, group)) {
+  if (isClusterStopped(context.state)) sayClusterStopped(context, group);
+  else if (context.view?.open === true && !isLeftAlone(context, group)) {
     for (let round = 0; advanceOnce(context, group); round++) {
       if (round === ROUNDS_MAX)
         throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not come to rest` });
@@ -57,6 +59,26 @@ export function advanceGroup(context: StepContext, id: string): void {
   const primary = primaryOf(context.state, roleOf(group));
   if (primary !== undefined) context.touched.add(primary.id);
   touchFollowing(context, group);
+}
+
+function sayClusterStopped(context: StepContext, group: GroupRecord): void {
+  const { reason, startGate } = context.group(group.id);
+  if (reason.rule === "cluster stopped" || startGate === "byHand" || !wantsAnything(context.state, group.id)) return;
+  context.setGroup(group.id, {
+    reason: context.reason("cluster stopped", "The cluster was stopped.", "muster cluster start"),
+  });
+}
+
+/** Orders the stop of every resource on which nothing that runs depends. @returns whether it gave an order */
+export function stopGroup(context: StepContext, group: GroupRecord, why: string): boolean {
+  const { owner } = context.group(group.id);
+  const next = context.resourcesOf(group.id).filter(({ id }) => {
+    const { state } = context.resource(id);
+    const isNeeded = context.state.dependentIdsOf(id).some((dependent) => runsOn(context, dependent, owner));
+    return (state === "Online" || state === "OnlinePending") && !isNeeded;
+  });
+  for (const resource of next) stop(context, group, resource, { rule: "shutdown", why });
+  return next.length > 0;
 }
 
 /** Returns true when the group must be looked at again at once. */
@@ -86,7 +108,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     finishMove(context, group);
     return true;
   }
-  if (isPreempted(context, group.id)) return false;
+  if (isPreempted(context, group.id) || nodeStops(context.state, row.owner)) return false;
   // Insisting holds for what is stopped now, not for the next time.
   if (
     row.ignoreLocked &&
@@ -103,7 +125,8 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
 function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (row.owner === null || !wantsAnything(context.state, group.id) || whyNot(context, group, row.owner) === null)
     return false;
-  if (whyCopyKeeps(context.state, group) !== null) return false;
+  // What could not be drained, or was not to be, gets another owner when its node has left.
+  if (whyCopyKeeps(context.state, group) !== null || nodeStops(context.state, row.owner)) return false;
   // A restart in place goes on even on a paused node: its roles stay, and stay watched (Windows: pause and drain).
   return context.resourcesOf(group.id).every((resource) => {
     const { state, reason, isRestarting } = context.resource(resource.id);
@@ -364,7 +387,7 @@ function logGroupState(context: StepContext, group: GroupRecord): void {
     return;
   if (state === "Online") noteOnline(context, group, resources);
   else if (state === "Offline" && !wantsAnything(context.state, group.id)) noteOffline(context, group);
-  else if (state === "PartialOnline") notePartial(context, group, resources);
+  else if (state === "PartialOnline" && !isClusterStopped(context.state)) notePartial(context, group, resources);
   // Pending and Failed: whatever caused them has given the reason.
   else context.setGroup(group.id, { announced: state });
 }

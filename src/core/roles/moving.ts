@@ -197,7 +197,8 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
         : context.reason("owner changed", "It was stopped because its role moved to another node.");
     const servedUntilMs = before.state === "Online" ? context.now : before.servedUntilMs;
     const { isAddition } = before;
-    context.setResource(resource.id, { ...initialResourceRow(resource.id), servedUntilMs, isAddition, reason });
+    const failed = before.hasFailedStart === true ? { hasFailedStart: true } : {};
+    context.setResource(resource.id, { ...initialResourceRow(resource.id), servedUntilMs, isAddition, ...failed, reason });
   }
   if (row.owner !== null && row.owner !== to) context.relieved.add(row.owner);
   leavesNode(context, group.id, to);

@@ -36,7 +36,10 @@ export function noteStatus(
 ): void {
   const row = context.resource(resource.id);
   if (!isRunning(row)) return;
-  const { warning, checkFailed } = status;
+  const { warning, checkFailed, memo } = status;
+  // If the request is lost with the orderer, the inventory of the next view repeats it.
+  if (memo !== undefined && memo !== context.state.tables.memos.get(resource.id)?.text)
+    context.requests.push({ verb: "core.record", memos: [[resource.id, memo]] });
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
   const { score } = status;

@@ -221,6 +221,8 @@ export interface ResourceRow extends ResourceRuntime {
   readonly isAddition: boolean;
   /** What its ScoreCommand has answered since its last start; absent or null = nothing. */
   readonly score?: Score | null;
+  /** Its last start, on any node, has failed. */
+  readonly hasFailedStart?: boolean;
   /** Number of the newest warning of this start that has become an event; absent = none. */
   readonly lastWarning?: number;
   /** Private properties that were changed since its last start, with the values of that start. */

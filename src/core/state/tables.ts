@@ -73,6 +73,8 @@ export interface Rows {
   readonly keys: DatabaseValue;
   /** By the id of the resource. */
   readonly checkpoints: CheckpointRecord;
+  /** What a resource keeps for its next start, by its id. */
+  readonly memos: { readonly text: string };
   readonly requests: RequestRow;
   readonly votes: Weights;
   readonly view: ViewRow;
@@ -108,6 +110,8 @@ export interface Rows {
   readonly accounted: MarkRow;
   readonly away: AwayRow;
   readonly holdEnd: HoldEndRow;
+  /** Has a row from `muster cluster stop` until `start`. */
+  readonly clusterStop: MarkRow;
   readonly findings: FindingsRow;
   /** By node. */
   readonly readiness: ReadinessRow;
@@ -141,6 +145,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   alerts: "durable",
   keys: "durable",
   checkpoints: "durable",
+  memos: "durable",
   requests: "durable",
   votes: "durable",
   view: "volatile",
@@ -173,6 +178,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   accounted: "volatile",
   away: "volatile",
   holdEnd: "volatile",
+  clusterStop: "volatile",
   findings: "volatile",
   readiness: "volatile",
   unmanagedCopies: "volatile",
@@ -197,6 +203,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "alerts",
   "keys",
   "checkpoints",
+  "memos",
   "requests",
   "position",
   "refusals",

@@ -1,4 +1,4 @@
-import type { GroupId, NodeId } from "../identifiers.ts";
+import type { GroupId, NodeId, ResourceId } from "../identifiers.ts";
 import type { KeyStep } from "../keys.ts";
 import type { DatabaseValue } from "../objects.ts";
 import type { PropertyBag } from "../property-definition.ts";
@@ -68,6 +68,25 @@ export const clusterCommands = {
     api: "POST /cluster/release",
     words: "End the hold: what has failed meanwhile is started again",
     fields: { number: optional(data<number>("only this hold", { type: "integer", minimum: 1 })) },
+  }),
+  "cluster.stop": command({
+    names: [
+      {
+        name: "cluster stop",
+        said: "All roles have stopped. Power the machines off, or start the roles again with: muster cluster start",
+      },
+    ],
+    api: "POST /cluster/stop",
+    words: "Stop all roles in the reverse of their start order, and move none: before the machines are powered off",
+    fields: {},
+    settles: "stopped",
+  }),
+  "cluster.start": command({
+    names: [{ name: "cluster start", said: "The cluster runs its roles again." }],
+    api: "POST /cluster/start",
+    words: "Start the roles of a stopped cluster in order, where they were",
+    fields: {},
+    settles: "started",
   }),
   "cluster.balance": command({
     names: [{ name: "cluster balance", said: "The load is being evened out." }],
@@ -178,6 +197,9 @@ export const clusterCommands = {
         data<readonly { readonly node: NodeId; readonly untilWallMs: number | null }[]>("quarantines", {
           type: "array",
         }),
+      ),
+      memos: optional(
+        data<readonly (readonly [ResourceId, string])[]>("what resources keep for their next start", { type: "array" }),
       ),
       accounted: optional(
         data<readonly NodeId[]>("nodes that run nothing that a hold left to them", { type: "array" }),

@@ -3,7 +3,16 @@ import type { Fields, JsonSchema } from "./field.ts";
 type Method = "POST" | "PUT" | "PATCH" | "DELETE";
 
 /** What is to be seen when a command is done; who waits, waits for it. */
-export type Settled = "online" | "offline" | "moved" | "drained" | "broughtBack" | "mayStop" | "onHold";
+export type Settled =
+  | "online"
+  | "offline"
+  | "moved"
+  | "drained"
+  | "broughtBack"
+  | "mayStop"
+  | "onHold"
+  | "stopped"
+  | "started";
 
 /**
  * A command, declared once: its type, the API's route and schema, the command line, the typed client, the fields of the

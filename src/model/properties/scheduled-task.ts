@@ -44,8 +44,8 @@ export const scheduledTaskProperties = propertyTable([
     maximum: 86_400_000,
     unit: "ms",
     description:
-      "A run that was due so shortly before the task came to this node is started there, also if it had begun on the " +
-      "former node (10m, 1h). 0 = it waits for the next time.",
+      "A run that was missed or interrupted, and was due at most this long ago (10m, 1h), is started when the task " +
+      "starts again. An older one raises a warning.",
   },
   {
     name: RUN_REQUEST,

@@ -100,15 +100,30 @@ export class Monitor {
   async endAll(graceful: boolean, reason: string): Promise<void> {
     this.#ended = true;
     // The permit continues counting: an end with grace may take longer than the node may run its roles.
-    await this.#endRunners(graceful, (runner) => runner.offline(graceful, 0, reason, null));
+    if (graceful) await this.#stopDependentsFirst(reason);
+    await this.#kill((runner) => runner.offline(false, 0, reason, null));
     if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
   }
 
-  #endRunners(graceful: boolean, end: (runner: ResourceRunner) => void): Promise<unknown> {
+  /** For a service that stops without a view, so that the core cannot give the orders. */
+  async #stopDependentsFirst(reason: string): Promise<void> {
+    const stops = new Map<ResourceId, Promise<void>>();
+    const stop = async (id: ResourceId, runner: ResourceRunner): Promise<void> => {
+      // Until the map is complete.
+      await Promise.resolve();
+      await Promise.all([...this.#runners].flatMap(([other, one]) => (one.dependsOn(id) ? [stops.get(other)] : [])));
+      if (runner.state !== "offline" && runner.state !== "failed") runner.offline(true, 0, reason, null);
+      await runner.settled();
+    };
+    for (const [id, runner] of this.#runners) stops.set(id, stop(id, runner));
+    await Promise.all(stops.values());
+  }
+
+  #kill(end: (runner: ResourceRunner) => void): Promise<unknown> {
     const runners = [...this.#runners.values()].filter(
       (runner) => runner.state !== "offline" && runner.state !== "failed",
     );
-    if (!graceful) for (const runner of runners) runner.killNow();
+    for (const runner of runners) runner.killNow();
     for (const runner of runners) end(runner);
     // Those that had failed may still be on their way out.
     return Promise.all([...this.#runners.values()].map((runner) => runner.settled()));
@@ -175,6 +190,7 @@ export class Monitor {
       generation: order.generation,
       instance: order.instance ?? null,
       isHandover: order.handover === true,
+      memo: order.memo ?? null,
       reason: order.reason,
       guard,
       addresses,
@@ -210,7 +226,7 @@ export class Monitor {
   #checkPermit(): void {
     const lateMs = monotonicMs() - (this.#permitUntilMs ?? 0);
     if (lateMs < 0) return this.#permit(0);
-    void this.#endRunners(false, (runner) =>
+    void this.#kill((runner) =>
       runner.endWithPermit("the permit of the node has expired, because its service did not renew it"),
     );
   }

@@ -1,4 +1,5 @@
 import type { Generation } from "../../model/identifiers.ts";
+import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
@@ -19,6 +20,7 @@ interface ContextOptions {
   readonly groupName: string;
   readonly generation: Generation;
   readonly isHandover: boolean;
+  readonly memo: string | null;
   readonly isOnHold: () => boolean;
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
 }
@@ -44,7 +46,7 @@ interface ContextHost {
 
 /** What a resource type sees of Muster. */
 export function resourceContext(
-  { monitor, groupName, generation, isHandover, isOnHold, onStatus }: ContextOptions,
+  { monitor, groupName, generation, isHandover, memo, isOnHold, onStatus }: ContextOptions,
   output: RoleOutput,
   signal: AbortSignal,
   life: ContextHost,
@@ -65,6 +67,7 @@ export function resourceContext(
     nodeName: monitor.nodeName,
     generation,
     isHandover,
+    memo,
     get isRestart() {
       return life.isRestart();
     },
@@ -85,6 +88,11 @@ export function resourceContext(
       life.fail(typeof failure === "string" ? { reason: failure } : failure, exceeded),
     reportCopy: ({ processId, startTicks }) => life.reportCopy({ processId, startTicks }),
     setStatus: (status) => onStatus(checkStatus(status), null),
+    setMemo: (text) => {
+      if (typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
+        throw new Error(`setMemo: a text of at most ${MEMO_LENGTH_MAX} characters is required`);
+      onStatus({ memo: text }, null);
+    },
     ownAddress: life.own,
     disownAddress: life.disown,
     noteRemainder: (remedy) => {

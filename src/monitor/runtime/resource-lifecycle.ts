@@ -45,6 +45,7 @@ export interface IncarnationOptions {
   readonly instance: InstanceInfo | null;
   readonly generation: Generation;
   readonly isHandover: boolean;
+  readonly memo: string | null;
   readonly reason: string;
   readonly guard: Guard;
   readonly addresses: OwnedAddresses;
@@ -153,6 +154,10 @@ export class ResourceLifecycle {
   /** The process people look for; null when there is none, or no longer. */
   get processId(): number | null {
     return this.#programs.processId;
+  }
+
+  get resource(): ResourceRecord {
+    return this.#resource;
   }
 
   get isEnding(): boolean {

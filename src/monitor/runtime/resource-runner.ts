@@ -140,6 +140,10 @@ export class ResourceRunner {
     this.#life?.provide(providers);
   }
 
+  dependsOn(provider: ResourceId): boolean {
+    return this.#life?.resource.dependencies.some((clause) => clause.includes(provider)) === true;
+  }
+
   holdChanged(): void {
     this.#life?.holdChanged();
   }

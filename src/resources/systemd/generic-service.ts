@@ -24,6 +24,7 @@ import type { UnitView } from "./unit-view.ts";
 import { isDown, judgeUnit, unitNameOf, unitNameProblem, wasStopped } from "./unit-view.ts";
 import { whyNotHere } from "./why-not-here.ts";
 
+const OWN_UNIT = "muster.service";
 const LOOK_MS = 100;
 /** Somebody restarts it: an upgrade of its package, for example. It has so long to be there again. */
 const RESTART_LIMIT_MS = 60_000;
@@ -108,6 +109,7 @@ export const genericService = defineResourceType<Service>({
     await attach(context, service);
     const startedMs = monotonicMs();
     await start(context, service, manager, family);
+    await keepNeedsAtShutdown(context, service, manager, [family.main, ...parts]);
     const { health } = service;
     const isOver = (): boolean => service.hasEnded || service.isStopping;
     if (health.areWanted) await health.untilWell(startedMs, isOver);
@@ -283,6 +285,26 @@ async function start(
   } finally {
     clearInterval(waits);
   }
+}
+
+/**
+ * At shutdown, systemd would stop what the unit needs at once: it orders only units that it stops itself, and the unit
+ * of a role is stopped by the cluster.
+ */
+async function keepNeedsAtShutdown(
+  context: ResourceContext,
+  { scope: lifeline }: Service,
+  manager: UnitManager,
+  views: readonly UnitView[],
+): Promise<void> {
+  const needs = views
+    .flatMap(({ pullsIn }) => pullsIn)
+    .filter((name) => /\.(service|socket|mount)$/.test(name) && ![OWN_UNIT, "-.mount"].includes(name))
+    .filter((name) => claimOf(name) === null);
+  if (needs.length === 0) return;
+  await manager
+    .createOrdering(lifeline.replace(/scope$/, "service"), { stopsFirst: OWN_UNIT, needs, lifeline })
+    .catch((error: unknown) => context.log(`at shutdown, ${needs.join(", ")} may stop too early: ${String(error)}`));
 }
 
 function mainProcessOf(views: readonly UnitView[]): number {

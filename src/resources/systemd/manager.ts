@@ -20,6 +20,8 @@ export interface UnitManager {
   kill(unit: string): Promise<void>;
   /** Makes a scope of a process that runs, and that ends with it. */
   createScope(scope: string, processId: number, description: string): Promise<string>;
+  /** Starts a unit that runs nothing. At shutdown, it keeps `needs` running until `stopsFirst` has stopped. */
+  createOrdering(name: string, ordering: ShutdownOrdering): Promise<void>;
   /** The listener is called when something about the unit has changed. @returns what ends that */
   watch(unit: string, listener: () => void): Promise<() => void>;
   /**
@@ -27,6 +29,13 @@ export interface UnitManager {
    * Unlike {@link UnitManager.watch}, it does not fire when a unit is only read. @returns what removes the listener
    */
   watchJobs(listener: (unit: string) => void): Promise<() => void>;
+}
+
+export interface ShutdownOrdering {
+  readonly stopsFirst: string;
+  readonly needs: readonly string[];
+  /** It ends with this unit. */
+  readonly lifeline: string;
 }
 
 const SERVICE = "org.freedesktop.systemd1";
@@ -156,6 +165,20 @@ class SystemdBus implements UnitManager {
       ["CollectMode", ["s", "inactive-or-failed"]],
     ];
     return this.#job(await this.#manager("StartTransientUnit", "ssa(sv)a(sa(sv))", scope, "fail", properties, []));
+  }
+
+  async createOrdering(name: string, { stopsFirst, needs, lifeline }: ShutdownOrdering): Promise<void> {
+    const properties = [
+      ["Description", ["s", `Keeps what a role needs until ${stopsFirst} has stopped`]],
+      ["Type", ["s", "oneshot"]],
+      ["RemainAfterExit", ["b", true]],
+      ["ExecStart", ["a(sasb)", [["/bin/true", ["true"], false]]]],
+      ["BindsTo", ["as", [lifeline]]],
+      ["Before", ["as", [stopsFirst]]],
+      ["After", ["as", needs]],
+      ["CollectMode", ["s", "inactive-or-failed"]],
+    ];
+    await this.#manager("StartTransientUnit", "ssa(sv)a(sa(sv))", name, "fail", properties, []);
   }
 
   async watch(unit: string, listener: () => void): Promise<() => void> {

@@ -107,6 +107,8 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "cluster hold": null,
   "cluster release": ["cluster release", "MUSTER_NOT_ON_HOLD"],
   "cluster balance": null,
+  "cluster stop": null,
+  "cluster start": null,
   "network set": ["network set 'Network 1' Role=none", "MUSTER_ONLY_INTERNAL_NETWORK"],
   "network link": ["network link 'Network 1'", "MUSTER_NO_HOST_CLUSTER"],
   "network unlink": ["network unlink 'Network 1'", "MUSTER_INVALID_ARGUMENT"],

@@ -62,3 +62,30 @@ test("a failure inside a resource waits for the release of a hold, and its provi
   driver.settle();
   assert.equal(driver.groupState("db"), "Online node2");
 });
+
+test("the memo of a resource is stored durably, and goes with the resource", () => {
+  const driver = cluster();
+  report(driver, { memo: "until noon" });
+  assert.match(driver.configuration(), /until noon/);
+  assert.deepEqual(report(driver, { memo: "until noon" }).requests, []);
+  driver.do({ verb: "group.delete", group: "db", force: true });
+  assert.doesNotMatch(driver.configuration(), /until noon/);
+});
+
+test("after a failed start, the next one looks for another holder again", () => {
+  const driver = cluster();
+  driver.do({ verb: "group.offline", group: "db" });
+  const [first] = driver.command({ verb: "group.online", group: "db" }).effects;
+  assert.equal(first?.handover, true);
+  driver.answer(driver.orders.pop()!, "failed", "the address is in use");
+  driver.now += 1_000;
+  assert.deepEqual(
+    driver.step({ kind: "due" }).effects.map(({ action, handover }) => [action, handover]),
+    [["online", undefined]],
+  );
+  const { effects } = driver.answer(driver.orders.pop()!, "failed", "the address is in use");
+  assert.deepEqual(
+    effects.map(({ node, handover }) => [node, handover]),
+    [[2, undefined]],
+  );
+});

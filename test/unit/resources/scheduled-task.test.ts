@@ -6,7 +6,7 @@ import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { missedRun, scheduledTask } from "../../../src/resources/scheduled-task.ts";
-import type { TestHost } from "../monitor/helpers.ts";
+import type { StateReport, TestHost } from "../monitor/helpers.ts";
 import { Workbench, runs, until, untilGone } from "../monitor/helpers.ts";
 
 const EVERY_SECOND = "* * * * * *";
@@ -23,9 +23,10 @@ test("a schedule and a time zone are checked before anything is created", () => 
 test("which run a new node catches up on", () => {
   const daily = new Cron("0 2 * * *", { timezone: "UTC" });
   const at = (time: string): Date => new Date(`2026-03-01T${time}Z`);
-  assert.deepEqual(missedRun(daily, 60_000, at("02:00:30")), at("02:00:00"));
-  assert.equal(missedRun(daily, 60_000, at("02:01:30")), null);
-  assert.equal(missedRun(daily, 0, at("02:00:01")), null);
+  assert.deepEqual(missedRun(daily, at("01:00:00").getTime(), at("09:00:00")), at("02:00:00"));
+  assert.deepEqual(missedRun(daily, at("01:00:00").getTime(), at("02:00:00.300")), at("02:00:00"));
+  assert.equal(missedRun(daily, at("01:00:00").getTime(), at("01:59:59.900")), null);
+  assert.equal(missedRun(daily, at("02:00:05").getTime(), at("02:00:30")), null);
 });
 
 describe("Scheduled Task", () => {
@@ -107,18 +108,49 @@ describe("Scheduled Task", () => {
     assert.equal(notes("now"), "run\n");
   });
 
-  test("a run that was due while the role moved is caught up on", async () => {
+  const lastStatus = (id: string): StateReport["status"] => node.reports.findLast((one) => one.resource === id)?.status;
+
+  /** Stops the task and starts it with the memo that it left, set back by some time. */
+  async function restart(resource: ResourceRecord, backMs: number): Promise<void> {
+    const [schedule, untilMs] = lastStatus(resource.id)!.memo!.split(" ");
+    node.host.send({ kind: "offline", effect: bench.effect(), generation: 1, resource: resource.id, reason: "asked" });
+    await node.reaches(resource.id, "offline");
+    await node.bringOnline(bench.online(resource, 1, { memo: `${schedule} ${Number(untilMs) - backMs}` }));
+  }
+
+  function dueLately(id: string, CatchUp: number): ResourceRecord {
     const lately = new Date(Date.now() - 90_000);
-    const Schedule = `${lately.getMinutes()} ${lately.getHours()} * * *`;
-    for (const [id, Schedule_, isCaughtUp] of [
-      ["caught", Schedule, true],
-      ["waits", LAST_MINUTE, false],
-    ] as const) {
-      const resource = task(id, "echo run >> $NOTES", { Schedule: Schedule_, CatchUp: 300_000 });
-      await node.bringOnline(bench.online(resource, 1, { handover: true }));
-      if (isCaughtUp) await until("the run", () => notes(id) === "run\n");
-      else await until("its log", () => /the next run is at/.test(bench.output(id)));
-      assert.equal(notes("waits"), "");
-    }
+    return task(id, "echo run >> $NOTES", { Schedule: `${lately.getMinutes()} ${lately.getHours()} * * *`, CatchUp });
+  }
+
+  test("a run that fell into an outage is caught up, and one that has finished is not repeated", async () => {
+    const resource = dueLately("caught", 3_600_000);
+    await node.bringOnline(bench.online(resource, 1));
+    assert.equal(lastStatus("caught")?.busy, undefined, "a new task has missed nothing");
+    await restart(resource, 600_000);
+    await until("the run", () => lastStatus("caught")?.busy === false);
+    await restart(resource, 0);
+    assert.equal(lastStatus("caught")?.busy, undefined);
+    assert.equal(notes("caught"), "run\n");
+  });
+
+  test("a missed run that is older than CatchUp is reported once", async () => {
+    const resource = dueLately("missed", 60_000);
+    await node.bringOnline(bench.online(resource, 1));
+    await restart(resource, 600_000);
+    assert.match(lastStatus("missed")?.warning?.text ?? "", /the run of \d{4}-.*:00 was missed/);
+    await restart(resource, 0);
+    assert.equal(lastStatus("missed")?.warning, undefined);
+    assert.equal(notes("missed"), "");
+  });
+
+  test("on hold no run starts; a run that exceeds TimeLimit gets SIGTERM", async () => {
+    node.host.send({ kind: "hold", resources: ["held"] });
+    const script = 'trap "echo stopped >> $NOTES; exit" TERM; sleep 1000 & wait';
+    await node.bringOnline(bench.online(task("held", script, { TimeLimit: 1_000 }), 1));
+    await until("a run to be due", () => /not started, because the task is on hold/.test(bench.output("held")));
+    assert.equal(lastStatus("held")?.busy, undefined);
+    node.host.send({ kind: "hold", resources: [] });
+    await until("the orderly stop", () => notes("held").includes("stopped"));
   });
 });

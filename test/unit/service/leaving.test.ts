@@ -13,7 +13,7 @@ function serviceOfNode1(driver: Driver, refuses = false): ServiceFacade {
     status: { phase: "active", epoch: 1, members: ["node1", "node2"], orderer: "node1" },
     state: () => driver.state,
     command: async (command: Command) =>
-      refuses ? Promise.reject(new Error("no view")) : Promise.resolve(driver.command(command)),
+      refuses ? Promise.reject(new Error("no view")) : Promise.resolve(driver.command(command).outcome),
   } as unknown as ServiceFacade;
 }
 
@@ -67,4 +67,23 @@ test("without a view there is nobody to leave to", async () => {
   const lines: string[] = [];
   await leaveInGoodOrder(serviceOfNode1(cluster(), true), never, (line) => lines.push(line));
   assert.match(lines.join(), /no view/);
+});
+
+test("it gives up when the majority is lost during the drain", async () => {
+  const service = serviceOfNode1(cluster());
+  const lines: string[] = [];
+  const left = leaveInGoodOrder(service, never, (line) => lines.push(line));
+  Object.assign(service, { status: { phase: "waiting", reason: "waiting for node2" } });
+  await left;
+  assert.match(lines.join(), /without a view: waiting for node2/);
+});
+
+test("on hold, it waits until its roles have stopped, and none moves", async () => {
+  const driver = cluster();
+  driver.do({ verb: "cluster.hold" });
+  const left = leaveInGoodOrder(serviceOfNode1(driver), never, (line) => assert.fail(line));
+  driver.settle();
+  driver.followVotes();
+  await left;
+  assert.equal(driver.groupState("web"), "Offline node1");
 });

@@ -1,0 +1,31 @@
+import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import { isRunning } from "./group-state.ts";
+import { ONLY } from "./state.ts";
+import type { ClusterState } from "./state.ts";
+
+/** Roles that must stop where they are, because the service of their node stops, or the whole cluster does. */
+
+/** `muster cluster stop` is in force. It is not durable, so that a cluster whose nodes all start again runs its roles. */
+export function isClusterStopped(state: ClusterState): boolean {
+  return state.tables.clusterStop.has(ONLY);
+}
+
+/** The service of the node has begun to stop, which cannot be taken back. */
+export function nodeStops(state: ClusterState, node: NodeId | null): boolean {
+  return node !== null && state.tables.nodeRuntime.get(String(node))?.stops === true;
+}
+
+/** Groups that still run on the node. */
+export function runningOn(state: ClusterState, node: NodeId): GroupId[] {
+  return state.groupIdsOwnedBy(node).filter((group) =>
+    state.someResourceOf(group, (id) => {
+      const row = state.tables.resourceRuntime.get(id);
+      return row !== undefined && isRunning(row);
+    }),
+  );
+}
+
+/** Nodes whose roles must stop. */
+export function nodesShuttingDown(state: ClusterState): readonly NodeId[] {
+  return isClusterStopped(state) ? state.nodeIds() : state.nodeIds().filter((node) => nodeStops(state, node));
+}

@@ -1,0 +1,204 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { LabHost } from "../../../src/lab/lab.ts";
+import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { sh } from "./site.ts";
+import type { Site } from "./site.ts";
+import { inHost } from "./units.ts";
+
+/** How each resource type takes part in the shared suite (test/lab/resource-types.test.ts). */
+
+export const CASES = ["slow start", "slow stop", "reboot", "hold", "copy by hand"] as const;
+export type Case = (typeof CASES)[number];
+
+type Action = (site: Site, host: LabHost) => unknown;
+
+export interface Subject {
+  readonly type: string;
+  /** Of its role, and of its workload. */
+  readonly name: string;
+  /** Cases that do not apply to the type, each with the reason. It takes part in all others. */
+  readonly exceptions: Partial<Record<Case, string>>;
+  readonly values: (site: Site) => PropertyBag;
+  /** An address that it depends on. */
+  readonly provider?: string;
+  /** It runs a workload, whose journal is checked. */
+  readonly hasJournal?: true;
+  /** Its address, which must never be on two hosts. */
+  readonly address?: string;
+  /** Makes its check fail on the owner, and undoes that. */
+  readonly sickness?: { readonly begin: Action; readonly end: Action };
+  /** Starts a copy on the owner without the cluster. `stop` is absent if the cluster takes the copy over. */
+  readonly copy?: { readonly start: Action; readonly stop?: Action };
+}
+
+const NAME_SERVER = "10.77.0.250";
+const STOP = { StopTimeout: 60_000 };
+
+const check = ({ shared }: Site, name: string): string => `test -e /run/${name}.ready -a ! -e ${shared}/${name}.sick`;
+
+function workload(name: string): Pick<Subject, "name" | "hasJournal" | "sickness"> {
+  const path = ({ shared }: Site): string => join(shared, `${name}.sick`);
+  const sickness = { begin: (site: Site) => writeFileSync(path(site), ""), end: (site: Site) => rmSync(path(site)) };
+  return { name, hasJournal: true, sickness };
+}
+
+function startByHand(name: string, port: number): Action {
+  return (site, host) =>
+    sh(host, `${site.workload(name, port)} >/dev/null 2>&1 & until test -e /run/${name}.ready; do sleep 0.1; done`);
+}
+
+function address(type: string, name: string, Address: string, length: number): Subject {
+  const adapter = `$(ip -o address show to 10.77.0.0/24 | awk '{ print $2; exit }')`;
+  const add: Action = (_site, host) =>
+    sh(host, `ip address add ${Address}/${length} dev ${adapter} ${length > 32 ? "nodad" : ""}`);
+  const remove: Action = (_site, host) => sh(host, `ip address del ${Address}/${length} dev ${adapter}`);
+  const instant = "the kernel adds and removes an address at once; there is no program to wait for";
+  return {
+    type,
+    name,
+    address: Address,
+    exceptions: { "slow start": instant, "slow stop": instant },
+    values: () => ({ Address }),
+    sickness: { begin: remove, end: add },
+    copy: { start: add, stop: remove },
+  };
+}
+
+function updateName(change: string): Action {
+  const commands = `server ${NAME_SERVER}\\nzone lab.test\\nupdate ${change}\\nsend\\n`;
+  return ({ shared }, host) => sh(host, `printf '${commands}' | nsupdate -k ${shared}/dns/key`);
+}
+
+const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Copies that the cluster did not start')";
+
+export const SUBJECTS: readonly Subject[] = [
+  {
+    ...workload("application"),
+    type: "Generic Application",
+    exceptions: {},
+    values: (site) => ({
+      CommandLine: site.workload("application", 7_001),
+      HealthCheckCommand: check(site, "application"),
+      ...STOP,
+    }),
+    copy: {
+      start: startByHand("application", 7_001),
+      stop: (_site, host) => sh(host, "kill $(cat /run/application.pid)"),
+    },
+  },
+  {
+    ...workload("service"),
+    type: "Generic Service",
+    exceptions: {},
+    values: (site) => ({ ServiceName: "workload", HealthCheckCommand: check(site, "service") }),
+    copy: {
+      start: (_site, host) =>
+        sh(host, "systemctl start workload; until test -e /run/service.ready; do sleep 0.1; done"),
+    },
+  },
+  {
+    ...workload("script"),
+    type: "Generic Script",
+    exceptions: { "copy by hand": NO_PROBE },
+    values: ({ shared }) => ({ ScriptFilepath: join(shared, "script") }),
+  },
+  {
+    ...workload("agent"),
+    type: "ocf:lab:workload",
+    exceptions: {},
+    values: () => STOP,
+    copy: { start: startByHand("agent", 7_004) },
+  },
+  {
+    name: "task",
+    hasJournal: true,
+    type: "Scheduled Task",
+    exceptions: {
+      "slow start": "it is online as soon as it has a schedule",
+      hold: "it has no check that can fail; its runs on hold are in test/unit/resources/scheduled-task.test.ts",
+      "copy by hand": "running the same command by hand is no copy of the schedule",
+    },
+    // A run lasts until it is stopped, so every stop has to wait for one.
+    values: (site) => ({ Schedule: "* * * * * *", CommandLine: site.workload("task", 7_005), ...STOP }),
+  },
+  address("IP Address", "ipv4", "10.77.0.61", 24),
+  address("IPv6 Address", "ipv6", "fd77::61", 64),
+  {
+    name: "name",
+    type: "Network Name",
+    provider: "10.77.0.62",
+    exceptions: {
+      "slow start": "it runs no program; slow name servers are in test/unit/resources/network-name-times.test.ts",
+      "slow stop": "it runs no program, and leaves its records in DNS",
+      "copy by hand":
+        "a name has no copy on a node; records made by hand are in test/unit/resources/network-name.test.ts",
+    },
+    values: ({ shared }) => ({
+      Name: "shop",
+      DnsZone: "lab.test",
+      DnsServer: NAME_SERVER,
+      TsigKeyFile: join(shared, "dns/key"),
+      RequireDNS: 1,
+    }),
+    sickness: { begin: updateName("delete shop.lab.test A"), end: updateName("add shop.lab.test 60 A 10.77.0.62") },
+  },
+];
+
+/** A script that is also an OCF agent. */
+function controlScript(site: Site, name: string, port: number): string {
+  return `#!/bin/sh
+case $1 in
+  online | start)
+    ${site.workload(name, port)} &
+    until test -e /run/${name}.ready; do sleep 0.2; done ;;
+  offline | stop)
+    test ! -e /run/${name}.pid || kill $(cat /run/${name}.pid) || exit 0
+    while test -e /run/${name}.pid; do sleep 0.2; done
+    sleep 0.2 ;;
+  looksalive | isalive | monitor)
+    test -e /run/${name}.pid || exit 7
+    ${check(site, name)} ;;
+  meta-data)
+    echo '<resource-agent name="workload"><version>1.0</version><parameters/><actions/></resource-agent>' ;;
+esac
+`;
+}
+
+/** Files that all hosts share, and the name server. */
+export function installShared(site: Site): void {
+  const { shared, cluster } = site;
+  for (const directory of ["agents/lab", "dns"]) mkdirSync(join(shared, directory), { recursive: true });
+  writeFileSync(join(shared, "script"), controlScript(site, "script", 7_003), { mode: 0o755 });
+  writeFileSync(join(shared, "agents/lab/workload"), controlScript(site, "agent", 7_004), { mode: 0o755 });
+  const dns = join(shared, "dns");
+  writeFileSync(join(dns, "key"), execFileSync("/usr/sbin/tsig-keygen", ["lab"]), { mode: 0o600 });
+  writeFileSync(join(dns, "zone"), `$TTL 60\n@ SOA ns admin 1 60 60 600 5\n@ NS ns\nns A ${NAME_SERVER}\n`);
+  writeFileSync(
+    join(dns, "named.conf"),
+    `include "${dns}/key";
+options { directory "${dns}"; pid-file none; session-keyfile none; recursion no; dnssec-validation no; notify no; };
+controls { };
+zone "lab.test" { type primary; file "zone"; update-policy { grant lab zonesub ANY; }; };
+`,
+  );
+  cluster.lab.client.spawn(["/usr/sbin/named", "-f", "-n", "1", "-c", join(dns, "named.conf")], { stdio: "ignore" });
+}
+
+/** The unit, which needs another one until it has stopped, and the agent. */
+export async function installOn(site: Site, host: LabHost): Promise<void> {
+  const unit = (name: string, ...lines: readonly string[]): void =>
+    writeFileSync(inHost(host, `/etc/systemd/system/${name}.service`), `${lines.join("\n")}\n`);
+  unit("needed", "[Service]", "ExecStart=/bin/sleep infinity", "RuntimeDirectory=needed");
+  unit(
+    "workload",
+    "[Unit]",
+    "Wants=needed.service",
+    "After=needed.service",
+    "[Service]",
+    "Environment=NEEDS=/run/needed",
+    `ExecStart=${site.workload("service", 7_002)}`,
+  );
+  await sh(host, `systemctl daemon-reload && mount --bind ${site.shared}/agents /usr/lib/ocf/resource.d`);
+}
