@@ -85,6 +85,8 @@ COMMANDS = {
     "cluster set": ["PATCH", "/cluster", [], {}],
     "cluster hold": ["POST", "/cluster/hold", [], {}],
     "cluster release": ["POST", "/cluster/release", [], {}],
+    "cluster stop": ["POST", "/cluster/stop", [], {}],
+    "cluster start": ["POST", "/cluster/start", [], {}],
     "cluster balance": ["POST", "/cluster/balance", [], {}],
     "network set": ["PATCH", "/networks/{network}", ["network"], {}],
     "network link": ["POST", "/networks/{network}/link", ["network"], {}],

@@ -198,7 +198,13 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
     const servedUntilMs = before.state === "Online" ? context.now : before.servedUntilMs;
     const { isAddition } = before;
     const failed = before.hasFailedStart === true ? { hasFailedStart: true } : {};
-    context.setResource(resource.id, { ...initialResourceRow(resource.id), servedUntilMs, isAddition, ...failed, reason });
+    context.setResource(resource.id, {
+      ...initialResourceRow(resource.id),
+      servedUntilMs,
+      isAddition,
+      ...failed,
+      reason,
+    });
   }
   if (row.owner !== null && row.owner !== to) context.relieved.add(row.owner);
   leavesNode(context, group.id, to);

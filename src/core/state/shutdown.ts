@@ -5,7 +5,7 @@ import type { ClusterState } from "./state.ts";
 
 /** Roles that must stop where they are, because the service of their node stops, or the whole cluster does. */
 
-/** `muster cluster stop` is in force. It is not durable, so that a cluster whose nodes all start again runs its roles. */
+/** `muster cluster stop` is in force. It is not durable, so that the roles start when all nodes have restarted. */
 export function isClusterStopped(state: ClusterState): boolean {
   return state.tables.clusterStop.has(ONLY);
 }
