@@ -67,7 +67,6 @@ test("each event arrives once, although the receiver is away for a while and who
   const address = `http://127.0.0.1:${receiver.port}/a-secret`;
   const added = await launcher.muster("alert", "add", address, "--name", "ops", "--level", "information");
   assert.equal(added.exitCode, 0, added.stderr);
-  const { id: beginning } = (await launcher.json<ClusterEvent[]>("events")).findLast(({ text }) => /'ops'/.test(text))!;
   const directory = ["--directory", launcher.directory];
   const page = await sandbox.muster(["alert", "add", "--level", "error", ...directory, "--", program, "a word"]);
   assert.equal(page.exitCode, 0, page.stderr);
@@ -86,8 +85,13 @@ test("each event arrives once, although the receiver is away for a while and who
   assert.equal(tried.exitCode, 0, tried.stderr);
   const found = await sandbox.run("grep", ["-rlE", "a-secret|a word", launcher.directory]);
   assert.equal(found.stdout, "", "it lies on a disk as it is");
-  assert.deepEqual(receiver.messages.map(({ sentBy }) => sentBy).sort(), ["n1", "n2", "n3"]);
-  assert.ok(receiver.messages.every(({ level, text }) => level === "information" && text.includes("trial")));
+  const trials = receiver.messages.filter(({ code }) => code === 0);
+  assert.deepEqual(trials.map(({ sentBy }) => sentBy).sort(), ["n1", "n2", "n3"]);
+  assert.ok(trials.every(({ level, text }) => level === "information" && text.includes("trial")));
+  const { id: beginning } = (await launcher.json<ClusterEvent[]>("events")).findLast(({ text }) =>
+    /'tell'/.test(text),
+  )!;
+  await until("the events so far", () => receiver.ids().includes(beginning));
   receiver.messages.splice(0);
 
   // Nobody listens while the program of the role is killed a few times.
@@ -123,14 +127,15 @@ test("each event arrives once, although the receiver is away for a while and who
   await launcher.healthy();
   const expected = await until("all of it", async () => {
     const events = await known();
-    return events.length > 5 && events.every(({ id }) => receiver.ids().includes(id)) && events;
+    const ofLog = events.filter(({ id }) => !id.startsWith("0."));
+    return ofLog.length > 5 && ofLog.every(({ id }) => receiver.ids().includes(id)) && ofLog;
   });
   const again = receiver.ids().filter((id, at, all) => all.indexOf(id) !== at);
   assert.deepEqual(again, [killed], "only what nobody could know to have arrived comes twice");
   const order = [...new Set(receiver.ids())].filter((id) => !id.startsWith("0."));
   assert.deepEqual(
-    order,
-    expected.map(({ id }) => id).filter((id) => !id.startsWith("0.")),
+    order.slice(0, expected.length),
+    expected.map(({ id }) => id),
   );
   assert.ok(receiver.messages.some(({ resource, next }) => resource === web.name && next !== null));
 

@@ -5,6 +5,7 @@ import { hasRunning } from "../state/group-state.ts";
 import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
 import { compareText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { wantsAnything } from "../state/wanted.ts";
 import { faultDomainOf } from "./fault-domains.ts";
 import { isRestartDue, isStarting, works } from "./instances.ts";
 
@@ -31,6 +32,16 @@ export function followersOf(state: ClusterState, instance: GroupRecord): GroupRe
     .filter(({ rule }) => !rule.soft)
     .map(({ role }) => role.id);
   return [...new Set(roles)].flatMap((role) => instancesOf(state, role)).map((id) => state.tables.groups.get(id)!);
+}
+
+/** The roles that are set to online and need the role of this instance, directly or through others. */
+export function rolesThatNeed(state: ClusterState, instance: GroupRecord): GroupRecord[] {
+  const direct = (group: GroupRecord): GroupRecord[] =>
+    followersOf(state, group).filter((one) => one.instance === undefined && wantsAnything(state, one.id));
+  const found = new Set(direct(instance));
+  // The loop also visits what it adds.
+  for (const role of found) for (const next of direct(role)) found.add(next);
+  return [...found];
 }
 
 function partnersOf(

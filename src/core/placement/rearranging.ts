@@ -6,6 +6,7 @@ import { hasRunning } from "../state/group-state.ts";
 import { PLACEMENT_STEPS_MAX, REARRANGED_MAX } from "../state/limits.ts";
 import { compareStart, priorityOf } from "../state/start-priority.ts";
 import type { Steps } from "./assignment.ts";
+import { rolesThatNeed } from "./following.ts";
 import { unitsWithoutNode } from "./outlook.ts";
 import { placeTogether } from "./together.ts";
 import type { Party } from "./together.ts";
@@ -32,7 +33,8 @@ export function rearrange(
   if (clusterNumber(context.state, "PlacementMayMove") !== 1) return null;
   const unit = unitOf(context, group);
   const isMovable = (other: GroupRecord): boolean =>
-    !hasRunning(context.state, other.id) || (priorityOf(other) <= priorityOf(group) && mayGo(other));
+    rolesThatNeed(context.state, other).length === 0 &&
+    (!hasRunning(context.state, other.id) || (priorityOf(other) <= priorityOf(group) && mayGo(other)));
   if (!unit.every((one) => one.id === group.id || isMovable(one))) return null;
   const steps = { left: PLACEMENT_STEPS_MAX };
   const others = movableUnits(context, unit, isMovable);

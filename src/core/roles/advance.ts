@@ -137,6 +137,9 @@ function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRo
 function replace(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (bestNode(context, group, row.owner) === null && freeCapacity(context, group) === null) {
     sayWaiting(context, group);
+    // No start is under way any more, so the group is not pending.
+    for (const { id } of context.resourcesOf(group.id))
+      if (context.resource(id).waitsFor === "copy") context.setResource(id, { waitsFor: null });
     return false;
   }
   // The capacity may have been freed where it is.

@@ -5,6 +5,7 @@ import { logGroupNews } from "../context/news.ts";
 import { quote } from "../context/words.ts";
 import { lackingCapacity, weightOf } from "../placement/capacity.ts";
 import { obstacleOf, partyFor } from "../placement/eligibility.ts";
+import { rolesThatNeed } from "../placement/following.ts";
 import { whyLocked } from "../placement/locks.ts";
 import type { PartyRules } from "../placement/obstacles.ts";
 import { nodesByPreference } from "../placement/placement.ts";
@@ -73,10 +74,12 @@ function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, 
     priorityOf(other) < never &&
     !party.groups.includes(other) &&
     !isOnHold(context.state, other);
+  /** An instance is as important as the roles that need it. */
+  const mayLeave = (other: GroupRecord): boolean => [other, ...rolesThatNeed(context.state, other)].every(mayGo);
   /** What must be together goes together. */
   const take = (other: GroupRecord): boolean => {
     const unit = unitOf(context, other);
-    if (!unit.every(mayGo)) return false;
+    if (!unit.every(mayLeave)) return false;
     for (const one of unit) victims.set(one.id, one);
     return true;
   };
