@@ -44,6 +44,9 @@ function lookAtGroup(context: StepContext, id: GroupId): void {
   context.setGroup(id, { lookAtMs: null });
   const group = context.state.tables.groups.get(id);
   if (group !== undefined) leaveMissingAdapter(context, group);
+  // A drain counts a role with this deadline as coming up.
+  for (const node of context.state.nodeIds())
+    if (context.node(node).drainAwaits?.includes(id)) context.relieved.add(node);
   context.touched.add(id);
 }
 

@@ -112,7 +112,8 @@ export function weightOfAll(party: readonly GroupRecord[]): number {
 /** How much would have to go for the roles to fit together; 0 or less = they fit. */
 export function lackingCapacity(context: StepContext, party: readonly GroupRecord[], node: NodeId): number {
   const capacityLeft = capacityMatters(context.state) ? freeCapacityOn(context, node, party) : null;
-  return capacityLeft === null ? 0 : weightOfAll(party) - capacityLeft;
+  // A primary weighs nothing, and so fits on a node that is over its capacity.
+  return capacityLeft === null || weightOfAll(party) === 0 ? 0 : weightOfAll(party) - capacityLeft;
 }
 
 /** The end of a sentence "node X …"; null = the roles fit together. */

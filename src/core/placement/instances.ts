@@ -27,8 +27,8 @@ export function obstacleOfInstance(context: StepContext, group: GroupRecord, nod
 
 /** The instance with which the primary's own could be on the node: it is there, and stays. */
 export function hostOf(context: StepContext, group: GroupRecord, node: NodeId): GroupId | undefined {
-  return instanceOn(context, group, (id, { owner, movingTo }) => {
-    return owner === node && movingTo === null && !isEnding(context, id);
+  return instanceOn(context, group, (id, { owner, movingTo, reason }) => {
+    return owner === node && movingTo === null && reason.rule !== WAITING && !isEnding(context, id);
   });
 }
 
@@ -94,7 +94,9 @@ export function waitsForTurn(context: StepContext, group: GroupRecord): boolean 
   if (instances.length === 1 || isOfPrimary(group)) return false;
   const position = instances.indexOf(group.id);
   return instances.some((id, place) => {
-    if (place === position || context.group(id).owner === null || !wantsAnything(context.state, id)) return false;
+    const { owner, reason } = context.group(id);
+    if (place === position || owner === null || reason.rule === WAITING || !wantsAnything(context.state, id))
+      return false;
     const isBefore =
       place < position && context.state.someResourceOf(id, (resource) => context.resource(resource).isRestarting);
     return isBefore || !works(context, id);

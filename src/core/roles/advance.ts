@@ -23,11 +23,11 @@ import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
 import { leaveWhenPossible } from "./failure.ts";
 import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./following.ts";
-import { followInstance, leaveWithInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
+import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { changeOwner, finishMove, isStopped } from "./moving.ts";
 import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
-import { placeGroup, sayWaiting } from "./placing.ts";
+import { endWaiting, placeGroup, sayWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
 import { leaveUnreadyNode } from "./readiness.ts";
@@ -58,6 +58,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
   if (primary !== undefined) context.touched.add(primary.id);
+  touchWaitingInstance(context, group);
   touchFollowing(context, group);
 }
 
@@ -93,6 +94,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   }
   if (leaveWithInstance(context, group)) return true;
   if (row.movingTo === null && mustBePlacedAnew(context, group, row)) return replace(context, group, row);
+  endWaiting(context, group);
   if (followInstance(context, group) || leaveLostInstance(context, group) || failBackToInstance(context, group))
     return true;
   if (followScores(context, group) || leaveFailedAdapter(context, group) || leaveWhenPossible(context, group))

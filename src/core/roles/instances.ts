@@ -93,3 +93,13 @@ export function waitsForPrimary(context: StepContext, group: GroupRecord): boole
     missingInstance(context, group) !== null;
   return leaves && context.state.someResourceOf(primary.id, (id) => isRunning(context.resource(id)));
 }
+
+/** Called after a group was advanced: an instance may have been waiting for this primary to stop. */
+export function touchWaitingInstance(context: StepContext, group: GroupRecord): void {
+  const { owner } = context.group(group.id);
+  if (!isOfPrimary(group) || owner === null || !isStopped(context, group)) return;
+  const host = hostOf(context, group, owner);
+  if (host === undefined || isServedOn(context, group, owner)) return;
+  // Once, because the instance touches the primary in turn.
+  context.once(`instance under ${group.id}`, () => context.touched.add(host));
+}

@@ -111,6 +111,14 @@ export function sayWaiting(context: StepContext, group: GroupRecord): void {
   context.setGroup(group.id, { cause: event, reason: context.reason(WAITING, text, commandThatHelps(context, group)) });
 }
 
+/** The group has waited on its node, which can run it again. */
+export function endWaiting(context: StepContext, group: GroupRecord): void {
+  const { owner, reason, startGate } = context.group(group.id);
+  if (reason.rule !== WAITING || owner === null || startGate === "byHand") return;
+  if (obstacleFor(context, group, owner) !== null) return;
+  context.setGroup(group.id, { reason: context.reason("placed", `${context.nodeName(owner)} can run it again.`) });
+}
+
 function sayOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId): void {
   const row = context.group(group.id);
   if (row.reason.rule === "preferred owner") return;

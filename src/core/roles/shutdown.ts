@@ -1,6 +1,7 @@
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
+import { followedBy } from "../placement/following.ts";
 import { instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { isClusterStopped, nodesShuttingDown, runningOn } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -31,7 +32,10 @@ export function stopForShutdown(context: StepContext): void {
 
 /** The groups that must keep running until this one has stopped. */
 function neededBy(state: ClusterState, group: GroupRecord): GroupId[] {
-  const roles = startsAfter(state, group).flatMap((id) => state.tables.groupSets.get(id)?.groups ?? [id]);
+  const roles = [
+    ...startsAfter(state, group).flatMap((id) => state.tables.groupSets.get(id)?.groups ?? [id]),
+    ...followedBy(state, group).flatMap(({ role, rule }) => (rule.soft ? [] : [role.id])),
+  ];
   const own = isOfPrimary(group) ? instancesOf(state, roleOf(group)) : [];
   return [...own, ...roles.flatMap((role) => [...instancesOf(state, role), primaryOf(state, role)?.id ?? role])];
 }

@@ -10,7 +10,7 @@ import { Dice, Driver } from "./driver.ts";
  * failures and scores. Orders are answered late and in any order. `FOLLOWING_WORLDS=10000` plays more.
  */
 
-const WORLDS = Number(process.env["FOLLOWING_WORLDS"] ?? 60);
+const WORLDS = Number(process.env["FOLLOWING_WORLDS"] ?? 30);
 const NODES = ["node1", "node2", "node3", "node4"];
 const FOLLOWS: Readonly<Record<string, string>> = { db: "fs", app: "db", batch: "fs" };
 const ROLES = ["fs", ...Object.keys(FOLLOWS)];
