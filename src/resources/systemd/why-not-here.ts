@@ -77,7 +77,7 @@ async function whyUnitFails({ name, commands, needs }: UnitView, place: Examinin
     if (problem !== null) return problem;
   }
   for (const file of files) if ((await probe.whyNoFile(file)) !== null) return `there is no file ${file}`;
-  return directory === null ? null : probe.whyNoDirectory(directory);
+  return directory === null ? null : ((await probe.whyNoDirectory(directory)) ?? probe.whyNoSpace(directory));
 }
 
 /** By unit. Reading one from systemd takes milliseconds, so it is kept until unit files or systemd's view change. */
