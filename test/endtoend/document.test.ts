@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,6 +15,26 @@ before(async () => {
   launcher = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", "18271"] });
 });
 after(() => sandbox.dispose());
+
+test("a new address and port are pending until apply --restart, and the program follows them", async () => {
+  const file = join(sandbox.directory, "moved.yaml");
+  const answers = (url: string): Promise<boolean> => fetch(url).then(({ ok }) => ok, () => false);
+  const move = async (from: readonly [string, string], to: readonly [string, string]): Promise<void> => {
+    await launcher.muster("cluster", "export", file);
+    writeFileSync(file, readFileSync(file, "utf8").replace(from[0], to[0]).replace(from[1], to[1]));
+    assert.match((await launcher.muster("cluster", "apply", file)).stderr, /Restart pending: Address/);
+    // The demonstration is checked several times a second: a check of the new port would have failed it by now.
+    await sleep(2_000);
+    assert.ok(await answers(`http://${from.join(":")}/`));
+    assert.match((await launcher.muster("status")).stdout, new RegExp(`Restart pending: Port ${from[1]} → ${to[1]}`));
+    const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--restart");
+    assert.equal(exitCode, 0, stderr);
+    assert.ok(await answers(`http://${to.join(":")}/`));
+    assert.equal((await launcher.group("web")).restartPending, undefined);
+  };
+  await move([ADDRESS, "18271"], ["127.0.27.2", "18272"]);
+  await move(["127.0.27.2", "18272"], [ADDRESS, "18271"]);
+});
 
 test("a cluster is written to a file, and becomes what somebody makes of that", async () => {
   const file = join(sandbox.directory, "cluster.yaml");
