@@ -1,6 +1,6 @@
 import { describeResourceTypes } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { closest } from "../model/commands/property-words.ts";
+import { closest } from "../model/commands/closest.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorCode } from "../model/errors.ts";
 

@@ -3,6 +3,7 @@ import type { Command } from "../model/commands/index.ts";
 import { typedLine } from "../model/commands/words.ts";
 import type { HistoryEntry } from "../model/history.ts";
 import type { CoreInput, ReportedState } from "../model/inputs.ts";
+import { builtInDurations } from "../model/resource-types.ts";
 
 const stateWords: Readonly<Record<ReportedState, string>> = {
   online: "online",
@@ -68,7 +69,7 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
 
 /** As people type it, where they do. */
 function typed(command: Command): string {
-  const line = typedLine(command);
+  const line = typedLine(command, builtInDurations);
   return line === null ? command.verb : `'${line}'`;
 }
 

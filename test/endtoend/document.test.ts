@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Launcher } from "./support/launcher.ts";
 import { Sandbox } from "./support/sandbox.ts";
 import { until } from "./support/until.ts";
@@ -18,13 +18,17 @@ after(() => sandbox.dispose());
 
 test("a new address and port are pending until apply --restart, and the program follows them", async () => {
   const file = join(sandbox.directory, "moved.yaml");
-  const answers = (url: string): Promise<boolean> => fetch(url).then(({ ok }) => ok, () => false);
+  const answers = (url: string): Promise<boolean> =>
+    fetch(url).then(
+      ({ ok }) => ok,
+      () => false,
+    );
   const move = async (from: readonly [string, string], to: readonly [string, string]): Promise<void> => {
     await launcher.muster("cluster", "export", file);
     writeFileSync(file, readFileSync(file, "utf8").replace(from[0], to[0]).replace(from[1], to[1]));
     assert.match((await launcher.muster("cluster", "apply", file)).stderr, /Restart pending: Address/);
-    // The demonstration is checked several times a second: a check of the new port would have failed it by now.
-    await sleep(2_000);
+    // The demonstration is checked every second: three checks of the new port would have failed it by now.
+    await sleep(4_000);
     assert.ok(await answers(`http://${from.join(":")}/`));
     assert.match((await launcher.muster("status")).stdout, new RegExp(`Restart pending: Port ${from[1]} → ${to[1]}`));
     const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--restart");

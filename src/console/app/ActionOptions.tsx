@@ -1,5 +1,5 @@
 import type { Field } from "../../model/commands/field.ts";
-import { optionFields } from "../../model/commands/words.ts";
+import { optionFields } from "../../model/commands/option-words.ts";
 import { declared } from "../data/actions.ts";
 import { nodes } from "../data/live.ts";
 

@@ -1,8 +1,8 @@
 import { signal } from "@preact/signals";
-import { parseCommandLine } from "../../model/command-line.ts";
+import { parseCommandLine, quoteCommandLine } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { NO_TYPES, namedCommands, readCommands, subjectOf, typedLine } from "../../model/commands/words.ts";
-import type { NamedCommand } from "../../model/commands/words.ts";
+import { isPair, namedCommands, readLine, subjectOf, writeLine } from "../../model/commands/option-words.ts";
+import type { NamedCommand } from "../../model/commands/option-words.ts";
 import { session } from "./session.ts";
 
 /**
@@ -92,9 +92,10 @@ export function commandOf({ name, subject, fields }: Action): Command {
   return { ...named.sets, ...fields, [subjectOf(declaration)!]: subject, verb } as unknown as Command;
 }
 
-/** The line that does the same in a terminal. */
+/** The line that does the same in a terminal. Actions have no properties. */
 export function lineOf(command: Command): string {
-  return typedLine(command) ?? "";
+  const words = writeLine(command);
+  return words === null ? "" : `muster ${quoteCommandLine(words)}`;
 }
 
 /** "role declare-off": Declare off. */
@@ -111,7 +112,8 @@ export function actionFrom(line: string): Action | null {
   const found = namedCommands.get(`${noun} ${verb}`);
   if (found === undefined || !(noun in nouns) || found.declaration.api?.startsWith("PATCH") === true) return null;
   try {
-    const commands = readCommands([noun, verb, ...words], NO_TYPES);
+    if (words.some(isPair)) return null;
+    const commands = readLine([noun, verb, ...words], () => ({}));
     const subjectField = subjectOf(found.declaration);
     if (commands.length !== 1 || subjectField === null) return null;
     const { verb: _verb, [subjectField]: subject, ...fields } = commands[0] as unknown as Record<string, unknown>;

@@ -1,4 +1,3 @@
-import leven from "leven";
 import { readDuration, unitMsOf } from "../durations.ts";
 import { MusterError, invalid } from "../errors.ts";
 import { definitionOf } from "../properties.ts";
@@ -7,6 +6,7 @@ import { readList, refuseRepeatedItems, splitKey } from "../property-lists.ts";
 import { isFlag, writeValue } from "../property-text.ts";
 import { readSize } from "../sizes.ts";
 import { UNSET } from "../states.ts";
+import { closest } from "./closest.ts";
 
 /**
  * Properties as people write them, NAME=VALUE: in any case, with lengths of time as 5m, sizes as 512M and choices as
@@ -92,19 +92,6 @@ export function unknownProperty(name: string, table: PropertyTable, object: stri
     object,
     known: meant === null ? known.join(", ") : `${meant} is the closest one. All: ${known.join(", ")}`,
   });
-}
-
-/** Comparing takes the longer the more letters there are, and nothing here has so many. */
-const COMPARED_MAX = 100;
-
-/** The word that was probably meant; null = none is near. */
-export function closest(word: string, among: readonly string[]): string | null {
-  if (word.length > COMPARED_MAX) return null;
-  const wanted = word.toLowerCase();
-  const [best] = among
-    .map((one) => ({ one, distance: leven(wanted, one.toLowerCase()) }))
-    .sort((a, b) => a.distance - b.distance);
-  return best === undefined || best.distance > Math.max(2, word.length / 3) ? null : best.one;
 }
 
 function readValue(text: string, definition: PropertyDefinition): PropertyValue {

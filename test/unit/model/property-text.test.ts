@@ -33,7 +33,10 @@ test("every number is read back as it is shown", () => {
 test("a command is shown with units and words", () => {
   const properties = { RestartPeriod: 900_000, RestartAction: 1, RetryPeriodOnFailure: 2 ** 32 - 1, OnHold: 1 };
   assert.equal(
-    typedLine({ verb: "resource.set", resource: "db", properties, privateProperties: { StopTimeout: 30_000 } }),
+    typedLine(
+      { verb: "resource.set", resource: "db", properties, privateProperties: { StopTimeout: 30_000 } },
+      program,
+    ),
     "muster resource set db RestartPeriod=15m RestartAction=restart RetryPeriodOnFailure=never OnHold=yes " +
       "StopTimeout=30s",
   );

@@ -44,6 +44,18 @@ describe("the life of a resource", () => {
     assert.deepEqual(node.host.inventory(), []);
   });
 
+  test("the inventory keeps the values of a start until the resource is offline", async () => {
+    const resource = bench.application("a1-changed", "sleep 1000");
+    await node.bringOnline(bench.online(resource));
+    const startedWith = { CommandLine: "sleep 1000" };
+    node.host.send({ kind: "update", resource, startedWith });
+    assert.deepEqual(node.host.inventory()[0]?.startedWith, startedWith);
+    const effect = bench.effect();
+    node.host.send({ kind: "offline", effect, generation: 1, resource: resource.id, reason: "test" });
+    await node.reaches(resource.id, "offline", effect);
+    assert.deepEqual(node.host.inventory(), []);
+  });
+
   test(
     "on a busy machine the monitor is served before programs, which have the share of all others",
     { skip: process.getuid?.() !== 0 },

@@ -1,4 +1,4 @@
-import { closest } from "../../../model/commands/property-words.ts";
+import { closest } from "../../../model/commands/closest.ts";
 import { readDuration, writeDuration } from "../../../model/durations.ts";
 import { MusterError } from "../../../model/errors.ts";
 
