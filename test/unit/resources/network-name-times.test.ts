@@ -39,6 +39,7 @@ describe("a Network Name as time passes", { skip: CANNOT }, () => {
   function started(
     values: PrivateValues,
     limitMs = 20_000,
+    refreshMs = 50,
   ): { readonly registration: NameRegistration; readonly lines: string[]; readonly troubles: boolean[] } {
     const lines: string[] = [];
     const troubles: boolean[] = [];
@@ -56,7 +57,7 @@ describe("a Network Name as time passes", { skip: CANNOT }, () => {
     };
     return {
       registration: new NameRegistration(context as ResourceContext, {
-        refreshMs: 50,
+        refreshMs,
         firstRetryMs: 20,
         lastRetryMs: 100,
         limitMs,
@@ -65,6 +66,16 @@ describe("a Network Name as time passes", { skip: CANNOT }, () => {
       troubles,
     };
   }
+
+  test("a check registers a missing record again, also if the name is not required", async () => {
+    const { registration, lines } = started({ Name: "lost" }, 20_000, 3_600_000);
+    await registration.start();
+    dns.update(key, `zone ${ZONE}`, `update delete lost.${ZONE}. A`);
+    assert.equal(await registration.check(), true);
+    assert.equal(await dns.answers("lost"), "192.0.2.1");
+    assert.match(lines.join(), /were registered again/);
+    await registration.end();
+  });
 
   test("it is registered again after the refresh time, until it ends", async () => {
     const { registration, lines, troubles } = started({ Name: "daily" });
