@@ -43,6 +43,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     per: [],
   },
   hold: { opens: ["HoldBegan"], closes: ["HoldEnded"], per: [] },
+  clusterStop: { opens: ["ClusterStopping"], closes: ["ClusterStarting"], per: [] },
   forcedStart: { opens: ["ForcedStart"], closes: ["ForcedOver"], per: [] },
 };
 
