@@ -13,7 +13,7 @@ export interface Layer {
 }
 
 const CORE_STATE = ["model", "quorum", "core/state"];
-const CORE_ROLES = [...CORE_STATE, "core/context", "core/networks", "core/placement"];
+const CORE_ROLES = [...CORE_STATE, "core/context", "core/networks", "core/placement", "core/storage"];
 
 /** A file belongs to the longest name that its path begins with. */
 export const layers: Readonly<Record<string, Layer>> = {
@@ -49,6 +49,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   "core/placement": {
     uses: [...CORE_STATE, "core/context", "core/networks"],
     about: "who may have a role, and who gets it: criteria, capacity, affinity, sites",
+    isPure: true,
+  },
+  "core/storage": {
+    uses: [...CORE_STATE, "core/context"],
+    about: "which node may write to a disk",
     isPure: true,
   },
   "core/roles": {
@@ -123,8 +128,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "quorum", "lease/rules", "network"],
     about: "the thread that keeps the lease: rules on the kernel's gate, with a clock and a channel",
   },
+  storage: {
+    uses: ["model", "platform"],
+    about: "cluster disks on this machine: fence, check and mount, written once over a driver for each engine",
+  },
   resources: {
-    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread"],
+    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage"],
     about: "the types of resources that come with Muster, and the two programs that run types",
   },
   checkpoints: {
@@ -222,6 +231,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "quorum",
       "core",
       "engine",
+      "storage",
       "monitor",
       "monitor/processes",
       "lease/thread",
@@ -248,6 +258,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "monitor",
       "monitor/*",
       "checkpoints",
+      "storage",
       "resources",
       "network",
       "security",

@@ -53,6 +53,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     files: [
       "bad-moments",
       "checkers",
+      "cluster-disks",
       "interrupted-join",
       "keys",
       "known-copies",

@@ -25,6 +25,7 @@ import { bodySchemas, commandRoutes } from "./routes/commands.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { crashRoutes } from "./routes/crash.ts";
 import { databaseRoutes } from "./routes/database.ts";
+import { diskRoutes } from "./routes/disks.ts";
 import { documentRoutes } from "./routes/document.ts";
 import { eventRoutes } from "./routes/events.ts";
 import { failoverRoutes } from "./routes/failovers.ts";
@@ -95,6 +96,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       commandRoutes(routes as ApiServer, facade);
       queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
+      diskRoutes(routes as ApiServer, facade);
       readinessRoutes(routes as ApiServer, facade);
       unitRoutes(routes as ApiServer, facade);
       crashRoutes(routes as ApiServer, facade);

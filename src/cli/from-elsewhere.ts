@@ -29,7 +29,7 @@ function table(tool: string, text: string): Elsewhere {
   return { tool, known };
 }
 
-const STORAGE = "Shared disks and volumes come with a later release.";
+const STORAGE = "Shared volumes, file servers and storage pools come with a later release.";
 const MACHINES = "Virtual machines come with a later release.";
 const WINDOWS = "It is about Windows alone.";
 const ONE_BY_SSH = "The second one on the new machine. Over ssh both at once:";
@@ -44,7 +44,7 @@ export const elsewhere: readonly Elsewhere[] = [
     "Failover clustering (PowerShell)",
     `
 Add-ClusterCheckpoint | resource set RESOURCE --checkpoints PATHS | Files and directories instead of registry keys.
-Add-ClusterDisk | - | ${STORAGE}
+Add-ClusterDisk | disk add DISK DEVICE
 Add-ClusterExcludedAdapter | network set NETWORK Role=none
 Add-ClusterFileServerRole | - | ${STORAGE}
 Add-ClusterGenericApplicationRole | role create ROLE --address ADDRESS -- PROGRAM
@@ -67,7 +67,7 @@ Add-ClusterVirtualMachineRole | - | ${MACHINES}
 Add-ClusteriSCSITargetServerRole | - | ${STORAGE}
 Add-WorkgroupClusterNode | node token; node join TOKEN | Every cluster of Muster is one without a domain.
 Block-ClusterAccess | user delete USER | Nobody has access who is not a user, but root on the nodes.
-Clear-ClusterDiskReservation | - | ${STORAGE}
+Clear-ClusterDiskReservation | disk take-over DISK | Takes effect at the next start of the disk.
 Clear-ClusterNode | node reset | On the machine itself.
 Disable-AccelNetManagement | - | ${WINDOWS}
 Disable-AccelNetVM | - | ${WINDOWS}
@@ -81,7 +81,7 @@ Get-AccelNetVM | - | ${WINDOWS}
 Get-Cluster | status; cluster show
 Get-ClusterAccess | user list
 Get-ClusterAffinityRule | rule list
-Get-ClusterAvailableDisk | - | ${STORAGE}
+Get-ClusterAvailableDisk | disk list --available
 Get-ClusterCheckpoint | resource show RESOURCE
 Get-ClusterCredential | - | Nodes know each other by certificates.
 Get-ClusterDiagnosticInfo | events --json; history list

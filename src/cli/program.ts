@@ -8,6 +8,7 @@ import { completionCommands } from "./commands/completion.ts";
 import { consoleCommand } from "./commands/console.ts";
 import { databaseCommands } from "./commands/database.ts";
 import { destroyCommand } from "./commands/destroy.ts";
+import { diskCommands } from "./commands/disks.ts";
 import { eventCommands } from "./commands/events.ts";
 import { explainingCommands } from "./commands/explaining.ts";
 import { helpCommand } from "./commands/help.ts";
@@ -35,7 +36,7 @@ import { data } from "./output.ts";
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "audit", "history"]],
-  ["Keep roles running:", ["role", "resource", "type", "order", "rule", "site"]],
+  ["Keep roles running:", ["role", "resource", "disk", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
     ["cluster", "node", "user", "alert", "network", "interface", "quorum", "witness", "database"],
@@ -59,6 +60,7 @@ export function createProgram(): Program {
   historyCommands(program);
   roleCommands(program);
   resourceCommands(program);
+  diskCommands(program);
   typeCommands(program);
   placementCommands(program);
   const cluster = clusterCommands(program);

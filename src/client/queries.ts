@@ -1,6 +1,7 @@
 import type { AlertView } from "../model/alerts.ts";
 import type { ResourceTypeAnswer } from "../model/calls.ts";
 import type { ClusterDocument } from "../model/cluster-document.ts";
+import type { DiskView } from "../model/disks.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { UserView } from "../model/users.ts";
@@ -60,6 +61,7 @@ export const queries = {
   "resource list": query<readonly ResourceView[]>("/resources", "All resources"),
   "resource show": query<ResourceView>("/resources/:resource", "One resource"),
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Why a resource is as it is"),
+  "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
   "type list": query<readonly ResourceTypeView[]>("/resource-types", "Resource types and their properties"),
   "type show": query<ResourceTypeAnswer>(
     "/resource-types/:type",

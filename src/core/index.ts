@@ -92,12 +92,15 @@ export {
   steppedMembers,
 } from "./state/cluster-properties.ts";
 export { clusterHold, heldResourcesOn, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
-export { copiesOnNode, isExclusiveService, newestCopyCheck } from "./state/unmanaged-copies.ts";
+export { copiesOnNode, isCheckedForCopies, newestCopyCheck, runsOn } from "./state/unmanaged-copies.ts";
 export { describeReadiness, isCheckedOn, pathsThatFollow } from "./answers/readiness.ts";
 export { readinessDigestOf } from "./state/readiness-digest.ts";
 export { nodesStillChecking } from "./state/readiness.ts";
 export { versionsOf } from "./state/checkpoint-versions.ts";
 export { originalId } from "./state/instances.ts";
+export { describeDisks } from "./answers/disks.ts";
+export { resourceOfDisk } from "./commands/disks.ts";
+export { diskConsentOf } from "./state/disks.ts";
 export { recordedFailure } from "./state/recorded.ts";
 export { providersOf } from "./state/providers.ts";
 export { parseDependency } from "./state/dependency.ts";

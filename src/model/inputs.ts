@@ -273,7 +273,7 @@ export interface DueInput {
  * A command that the state itself gives rise to; the service of the orderer sends it. Asked again in every view until
  * it is done.
  */
-export type CoreRequest = CommandOf<"core.record"> | CommandOf<"cluster.release">;
+export type CoreRequest = CommandOf<"core.record"> | CommandOf<"cluster.release"> | CommandOf<"disk.record">;
 
 /** An order to one node. Only that node carries it out; its monitor is idempotent by id (rule 14). */
 export interface Effect {

@@ -23,6 +23,8 @@ export interface NewRole {
   readonly instances?: number | "all";
   /** Of the role, without a length; null = it has none. */
   readonly address: string | null;
+  /** Cluster disks that it takes from Available Storage. */
+  readonly disks?: readonly { readonly name: string; readonly mountPoint: string }[];
   readonly part: RolePart | null;
   /** What it runs is watched there, and a program gets it as PORT. */
   readonly port: number | null;
@@ -41,12 +43,11 @@ export function programPart(program: readonly string[], currentDirectory: string
 
 /** The commands that make the role and its resources; it stays offline. */
 export function newRole(role: NewRole): readonly Command[] {
-  const { name, address, part, properties, preferredOwners, instances } = role;
+  const { name, address, disks = [], part, properties, preferredOwners, instances } = role;
   const force = role.force === true ? { force: true } : {};
   const addressName = `${name} address`;
   // Only one of several nodes has the address: what runs serves on each, whether it is there or not.
   const isShared = instances !== undefined && instances !== 1;
-  const own = isShared ? null : address;
   const commands: Command[] = [{ verb: "group.create", name, properties, preferredOwners, instances }];
   if (address !== null)
     commands.push({
@@ -58,6 +59,12 @@ export function newRole(role: NewRole): readonly Command[] {
       ...(isShared ? { primary: true } : {}),
       ...force,
     });
+  for (const disk of disks)
+    commands.push(
+      { verb: "resource.move", resource: disk.name, group: name, ...(isShared ? { primary: true } : {}) },
+      { verb: "resource.set", resource: disk.name, privateProperties: { MountPoint: disk.mountPoint } },
+    );
+  const needed = isShared ? [] : [...(address === null ? [] : [addressName]), ...disks.map((disk) => disk.name)];
   if (part !== null)
     commands.push({
       verb: "resource.create",
@@ -65,7 +72,7 @@ export function newRole(role: NewRole): readonly Command[] {
       group: name,
       type: part.type,
       properties: part.properties,
-      dependency: own === null ? "" : `[${addressName}]`,
+      dependency: needed.map((one) => `[${one}]`).join(" and "),
       privateProperties: valuesOf(role, part),
       ...force,
     });

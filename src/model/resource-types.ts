@@ -1,9 +1,11 @@
+import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { healthCheckProperties } from "./properties/health-checks.ts";
 import { networkNameProperties } from "./properties/network-name.ts";
+import { physicalDiskProperties } from "./properties/physical-disk.ts";
 import { portProperties } from "./properties/port.ts";
 import { programLimitProperties } from "./properties/program-limits.ts";
 import { programPlaceProperties } from "./properties/program-place.ts";
@@ -123,6 +125,14 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     // In DNS all names of a cluster have one owner, the cluster: two roles would take the name from each other.
     unique: [["DnsName", "Name"], ["DnsZone"]],
+  },
+  {
+    name: PHYSICAL_DISK,
+    description: "A disk with a file system that is mounted on the owner only.",
+    properties: { IsAlivePollInterval: 10_000 },
+    privateProperties: physicalDiskProperties,
+    protection: "diskReservation",
+    unique: [["DiskId"]],
   },
   {
     name: "Scheduled Task",

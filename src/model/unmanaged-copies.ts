@@ -10,8 +10,8 @@ export interface ProcessCopy {
 /** The service of a resource runs on a node without the cluster, so no lease stops it. */
 export interface UnmanagedCopy {
   readonly resource: ResourceId;
-  /** For messages: `shop.service`, or `process 4711`. */
+  /** For messages: `shop.service`, `process 4711`, or `a mount of /dev/sdb`. */
   readonly name: string;
-  /** Absent = it is a unit of systemd, which its node can restart under the cluster's control. */
+  /** Absent = it is a mount, or a unit of systemd, which its node can restart under the cluster's control. */
   readonly process?: ProcessCopy;
 }

@@ -1,4 +1,5 @@
 import type { CallFigures } from "../model/calls.ts";
+import type { DiskConsent } from "../model/disks.ts";
 import type { EffectId, Generation, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
@@ -39,6 +40,8 @@ export type MonitorOrder =
       readonly handover?: true;
       /** What its type has kept for this start; absent = nothing. */
       readonly memo?: string;
+      /** Of a cluster disk. */
+      readonly diskConsent?: DiskConsent;
       readonly reason: string;
       /** Do not begin after this moment: the order is too old to be trusted (docs/safety.md, rule 14). */
       readonly startBeforeMs: number;

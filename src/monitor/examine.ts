@@ -19,9 +19,9 @@ export interface Proposal {
     /** Checks with the same number share what they find out about the machine. */
     readonly round: number;
     readonly mayRunHere: boolean;
-    /** Paths that may exist only where the role runs. */
-    readonly following: readonly string[];
   };
+  /** Paths that may exist only where the role runs. */
+  readonly following?: readonly string[];
 }
 
 /** A clause; null = no problem was found; undefined = the check did not finish. */
@@ -36,7 +36,7 @@ let shared = { round: Number.NaN, answers: new Map<string, Promise<unknown>>() }
 
 /** Why a resource cannot run on this node, as far as that can be seen before it is started. */
 export async function examine(loaded: LoadedTypes, proposal: Proposal, place: Place): Promise<Examined> {
-  const { type: name, record, privateProperties, readiness } = proposal;
+  const { type: name, record, privateProperties, readiness, following } = proposal;
   const type = typeNamed(loaded, name, record);
   if (type === undefined) {
     const notLoaded = loaded.problems
@@ -52,7 +52,7 @@ export async function examine(loaded: LoadedTypes, proposal: Proposal, place: Pl
       ...place,
       isReadinessCheck: readiness !== undefined,
       mayRunHere: readiness?.mayRunHere ?? true,
-      probe: readiness === undefined ? new Probe() : new Probe(shared.answers, readiness.following),
+      probe: new Probe(readiness === undefined ? undefined : shared.answers, following),
     });
     const problem = Promise.resolve(answer).then((found) => found ?? null);
     return await withinMs(problem, examineLimitMs(proposal), undefined);

@@ -1,3 +1,4 @@
+import type { DiskConsent } from "../model/disks.ts";
 import type { ExceededLimit, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import { requireProperties, validateProperties } from "../model/properties.ts";
@@ -105,6 +106,8 @@ export interface ResourceContext {
   readonly isRestart: boolean;
   /** What an earlier start, on any node, last passed to {@link ResourceContext.setMemo}; null = nothing. */
   readonly memo: string | null;
+  /** For cluster disks: what an administrator has allowed for this start. */
+  readonly diskConsent: DiskConsent;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
   /** The directory Muster was started in. */

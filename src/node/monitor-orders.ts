@@ -1,4 +1,4 @@
-import { agentTypeOf, heldResourcesOn, instanceInfo, runningAddressOf } from "../core/index.ts";
+import { agentTypeOf, diskConsentOf, heldResourcesOn, instanceInfo, runningAddressOf } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import type { NodeId, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../model/inputs.ts";
@@ -64,9 +64,11 @@ export class MonitorOrders {
     }
     const type = agentTypeOf(this.#way.state(), resource.type);
     const address = runningAddressOf(this.#way.state(), resource);
+    const diskConsent = diskConsentOf(this.#way.state(), resource);
     const memo = this.#way.state().tables.memos.get(resource.id)?.text;
     const optional = {
       ...(memo === undefined ? {} : { memo }),
+      ...(diskConsent === undefined ? {} : { diskConsent }),
       ...(address === null ? {} : { address }),
       ...(type === undefined ? {} : { type }),
       ...(providers === undefined ? {} : { providers }),

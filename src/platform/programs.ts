@@ -12,6 +12,7 @@ export const programs = {
   monitor: "resources/monitor-main",
   scriptHost: "resources/script/script-host-main",
   typeDescriber: "resources/describe-types-main",
+  diskRelease: "storage/release-main",
   databaseWorker: "database/worker",
   historyWorker: "history/worker",
   leaseWorker: "lease/thread/worker",

@@ -3,6 +3,7 @@ import { genericApplication } from "./generic-application.ts";
 import { ipAddress, networkClaims } from "./ip-address.ts";
 import { ipv6Address } from "./ipv6-address.ts";
 import { networkName } from "./network-name.ts";
+import { physicalDisk } from "./physical-disk.ts";
 import { scheduledTask } from "./scheduled-task.ts";
 import { genericScript } from "./script/generic-script.ts";
 import { genericService } from "./systemd/generic-service.ts";
@@ -15,6 +16,7 @@ export const builtInTypes: readonly ResourceType[] = [
   ipAddress,
   ipv6Address,
   networkName,
+  physicalDisk,
   scheduledTask,
 ];
 

@@ -1,5 +1,6 @@
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
+import type { SeenDisk } from "../model/disks.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
 import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
@@ -94,6 +95,8 @@ export interface ServiceFacade {
   readinessAgeMs(): number | null;
   /** Has these nodes check their readiness now. Resolves when they have reported, or after `limitMs`. */
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
+  /** Reads the block devices of a node; null when it does not answer. */
+  disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
   loadTypes(nodeName: string): Promise<NodeTypes | null>;
   /** Kills the service of a node, to see what comes of it; null when it does not answer. */

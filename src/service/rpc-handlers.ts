@@ -68,6 +68,7 @@ export class RpcHandlers implements Rpc {
       ping: () => true,
       checkReadiness: (incarnation, limitMs) =>
         incarnation.subsystems.readiness.checkNow(limitMs as number).then(() => true),
+      disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),
       events: (_life, about) => history().events.known(about as EventQuery),

@@ -21,6 +21,7 @@ import { Secrets } from "../security/secrets.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
+import type { Proposed } from "./admission/examination.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
 import { planRestore } from "./admission/restore-plan.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
@@ -326,6 +327,8 @@ export class ClusterService implements ServiceFacade {
     return incarnation.subsystems.losses.risks;
   }
 
+  readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
+
   readinessAgeMs(): number | null {
     return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;
   }
@@ -414,12 +417,19 @@ export class ClusterService implements ServiceFacade {
 
   async whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan> {
     const complete = mayExamine ? await this.agents.withRegistrations(steps) : steps;
-    const plan = await run(whatIfSliced(this.state(), complete, checkOfSteps(this.configuration)));
-    for (const step of steps) {
-      if (!mayExamine || step.what !== "command") continue;
-      if (/^(alert|node|cluster|quorum)\./.test(step.command.verb))
-        this.#check(openCommand(this.state(), this.secrets, step.command));
-      await this.#refuseNowhere(step.command);
+    const check = checkOfSteps(this.configuration);
+    // Each as it is after the steps before it: a program may be on a disk that one of them gives to its role.
+    const proposals = new Map<Command, Proposed | null>();
+    const plan = await run(
+      whatIfSliced(this.state(), complete, (state, command) => {
+        check(state, command);
+        if (mayExamine) proposals.set(command, proposedBy(state, command));
+      }),
+    );
+    for (const [command, proposed] of proposals) {
+      if (/^(alert|node|cluster|quorum)\./.test(command.verb))
+        this.#check(openCommand(this.state(), this.secrets, command));
+      await this.#examine(proposed);
     }
     return plan;
   }
@@ -445,7 +455,10 @@ export class ClusterService implements ServiceFacade {
 
   /** @returns null if there is nothing to ask the nodes */
   #refuseNowhere(command: Command, state = this.state()): Promise<void> | null {
-    const proposed = proposedBy(state, command);
+    return this.#examine(proposedBy(state, command));
+  }
+
+  #examine(proposed: Proposed | null): Promise<void> | null {
     if (proposed === null) return null;
     return refuseNowhere(proposed, (node, examination) =>
       this.#rpc.ask<ExaminationResult>(node, "examine", examination),

@@ -300,6 +300,11 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     })),
     { verb: "resource.rollback", resource: "idle-program", ...given },
   ]),
+  "disk.add": fc.record({ name: fresh, id: fresh }).map((given) => [{ verb: "disk.add", driver: "plain", ...given }]),
+  "disk.consent": fc.constant([
+    { verb: "disk.add", name: "data", id: "data", driver: "plain" },
+    { verb: "disk.consent", resource: "data", format: true },
+  ]),
   "checkpoint.record": fc
     .record({ node: nodeName, generation: fc.nat(9), problem: name })
     .map((given) => [{ verb: "checkpoint.record", resource: "idle-program", ...given }]),

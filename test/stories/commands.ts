@@ -3,13 +3,14 @@ import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import { NO_TYPES, readCommands } from "../../src/model/commands/words.ts";
 import type { KnownTypes } from "../../src/model/commands/words.ts";
+import type { DiskDriverName } from "../../src/model/disks.ts";
 import type { Hypothesis } from "../../src/model/explanations.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 import type { ProtectionClass, WitnessKind } from "../../src/model/states.ts";
 
-/** An administrator's commands in a story, in the words of the command line; and four that only services send. */
+/** An administrator's commands in a story, in the words of the command line; and some that only programs send. */
 export function parseCommand(words: readonly string[], state: ClusterState): Command {
   const [noun, verb, name = "", ...rest] = words;
   switch (`${noun} ${verb}`) {
@@ -22,6 +23,8 @@ export function parseCommand(words: readonly string[], state: ClusterState): Com
       const type = { name, description: "", properties: {}, privateProperties: [] };
       return { verb: "type.register", type: { ...type, protection: rest[0] as ProtectionClass } };
     }
+    case "disk add":
+      return { verb: "disk.add", name, id: `id-of-${name}`, driver: (rest[0] ?? "plain") as DiskDriverName };
     case "node add":
       return { verb: "node.add", name };
     case "network discover":

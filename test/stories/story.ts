@@ -412,7 +412,8 @@ class Story {
     const resource = this.#id(name);
     if (what === "process") return this.#fails(name, "address in use", { copy: { processId: 7, startTicks: 1 } });
     this.#unmanaged = this.#unmanaged.filter((one) => one.node !== node.id || one.resource !== resource);
-    if (what !== "gone") this.#unmanaged.push({ node: node.id, resource, name: `${name}.service` });
+    const copy = what === "mount" ? "a mount of /dev/sdb" : `${name}.service`;
+    if (what !== "gone") this.#unmanaged.push({ node: node.id, resource, name: copy });
     if (what !== "unnoticed") this.#reportCopies(node, what === "gone" ? [7] : []);
   }
 

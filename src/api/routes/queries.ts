@@ -9,6 +9,7 @@ import {
   describeAlert,
   describeAlerts,
   describeCluster,
+  describeDisks,
   describeDocument,
   withUnits,
   describeFaultDomain,
@@ -45,6 +46,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { AlertSchema } from "../schemas/alerts.ts";
 import { ClusterAnswerSchema } from "../schemas/cluster.ts";
 import { NameSchema, ReadQuerySchema } from "../schemas/common.ts";
+import { DiskSchema } from "../schemas/disks.ts";
 import { ClusterDocumentSchema } from "../schemas/document.ts";
 import { ExplanationSchema, NodeExplanationSchema, ResourceExplanationSchema } from "../schemas/explanations.ts";
 import { GroupSetSchema } from "../schemas/group-sets.ts";
@@ -106,6 +108,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource list": all(ResourceSchema, describeRoleResources),
   "resource show": one(ResourceSchema, describeRoleResource),
   "resource why": one(ResourceExplanationSchema, explainResource),
+  "disk list": all(DiskSchema, describeDisks),
   "type list": all(ResourceTypeSchema, describeResourceTypes),
   "type show": {
     schema: ref(ResourceTypeAnswerSchema),

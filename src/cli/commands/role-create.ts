@@ -22,12 +22,14 @@ import type { PartOptions } from "../role-part.ts";
 import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
+import { disksOfRole } from "./disks.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
 
 interface CreateOptions extends ChangeOptions, PartOptions {
   readonly preferredOwners?: string;
   readonly instances?: string;
   readonly address?: string;
+  readonly disk?: readonly string[];
   readonly directory?: string;
   readonly force?: boolean;
   readonly fix?: boolean;
@@ -53,6 +55,7 @@ export function createCommand(role: Program): void {
     .option("--preferred-owners <names>", "nodes, best first; with commas")
     .option("--instances <number>", "on how many nodes it runs, or all")
     .option("--address <address>", "the address its clients use")
+    .option("--disk <name:path>", "a cluster disk and where it is mounted; can be repeated", collect)
     .option("--port <port>", "the port it serves: it is watched there, and a program gets it as PORT")
     .option("--user <name>", "the user that its program runs as")
     .option("--unit <name>", "it runs this service of systemd")
@@ -72,9 +75,14 @@ export function createCommand(role: Program): void {
       if (options.port !== undefined && part?.word !== "program" && part?.word !== "service")
         throw invalid("--port", "it is the port of a program, which follows after --, or of a service");
       if (options.fix === true && part?.word !== "service") throw invalid("--fix", "it goes with --unit");
-      if (options.address === undefined && part === null) return runWords(create, given, { ...options });
+      if (options.address === undefined && options.disk === undefined && part === null)
+        return runWords(create, given, { ...options });
       return createWhole(given, part, options);
     });
+}
+
+function collect(word: string, before: readonly string[] = []): string[] {
+  return [...before, word];
 }
 
 /** A role with its resources, which is brought online. */
@@ -87,6 +95,7 @@ async function createWhole(words: readonly string[], part: RolePart | null, opti
   const whole: NewRole = {
     ...role!,
     address: await addressOf(client, options.address),
+    disks: await disksOfRole(client, options.disk ?? []),
     part: part === null ? null : await withPairs(client, name, part, ofPart),
     port: options.port === undefined ? null : portOf(options.port),
     force: options.force === true,

@@ -39,6 +39,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copyWaitOf } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
+import { diskWaitOf } from "../storage/claims.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
 import { nowOf } from "./looking.ts";
@@ -205,7 +206,7 @@ function waitsForInventories(state: ClusterState, group: GroupRecord, row: Group
 }
 
 function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
-  const wait = copyWaitOf(state, group);
+  const wait = copyWaitOf(state, group) ?? diskWaitOf(state, group);
   return wait === null ? null : { ...wait, rule: "unmanaged copy", sinceMs: row.reason.sinceMs };
 }
 

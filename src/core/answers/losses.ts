@@ -12,6 +12,7 @@ import { hasInstances, primaryOf, roleOf } from "../state/instances.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
+import { diskWaitOf } from "../storage/claims.ts";
 import { whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules } from "../votes/votes.ts";
 import { groupRow, nodeName, nodeRow } from "./describe.ts";
@@ -127,6 +128,12 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
 };
 
 function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): StrandedRole {
+  const isAccepted = numberPropertyOf(groupProperties, role.properties, "AcceptedRisk") === 1;
+  if (diskWaitOf(after, role) !== null) {
+    const name = nodeName(after, lost);
+    const why = `its disk has no fence, so it waits until you declare ${name} off; a fence agent would do that`;
+    return { name: role.name, isAccepted, why, command: `muster node set ${name} --help` };
+  }
   const context = contextOf(after);
   const byCode = new Map<ObstacleCode, NodeId[]>();
   let isOpen = false;
@@ -139,7 +146,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
   const obstacles = [...byCode].map(([code, ids]) => `${nodes(ids)}: ${AGAINST[code]}`).join("; ");
   return {
     name: role.name,
-    isAccepted: numberPropertyOf(groupProperties, role.properties, "AcceptedRisk") === 1,
+    isAccepted,
     why: isOpen ? groupRow(after, role.id).reason.text.replace(/\.$/, "") : obstacles,
     command: commandFor(after, role, byCode) ?? `muster what-if node ${nodeName(after, lost)} down`,
   };

@@ -1,3 +1,4 @@
+import { diskOf } from "../../model/disks.ts";
 import type { RiskLine, Risks } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
@@ -101,19 +102,24 @@ const WITHOUT_FILES = /^(IP Address|IPv6 Address|Network Name|Generic Applicatio
 const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
 
 /**
- * Paths that may exist only on the node where the role runs, so that their absence elsewhere means nothing: files
- * that follow the role, or any path ("/") if the resource may need a file system that is mounted with the role.
+ * Paths that may exist only on the node where the role runs, so that their absence elsewhere means nothing: files that
+ * follow the role, its disks, or any path ("/") if the resource may need a file system that is mounted with the role.
  */
 export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): string[] {
   const { groups, resources } = state.tables;
   const providers = new Set(resource.dependencies.flat());
   for (const id of providers) {
     const provider = resources.get(id)!;
-    if (!WITHOUT_FILES.test(provider.type) && !ADDRESS_AGENT.test(provider.type)) return ["/"];
+    const isKnown = WITHOUT_FILES.test(provider.type) || ADDRESS_AGENT.test(provider.type) || diskOf(provider) !== null;
+    if (!isKnown) return ["/"];
     for (const next of provider.dependencies.flat()) providers.add(next);
   }
   const group = groups.get(resource.group)!;
   const isTied = peersOf(state, group).some(({ type, hard }) => hard && type === "SameNode");
   if (isTied && startsAfter(state, group).length > 0) return ["/"];
-  return state.resourceIdsOf(group.id).flatMap((id) => resources.get(id)!.checkpoints ?? []);
+  return state.resourceIdsOf(group.id).flatMap((id) => {
+    const other = resources.get(id)!;
+    const mountPoint = diskOf(other) === null ? "" : String(other.privateProperties["MountPoint"] ?? "");
+    return [...(other.checkpoints ?? []), ...(mountPoint === "" ? [] : [mountPoint])];
+  });
 }

@@ -7,6 +7,7 @@ import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs
 import type { GroupRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import type { OwnerChange } from "../context/context.ts";
+import { nodeText } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
 import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
 import { compareText, sortedText } from "../state/order.ts";
@@ -173,7 +174,17 @@ export class Rehearsal {
           field: "node",
           problem: `${nodeName(this.#state, node)} is down already`,
         });
+    const lost = this.#there.filter((member) => nodes.includes(member.node));
     this.#goOnWith(this.#there.filter((member) => !nodes.includes(member.node)));
+    this.#confirmOff(lost);
+  }
+
+  /** Disks without a fence wait for the word of a fence agent. One that is configured is assumed to work. */
+  #confirmOff(lost: readonly Member[]): void {
+    const [from] = this.#there;
+    if (from === undefined || this.#stopped || this.#state.tables.disks.size === 0) return;
+    for (const released of lost)
+      if (nodeText(this.#state, released.node, "FenceAgent") !== "") this.#step({ kind: "released", from, released });
   }
 
   #rejoin(node: NodeId): void {
@@ -369,6 +380,8 @@ export class Rehearsal {
     for (const { group, to } of result.ownerChanges) this.#noteAction(group, `owner ${to}`);
     this.#noteMoves(result.ownerChanges);
     if (result.fault !== null) throw MusterError.fromBody(result.fault);
+    // Starts wait for these. What else the core asks for only keeps the configuration up to date.
+    for (const request of result.requests) if (request.verb === "disk.record") this.#command(request);
     return result;
   }
 

@@ -7,6 +7,7 @@ import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
+import { disksHandlers, forgetDisks } from "./disks.ts";
 import { faultDomainsHandlers } from "./fault-domains.ts";
 import { groupSetsHandlers } from "./group-sets.ts";
 import { groupsHandlers } from "./groups.ts";
@@ -38,6 +39,7 @@ const handlers: Handlers = {
   ...resourcesHandlers,
   ...resourceMovesHandlers,
   ...checkpointHandlers,
+  ...disksHandlers,
   ...nodesHandlers,
   ...faultDomainsHandlers,
   ...affinityRulesHandlers,
@@ -79,6 +81,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   forgetCheckpoints(configuring.state);
+  forgetDisks(configuring.state);
   forgetMemos(configuring.state);
   return (context) => {
     noteStartedValues(context);

@@ -17,6 +17,7 @@ import { awayOnHold, clusterHold, overEverywhereMs, roleOnHold } from "../state/
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { endClaims } from "../storage/claims.ts";
 import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { leaveForbiddenNode } from "./resources.ts";
@@ -125,7 +126,8 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
   return (context) => {
     if (context.node(node.id).state !== "Down") return `${node.name} is up: nothing was changed.`;
     const hadCopies = forgetCopies(context, node.id);
-    if (!isAsked && !hadCopies) return `Nothing waits for ${node.name}.`;
+    const hadClaims = endClaims(context, node.id);
+    if (!isAsked && !hadCopies && !hadClaims) return `Nothing waits for ${node.name}.`;
     const cause = sayChanged(context, null, `An administrator states that ${node.name} is off.`);
     if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;

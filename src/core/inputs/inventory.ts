@@ -16,6 +16,7 @@ import { titleOf } from "../state/instances.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { compareText } from "../state/order.ts";
 import { initialResourceRow } from "../state/records.ts";
+import { reviewClaims } from "../storage/claims.ts";
 import { noteHoldOver } from "./on-hold.ts";
 import { failBackWhenChecked } from "./readiness.ts";
 import { cleanInventory, seenRunning } from "./released.ts";
@@ -49,7 +50,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
     if (belongs(context, item, node)) {
       adopt(context, item, node);
       noteItemStatus(context, item, node);
-      if (item.state === "online") seenRunning(context, context.state.tables.resources.get(item.resource)!.group);
+      if (item.state === "online") seenRunning(context, context.state.tables.resources.get(item.resource)!);
     } else if (item.state !== "failed") endStray(context, item.resource, item.generation, node);
   }
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node))) {
@@ -65,6 +66,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
       if (item === undefined || isFormer) missing(context, resource, node, ended);
     }
   }
+  reviewClaims(context, node);
   // At a cold start every role is where it was found or is placed anew: nothing goes back.
   if (!wasKnown && wasOpen) failBackWhenChecked(context, node);
   if (!wasKnown) {

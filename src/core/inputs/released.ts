@@ -1,11 +1,14 @@
-import type { NodeId, GroupId } from "../../model/identifiers.ts";
+import type { NodeId } from "../../model/identifiers.ts";
 import type { ViewInput, ReleasedInput } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { areOrIs } from "../context/words.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
+import { isCoveredByFence } from "../state/disks.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { wantsAnything } from "../state/wanted.ts";
+import { endClaims } from "../storage/claims.ts";
 import { noteEndOfIncarnation } from "./on-hold.ts";
 
 /** What ACTIVE tells of those who are not in the view; a takeover wait that runs already ends no sooner for it. */
@@ -75,6 +78,7 @@ export function takeoverWaitDue(context: StepContext, key: string): void {
 /** The monitor of a dead service has ended everything: nobody needs to wait for that incarnation, or an earlier one. */
 export function reactToReleased(context: StepContext, { released }: ReleasedInput): void {
   noteEndOfIncarnation(context, released.node, released.incarnation);
+  endClaims(context, released.node, released.incarnation);
   cancelTakeoverWaits(
     context,
     released.node,
@@ -113,8 +117,10 @@ function resumeWaitingRoles(context: StepContext): void {
   if (holds.size === 0) for (const group of holdFree.keys()) holdFree.remove(group);
 }
 
-/** A member of this view has the role running: then none of those that were left out has it. */
-export function seenRunning(context: StepContext, group: GroupId): void {
+/** A member of this view has a resource online: then none of those that were left out has its role. */
+export function seenRunning(context: StepContext, resource: ResourceRecord): void {
   const { holds, holdFree } = context.state.tables;
-  if (holds.size > 0 && !holdFree.has(group)) holdFree.put(group, { epoch: context.stamp.epoch });
+  // What a fence covers has started without waiting, so it says nothing about the rest of its role.
+  if (holds.size === 0 || holdFree.has(resource.group) || isCoveredByFence(context.state, resource)) return;
+  holdFree.put(resource.group, { epoch: context.stamp.epoch });
 }

@@ -12,6 +12,7 @@ import { endedWithPermit } from "../roles/permit-end.ts";
 import { noteStatus, trimEnd } from "../roles/reported-status.ts";
 import { isRunning } from "../state/group-state.ts";
 import type { ResourceRow } from "../state/records.ts";
+import { noteDiskOnline } from "../storage/claims.ts";
 import { raise, startTakesTime, stopFailed, wasKilled } from "./limits.ts";
 import { seenRunning } from "./released.ts";
 import { noteProcessCopy } from "./unmanaged-copies.ts";
@@ -41,7 +42,8 @@ export function reactToReport(context: StepContext, input: ReportInput): void {
   if (input.effect !== null && row.lastEffect !== null && compareOrdinalIds(input.effect, row.lastEffect) < 0) return;
   context.touched.add(resource.group);
   apply(context, input, resource, row);
-  if (input.state === "online") seenRunning(context, resource.group);
+  if (input.state === "online") seenRunning(context, resource);
+  if (input.state === "online") noteDiskOnline(context, resource);
   if (input.status !== undefined)
     noteStatus(context, resource, input.status, { node, generation: input.generation, reason: input.reason });
 }

@@ -17,7 +17,9 @@ import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
+import { blockingCopy } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
+import { hasClaim, settleClaims } from "../storage/claims.ts";
 import { followScores, noteElection } from "./election.ts";
 import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
@@ -54,6 +56,7 @@ export function advanceGroup(context: StepContext, id: string): void {
     noteElection(context, group);
   }
   endCopyCheck(context, id);
+  settleClaims(context, group);
   settleUnderWay(context, group);
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
@@ -321,8 +324,10 @@ function startWhatCan(
         : null;
     if (provider !== null) sayResourceWaits(context, resourceRow, provider, null);
     else if (copy !== null) sayResourceWaits(context, resourceRow, copy, "copy");
-    else if ((isFree ??= isFreeOfCopies(context, group))) startResource(context, group, row, resource);
-    else waitForCopies(context, group, resource.id);
+    // The claim comes before the check for copies, which is valid only in the step that completes it.
+    else if (blockingCopy(context.state, group) === null && !hasClaim(context, group, resource)) continue;
+    else if (!(isFree ??= isFreeOfCopies(context, group))) waitForCopies(context, group, resource.id);
+    else startResource(context, group, row, resource);
   }
 }
 

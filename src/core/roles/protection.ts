@@ -8,8 +8,8 @@ import type { TakeoverWaitRow } from "../state/records.ts";
  *   not covered: its clocks stand still too.
  * - `process`: the monitor of that node ends the processes when their permit runs out. A monitor that is frozen too is
  *   not covered: only a watchdog or fencing ends the copy then.
- * - `diskReservation` and `machineLock`: the same as `process`. Muster takes no reservation yet, and a lock on one
- *   machine protects nothing between machines. Only a protection that Muster enforces may shorten the wait.
+ * - `diskReservation` and `machineLock`: the same as `process`. A lock on a machine protects nothing between machines,
+ *   and only a fence that Muster enforces shortens the wait (`isCoveredByFence`).
  */
 const WAITS_UNTIL: Readonly<Record<ProtectionClass, "leaseUntilMs" | "permitUntilMs">> = {
   gatedNetwork: "leaseUntilMs",

@@ -3,6 +3,7 @@ import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts"
 import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
 import type { ProtectionClass } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
+import { isCoveredByFence } from "../state/disks.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { resourceTypes } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -21,8 +22,9 @@ import { takeoverAtMs } from "./protection.ts";
 export function whyTakeoverWaits(context: StepContext, resource: ResourceId): string | null {
   const { holds, holdFree, held, resources } = context.state.tables;
   if (holds.size === 0) return null;
-  const group = resources.get(resource)?.group;
-  if (group === undefined || holdFree.has(group)) return null;
+  const record = resources.get(resource);
+  if (record === undefined || holdFree.has(record.group) || isCoveredByFence(context.state, record)) return null;
+  const { group } = record;
   const protections = protectionsOf(context.state, group);
   let longest: { readonly node: NodeId; readonly untilMs: number } | null = null;
   for (const key of holds.keys()) {
@@ -41,13 +43,14 @@ export function tenths(ms: number): string {
   return `${Math.floor(rounded / 10)}.${rounded % 10}`;
 }
 
-/** What protects each resource of a role, on the node that had it before. */
+/** What protects each resource of a role that no fence covers, on the node that had it before. */
 function protectionsOf(state: ClusterState, group: GroupId): readonly ProtectionClass[] {
   const types = resourceTypes(state);
   const resources = state.resourceIdsOf(group).flatMap((id) => state.tables.resources.get(id) ?? []);
   // Without an address that clients use there is no gate that would keep them from an old copy.
   const hasGate = resources.some((resource) => clientAddressOf(resource) !== null);
-  return resources.map(({ type, privateProperties }) => {
+  const uncovered = resources.filter((resource) => !isCoveredByFence(state, resource));
+  return uncovered.map(({ type, privateProperties }) => {
     // Of a type that does not say, nothing but its process is known.
     const protection = types.find((one) => one.name === type)?.protection ?? "process";
     if (protection === "gatedNetwork")

@@ -2,7 +2,7 @@ import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { titleOf } from "../state/instances.ts";
-import { blockingCopy, isExclusiveService, isToBeStarted, uncheckedNodes } from "../state/unmanaged-copies.ts";
+import { blockingCopy, isCheckedForCopies, isToBeStarted, uncheckedNodes } from "../state/unmanaged-copies.ts";
 
 /** A role does not start beside a copy of its service (docs/safety.md, "Copies that the cluster did not start"). */
 
@@ -13,7 +13,7 @@ export function isFreeOfCopies(context: StepContext, group: GroupRecord): boolea
   // Clients are waiting. Nodes check at every new view anyway, while the lease of the lost node expires.
   if (context.group(group.id).reason.rule === "node lost") return true;
   const resources = context.resourcesOf(group.id);
-  if (!resources.some((one) => isExclusiveService(state, one) && isToBeStarted(state, group, one))) return true;
+  if (!resources.some((one) => isCheckedForCopies(state, one) && isToBeStarted(state, group, one))) return true;
   const asked = state.tables.copyChecks.get(group.id)?.asked ?? context.generation;
   if (uncheckedNodes(state, group.id, asked).length === 0) return true;
   state.tables.copyChecks.put(group.id, { asked });

@@ -347,6 +347,10 @@ export interface CopyCheckRow {
   readonly asked: Generation;
 }
 
+export interface EndedClaimRow {
+  readonly claims: number;
+}
+
 export interface InterfaceRow {
   readonly id: string;
   readonly state: NetworkInterfaceState;

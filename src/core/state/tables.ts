@@ -1,5 +1,6 @@
 import type { AlertRecord } from "../../model/alerts.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
+import type { DiskRecord } from "../../model/disks.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type {
   AffinityRuleRecord,
@@ -26,6 +27,7 @@ import type {
   ConnectivityRow,
   CopyCheckRow,
   DeparturesRow,
+  EndedClaimRow,
   EventRingRow,
   FailbackRow,
   FindingsRow,
@@ -75,6 +77,8 @@ export interface Rows {
   readonly checkpoints: CheckpointRecord;
   /** What a resource keeps for its next start, by its id. */
   readonly memos: { readonly text: string };
+  /** By the id of the disk, so that a claim outlasts its resource. */
+  readonly disks: DiskRecord;
   readonly requests: RequestRow;
   readonly votes: Weights;
   readonly view: ViewRow;
@@ -117,6 +121,8 @@ export interface Rows {
   readonly readiness: ReadinessRow;
   /** By node. */
   readonly unmanagedCopies: UnmanagedCopiesRow;
+  /** By the id of the disk: its claim is over, although the durable table may not say so yet. */
+  readonly endedClaims: EndedClaimRow;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -146,6 +152,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   keys: "durable",
   checkpoints: "durable",
   memos: "durable",
+  disks: "durable",
   requests: "durable",
   votes: "durable",
   view: "volatile",
@@ -182,6 +189,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   findings: "volatile",
   readiness: "volatile",
   unmanagedCopies: "volatile",
+  endedClaims: "volatile",
   copyChecks: "volatile",
   audit: "durable",
   auditRange: "durable",

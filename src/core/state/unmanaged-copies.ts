@@ -1,3 +1,4 @@
+import { diskOf, unfencedDiskId } from "../../model/disks.ts";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
@@ -15,8 +16,12 @@ export interface CopyWait {
   readonly command?: string;
 }
 
-/** Whether nodes look for other copies of the resource: it is a unit of systemd that may run on only one node. */
-export function isExclusiveService(state: ClusterState, resource: ResourceRecord): boolean {
+/**
+ * Whether nodes look for other copies of the resource: it is a unit of systemd that may run on only one node, or a disk
+ * without a fence, whose copy is a mount.
+ */
+export function isCheckedForCopies(state: ClusterState, resource: ResourceRecord): boolean {
+  if (unfencedDiskId(resource) !== null) return true;
   const group = resource.type === "Generic Service" ? state.tables.groups.get(resource.group) : undefined;
   return group !== undefined && (isOfPrimary(group) || (group.instances === undefined && group.instance === undefined));
 }
@@ -25,6 +30,13 @@ export function isExclusiveService(state: ClusterState, resource: ResourceRecord
 export function isToBeStarted(state: ClusterState, group: GroupRecord, resource: ResourceRecord): boolean {
   const now = state.tables.resourceRuntime.get(resource.id)?.state;
   return now !== "Online" && now !== "OnlinePending" && resourceWantedOnline(group, resource);
+}
+
+/** Whether the cluster has started the resource on this node, and has not seen it stop. */
+export function runsOn({ tables }: ClusterState, id: ResourceId, node: NodeId): boolean {
+  const [row, group] = [tables.resourceRuntime.get(id), tables.resources.get(id)?.group];
+  if (tables.leftovers.get(id)?.places.some((place) => place.node === node) === true) return true;
+  return row !== undefined && group !== undefined && tables.groupRuntime.get(group)?.owner === node && isRunning(row);
 }
 
 /** The copies that a node has reported last. */
@@ -41,6 +53,11 @@ function copiesOfRole(
     const resource = state.tables.resources.get(copy.resource);
     return resource?.group === group.id && resourceWantedOnline(group, resource) ? [{ copy, resource }] : [];
   });
+}
+
+/** The cluster can take a unit over by restarting it, but not a process or a mount. */
+function isUnit({ copy, resource }: { readonly copy: UnmanagedCopy; readonly resource: ResourceRecord }): boolean {
+  return copy.process === undefined && diskOf(resource) === null;
 }
 
 /** Only a node that is up can restart a copy under the cluster's control. */
@@ -67,7 +84,7 @@ export function whyCopyForbidsStop(
   for (const node of state.nodeIds()) {
     if (node === groupRuntime.get(group.id)?.owner) continue;
     const found = copiesOfRole(state, group, node).find(
-      ({ copy }) => (node !== to || copy.process !== undefined) && stopped?.has(copy.resource) !== false,
+      (one) => (node !== to || !isUnit(one)) && stopped?.has(one.copy.resource) !== false,
     );
     if (found === undefined || !state.someResourceOf(group.id, runs)) continue;
     const where = `${isUp(state, node) ? "runs" : "may still run"} on ${nameOf(state, node)}`;
@@ -90,11 +107,13 @@ export function blockingCopy(state: ClusterState, group: GroupRecord): CopyWait 
   for (const node of state.nodeIds()) {
     const restartsUnits = node === owner && isUp(state, node);
     const found = copiesOfRole(state, group, node).find(
-      (one) => (!restartsUnits || one.copy.process !== undefined) && isToBeStarted(state, group, one.resource),
+      (one) => (!restartsUnits || !isUnit(one)) && isToBeStarted(state, group, one.resource),
     );
     if (found === undefined) continue;
     const name = nameOf(state, node);
     const copy = `A copy that the cluster did not start (${found.copy.name})`;
+    if (isUp(state, node) && diskOf(found.resource) !== null)
+      return { text: `${copy} is on ${name}. The role starts when disk '${found.resource.name}' is unmounted there.` };
     if (isUp(state, node))
       return {
         text: `${copy} runs on ${name}. The role starts when it has stopped.`,
@@ -144,7 +163,7 @@ export function copyWaitOf(state: ClusterState, group: GroupRecord): CopyWait | 
   const check = copyChecks.get(group.id);
   if (blocking !== null || check === undefined) return blocking;
   const names = uncheckedNodes(state, group.id, check.asked).map((node) => nameOf(state, node));
-  return { text: `It waits for ${names.join(", ")} to confirm that its service does not run there.` };
+  return { text: `It waits for ${names.join(", ")} to confirm that nothing of it runs there.` };
 }
 
 function nameOf(state: ClusterState, node: NodeId): string {

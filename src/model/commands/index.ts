@@ -1,5 +1,6 @@
 import { alertCommands } from "./alerts.ts";
 import { clusterCommands } from "./cluster.ts";
+import { diskCommands } from "./disks.ts";
 import type { ValuesOf } from "./field.ts";
 import { nodeCommands } from "./nodes.ts";
 import { placementCommands } from "./placement.ts";
@@ -13,6 +14,7 @@ export const commands = {
   ...roleCommands,
   ...runningCommands,
   ...resourceCommands,
+  ...diskCommands,
   ...nodeCommands,
   ...placementCommands,
   ...clusterCommands,

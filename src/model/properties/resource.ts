@@ -213,4 +213,15 @@ export const resourceProperties = propertyTable([
     computed: true,
     description: "Bits that say what is special now.",
   },
+  {
+    name: "WritesOnlyToDisks",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    words: { no: 0, yes: 1 },
+    description:
+      "Muster's own: all that it changes is on the cluster disks that it depends on. After a node was lost, it " +
+      "starts as soon as these are fenced, without waiting for its old copy to be killed.",
+  },
 ]);

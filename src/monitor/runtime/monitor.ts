@@ -191,6 +191,7 @@ export class Monitor {
       instance: order.instance ?? null,
       isHandover: order.handover === true,
       memo: order.memo ?? null,
+      diskConsent: order.diskConsent ?? {},
       reason: order.reason,
       guard,
       addresses,

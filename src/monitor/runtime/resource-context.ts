@@ -1,3 +1,4 @@
+import type { DiskConsent } from "../../model/disks.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
@@ -21,6 +22,7 @@ interface ContextOptions {
   readonly generation: Generation;
   readonly isHandover: boolean;
   readonly memo: string | null;
+  readonly diskConsent: DiskConsent;
   readonly isOnHold: () => boolean;
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
 }
@@ -46,7 +48,7 @@ interface ContextHost {
 
 /** What a resource type sees of Muster. */
 export function resourceContext(
-  { monitor, groupName, generation, isHandover, memo, isOnHold, onStatus }: ContextOptions,
+  { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold, onStatus }: ContextOptions,
   output: RoleOutput,
   signal: AbortSignal,
   life: ContextHost,
@@ -68,6 +70,7 @@ export function resourceContext(
     generation,
     isHandover,
     memo,
+    diskConsent,
     get isRestart() {
       return life.isRestart();
     },

@@ -1,3 +1,4 @@
+import type { DiskConsent } from "../../model/disks.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
@@ -46,6 +47,7 @@ export interface IncarnationOptions {
   readonly generation: Generation;
   readonly isHandover: boolean;
   readonly memo: string | null;
+  readonly diskConsent: DiskConsent;
   readonly reason: string;
   readonly guard: Guard;
   readonly addresses: OwnedAddresses;

@@ -3,6 +3,7 @@ import {
   describeResources,
   describeResourceTypes,
   holderText,
+  resourceOfDisk,
   resourceWithAddress,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
@@ -46,6 +47,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   },
   "resource.create": (state, { type, privateProperties = {} }, surroundings) =>
     checkValues(state, type, {}, privateProperties, surroundings, null),
+  "disk.add": (state, command, surroundings) => checkCommand(state, resourceOfDisk(command, "-"), surroundings),
   "resource.set": checkChange,
   "group.offline": refuseLockedRole,
   "group.restart": refuseLockedRole,
@@ -88,7 +90,7 @@ export function checkCommand<Of extends Verb>(
  */
 export function checkOfSteps({ host }: ClusterConfiguration): (state: ClusterState, command: Command) => void {
   return (state, command) => {
-    if (command.verb === "resource.create" || command.verb === "resource.set")
+    if (["resource.create", "resource.set", "disk.add"].includes(command.verb))
       checkCommand(state, command, { isGated: host !== undefined });
   };
 }

@@ -1,10 +1,12 @@
 import {
   agentTypeOf,
+  describeDisks,
   describeNodes,
   describeResources,
   describeResourceTypes,
   keptProperties,
   valuesAfter,
+  resourceOfDisk,
   whyNowhere,
   withWholeFields,
 } from "../../core/index.ts";
@@ -24,6 +26,8 @@ export interface Examination {
   /** Its private properties; null = there is none yet. */
   readonly before: PropertyBag | null;
   readonly after: PropertyBag;
+  /** The mount points of its role's disks: what is on them is not there before the role runs. */
+  readonly following?: readonly string[];
 }
 
 export interface Proposed extends Examination {
@@ -70,6 +74,8 @@ export async function refuseNowhere({ name, nodes, excluded, ...examination }: P
 
 /** What the nodes are to be asked; null = the command is not about that, or it is forced. */
 export function proposedBy(state: ClusterState, given: Command): Proposed | null {
+  // Its file system is not looked at yet.
+  if (given.verb === "disk.add") return proposedBy(state, resourceOfDisk(given, "-"));
   const command = given.verb === "resource.set" ? withWholeFields(state, given) : given;
   if (command.verb === "resource.create" && command.force !== true) {
     const type = describeResourceTypes(state).find((known) => isCalled(known.name, wholeTypeName(command.type)));
@@ -79,6 +85,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
       ...typeOf(state, type.name),
       nodes: nodesOf(state, command.possibleOwners ?? null),
       excluded: excludedBy(state, command.group, null),
+      ...mountPointsOf(state, command.group),
       before: null,
       after: valuesAfter(state, command),
     };
@@ -97,10 +104,16 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
     ...typeOf(state, type),
     nodes: nodesOf(state, hasNewOwners ? command.possibleOwners : resource.possibleOwners),
     excluded: excludedBy(state, group, id),
+    ...mountPointsOf(state, group),
     // With other nodes it is another question, whatever was so before.
     before: hasNewOwners ? null : kept,
     after: valuesAfter(state, command),
   };
+}
+
+function mountPointsOf(state: ClusterState, role: string): Pick<Examination, "following"> {
+  const disks = describeDisks(state).filter((disk) => isCalled(disk.role, role) && disk.mountPoint !== "");
+  return disks.length === 0 ? {} : { following: disks.map(({ mountPoint }) => mountPoint) };
 }
 
 function typeOf(state: ClusterState, type: string): Pick<Examination, "type" | "record"> {

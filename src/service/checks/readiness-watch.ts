@@ -223,11 +223,8 @@ export class ReadinessWatch {
       type: resource.type,
       ...(record === undefined ? {} : { record }),
       privateProperties: valuesOf(resource),
-      readiness: {
-        round: this.#round,
-        mayRunHere: mayRunHere(resource.id),
-        following: pathsThatFollow(state(), current),
-      },
+      readiness: { round: this.#round, mayRunHere: mayRunHere(resource.id) },
+      following: pathsThatFollow(state(), current),
     });
   }
 

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { copiesOnNode, isExclusiveService, isOnHold, newestCopyCheck, steppedEpoch } from "../../core/index.ts";
+import { copiesOnNode, isCheckedForCopies, isOnHold, newestCopyCheck, steppedEpoch } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding, UnitFix } from "../../model/findings.ts";
@@ -15,6 +15,7 @@ import { isCopyRunning, stopCopy } from "../../resources/systemd/pid-file.ts";
 import { unitNameOf } from "../../resources/systemd/unit-view.ts";
 import { UnitInspector } from "./unit-inspector.ts";
 import type { UnitSighting } from "./unit-inspector.ts";
+import { unmanagedMounts } from "./unmanaged-mounts.ts";
 
 export interface UnitWatchOptions {
   readonly self: { readonly id: NodeId; readonly name: string };
@@ -47,7 +48,7 @@ const RUN_LIMIT_MS = 60_000;
 /**
  * Reports services of roles that run, or would start, on this node without the cluster. Each would be a second copy
  * that no lease stops. It looks when systemd has a job for one of their units, when a role is about to start on another
- * node, in every new view, and every 30 s.
+ * node, in every new view, and every 30 s. Mounts of cluster disks go into the same report.
  */
 export class UnitWatch {
   readonly #options: UnitWatchOptions;
@@ -179,7 +180,7 @@ export class UnitWatch {
     const shown = known.filter(({ process }) => process === undefined);
     const units = [...(sharesMachine ? [] : this.#resourcesByUnit())].flatMap(([unit, resources]) =>
       resources
-        .filter((resource) => isExclusiveService(state, resource))
+        .filter((resource) => isCheckedForCopies(state, resource))
         .flatMap(({ id }): UnmanagedCopy[] => {
           const running = this.#sightings.get(unit)?.running;
           // While systemd does not answer, what an earlier run of the service reported still holds.
@@ -187,6 +188,7 @@ export class UnitWatch {
           return running.slice(0, 1).map((name) => ({ resource: id, name }));
         }),
     );
+    if (!sharesMachine) units.push(...unmanagedMounts(state, self.id));
     const exited = known.flatMap(({ process }) =>
       process === undefined || isCopyRunning(process) ? [] : process.processId,
     );

@@ -8,6 +8,7 @@ export const ANSWER_LIMITS_MS = {
   ping: 5_000,
   examine: 3_000,
   checkReadiness: 35_000,
+  disks: 120_000,
   fixUnits: 120_000,
   agent: 12_000,
   events: 3_000,

@@ -8,6 +8,7 @@ import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent, EventName } from "../../../src/model/events.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { LabCluster } from "./cluster.ts";
+import { SharedDisk } from "./shared-disk.ts";
 import { installUnit } from "./units.ts";
 import { withLab } from "./with-lab.ts";
 
@@ -19,6 +20,8 @@ export class Site {
   readonly cluster: LabCluster;
   /** A directory that all hosts see. */
   readonly shared: string;
+
+  readonly #disks = new Map<string, SharedDisk>();
 
   private constructor(cluster: LabCluster, shared: string) {
     this.cluster = cluster;
@@ -33,11 +36,17 @@ export class Site {
         const site = new Site(await LabCluster.create(lab), shared);
         site.setDelays(0, 0);
         await Promise.all(lab.hosts.map((host) => sh(host, "systemctl enable muster")));
-        await body(site);
+        await body(site).finally(() => site.#disks.forEach((disk) => disk.close()));
       });
     } finally {
       rmSync(shared, { recursive: true, force: true });
     }
+  }
+
+  /** The disk of this name. It is empty at first, and attached to no host. */
+  disk(name: string): SharedDisk {
+    if (!this.#disks.has(name)) this.#disks.set(name, new SharedDisk(join(this.shared, `${name}.disk`)));
+    return this.#disks.get(name)!;
   }
 
   /** The command line of a workload. */

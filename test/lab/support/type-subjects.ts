@@ -34,6 +34,7 @@ export interface Subject {
 }
 
 const NAME_SERVER = "10.77.0.250";
+const DISK_UUID = "0b5c8d2e-7c1a-4f0e-9b57-2f1d3a6c4e80";
 const STOP = { StopTimeout: 60_000 };
 
 const check = ({ shared }: Site, name: string): string => `test -e /run/${name}.ready -a ! -e ${shared}/${name}.sick`;
@@ -65,6 +66,8 @@ function address(type: string, name: string, Address: string, length: number): S
     copy: { start: add, stop: remove },
   };
 }
+
+const mountByHand: Action = (site, host) => sh(host, `mount ${site.disk("disk").deviceOn(host.name)} /run/disk`);
 
 function updateName(change: string): Action {
   const commands = `server ${NAME_SERVER}\\nzone lab.test\\nupdate ${change}\\nsend\\n`;
@@ -126,6 +129,22 @@ export const SUBJECTS: readonly Subject[] = [
   address("IP Address", "ipv4", "10.77.0.61", 24),
   address("IPv6 Address", "ipv6", "fd77::61", 64),
   {
+    name: "disk",
+    type: "Physical Disk",
+    exceptions: {
+      "slow start": "it has no program of the user; a check of its file system reports progress while it runs",
+      "slow stop": "it has no program of the user; busy mounts are in test/lab/cluster-disks.test.ts",
+    },
+    values: (site) => ({
+      DiskId: site.disk("disk").id,
+      DiskDriver: "plain",
+      FileSystemUuid: DISK_UUID,
+      MountPoint: "/run/disk",
+    }),
+    sickness: { begin: (_site, host) => sh(host, "umount /run/disk"), end: mountByHand },
+    copy: { start: mountByHand, stop: (_site, host) => sh(host, "umount /run/disk") },
+  },
+  {
     name: "name",
     type: "Network Name",
     provider: "10.77.0.62",
@@ -172,6 +191,7 @@ export function installShared(site: Site): void {
   for (const directory of ["agents/lab", "dns"]) mkdirSync(join(shared, directory), { recursive: true });
   writeFileSync(join(shared, "script"), controlScript(site, "script", 7_003), { mode: 0o755 });
   writeFileSync(join(shared, "agents/lab/workload"), controlScript(site, "agent", 7_004), { mode: 0o755 });
+  execFileSync("/usr/sbin/mkfs.ext4", ["-q", "-U", DISK_UUID, site.disk("disk").file]);
   const dns = join(shared, "dns");
   writeFileSync(join(dns, "key"), execFileSync("/usr/sbin/tsig-keygen", ["lab"]), { mode: 0o600 });
   writeFileSync(join(dns, "zone"), `$TTL 60\n@ SOA ns admin 1 60 60 600 5\n@ NS ns\nns A ${NAME_SERVER}\n`);
@@ -186,7 +206,7 @@ zone "lab.test" { type primary; file "zone"; update-policy { grant lab zonesub A
   cluster.lab.client.spawn(["/usr/sbin/named", "-f", "-n", "1", "-c", join(dns, "named.conf")], { stdio: "ignore" });
 }
 
-/** The unit, which needs another one until it has stopped, and the agent. */
+/** The unit, which needs another one until it has stopped, the agent and the disk. */
 export async function installOn(site: Site, host: LabHost): Promise<void> {
   const unit = (name: string, ...lines: readonly string[]): void =>
     writeFileSync(inHost(host, `/etc/systemd/system/${name}.service`), `${lines.join("\n")}\n`);
@@ -200,5 +220,6 @@ export async function installOn(site: Site, host: LabHost): Promise<void> {
     "Environment=NEEDS=/run/needed",
     `ExecStart=${site.workload("service", 7_002)}`,
   );
+  await site.disk("disk").attach(host);
   await sh(host, `systemctl daemon-reload && mount --bind ${site.shared}/agents /usr/lib/ocf/resource.d`);
 }

@@ -350,7 +350,7 @@ describe("bad input names its field and changes nothing", () => {
     await refused(
       "POST",
       "/v1/resources",
-      { name: "other", group: "web", type: "Physical Disk" },
+      { name: "other", group: "web", type: "Print Spooler" },
       "MUSTER_TYPE_NOT_FOUND",
     );
     assert.equal((await ask("GET", "/v1/resources/program")).body.properties.RestartAction, 2);

@@ -30,6 +30,7 @@ const THERE: Readonly<Record<string, string>> = {
   network: "Network 1",
   user: "ada",
   alert: "ops",
+  disk: "web program",
 };
 const WORLD: readonly string[] = [
   "role create 'the web' idle",
@@ -77,6 +78,8 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "resource stop": null,
   "resource restart": null,
   "resource rollback": ["resource rollback 'web program'", "MUSTER_INVALID_ARGUMENT"],
+  "disk format": ["disk format 'web program'", "MUSTER_INVALID_ARGUMENT"],
+  "disk take-over": ["disk take-over 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "resource hold": null,
   "resource release": ["resource release 'web program'", "MUSTER_NOT_ON_HOLD"],
   "resource fail": ["resource fail 'idle program'", "MUSTER_RESOURCE_NOT_ONLINE"],

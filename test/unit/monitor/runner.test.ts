@@ -91,6 +91,7 @@ describe("a resource that takes its time to end", () => {
           notes: { make: (_entry, call) => call(), over: () => undefined },
           isOnHold: () => false,
           memo: null,
+          diskConsent: {},
           refusal: () => null,
           onDeadlock: () => undefined,
         };

@@ -52,7 +52,8 @@ const readiness = (privateProperties: PropertyBag, following: readonly string[] 
   node.host.examine({
     type: "Generic Application",
     privateProperties,
-    readiness: { round: ++round, mayRunHere: false, following },
+    readiness: { round: ++round, mayRunHere: false },
+    following,
   });
 
 test("a readiness check also needs the script of an interpreter, and the interpreter of a script", async () => {

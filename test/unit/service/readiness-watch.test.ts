@@ -143,6 +143,6 @@ test("paths that arrive with the role are not expected on a standby", async (t) 
   node.add("behind", { group: "mount", dependency: "[mount]" });
   await node.pass(1);
   const following = (line: string): unknown =>
-    node.asked.find(({ privateProperties }) => privateProperties["CommandLine"] === line)?.readiness?.following;
+    node.asked.find(({ privateProperties }) => privateProperties["CommandLine"] === line)?.following;
   assert.deepEqual(["plain", "files", "behind"].map(following), [[], ["/srv/site"], ["/"]]);
 });

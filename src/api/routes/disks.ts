@@ -1,0 +1,28 @@
+import * as Type from "typebox";
+import { describeNodes } from "../../core/index.ts";
+import { failures, mutable } from "../../http/answers.ts";
+import type { ApiServer } from "../../http/http-server.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { DisksOfNodeSchema } from "../schemas/disks.ts";
+
+/** It starts programs and reads devices on every node, so it is not for users who may only read. */
+export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
+  server.post(
+    "/devices/scan",
+    {
+      config: { needs: "Full" },
+      schema: {
+        operationId: "diskDiscover",
+        tags: ["disk"],
+        summary: "The block devices that each node sees, and what is on them",
+        response: { 200: Type.Array(DisksOfNodeSchema), ...failures },
+      },
+    },
+    async () => {
+      const nodes = describeNodes(facade.state());
+      return mutable(
+        await Promise.all(nodes.map(async ({ name }) => ({ node: name, disks: await facade.disksOf(name) }))),
+      );
+    },
+  );
+}

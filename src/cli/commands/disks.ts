@@ -1,0 +1,169 @@
+import { Option } from "commander";
+import type { Command as Program } from "commander";
+import type { ClusterClient } from "../../client/cluster-client.ts";
+import { quoteWord } from "../../model/command-line.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { AVAILABLE_STORAGE, describeContent, DISK_DRIVER_NAMES, diskDrivers, FILE_SYSTEMS } from "../../model/disks.ts";
+import type { DisksOfNode, DiskView } from "../../model/disks.ts";
+import { invalid } from "../../model/errors.ts";
+import { writeSize } from "../../model/sizes.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import { asking, changing, print, printPlan, timeoutMs, waiting } from "../common.ts";
+import type { ChangeOptions, CommonOptions } from "../common.ts";
+import { connect } from "../connect.ts";
+import { declaredCommands } from "../declared.ts";
+import { commandToAdd, driversOf, sharedDisks, whyUnavailable } from "../disk-choice.ts";
+import type { DiskWish } from "../disk-choice.ts";
+import { same } from "../outcome.ts";
+import { list, table, talk } from "../output.ts";
+import { settle } from "../settle.ts";
+
+/** The nodes read every device. */
+const DISCOVERY_LIMIT_MS = 130_000;
+
+export function diskCommands(program: Program): void {
+  const disk = program.command("disk").description("cluster disks: data that follows its role");
+  asking(disk.command("list").description("the cluster disks"))
+    .option("--available", "the disks that the nodes see and that are no cluster disks")
+    .action((options: CommonOptions & { readonly available?: true }) =>
+      options.available === true ? listAvailable(options) : listDisks(options),
+    );
+  waiting(disk.command("add").argument("<name>").argument("<disk>", "its id, or its device on a node"))
+    .description("Make a disk a cluster disk. An empty one is formatted; an ext4 or XFS file system is kept")
+    .addOption(new Option("--driver <name>", "default: the safest that the disk supports").choices(DISK_DRIVER_NAMES))
+    .addOption(new Option("--file-system <type>", "default: ext4").choices(FILE_SYSTEMS))
+    .option("--force", "erase what is on it")
+    .action(add);
+  changing(disk.command("remove").argument("<name>"))
+    .description("Take an offline disk out of the cluster; its data stay on it")
+    .action(remove);
+  declaredCommands(disk);
+}
+
+function discover(client: ClusterClient): Promise<readonly DisksOfNode[]> {
+  return client.send<readonly DisksOfNode[]>("POST", "/v1/devices/scan", { timeoutMs: DISCOVERY_LIMIT_MS });
+}
+
+async function listDisks(options: CommonOptions): Promise<void> {
+  const disks = await (await connect(options)).ask("disk list");
+  const rowOf = ({ name, state, role, ownerNode, driver, mountPoint, reachedBy, id }: DiskView): string[] => [
+    name,
+    state,
+    role,
+    ownerNode ?? "-",
+    driver,
+    mountPoint || "-",
+    list(reachedBy),
+    id,
+  ];
+  const heading = ["DISK", "STATE", "ROLE", "OWNER", "DRIVER", "MOUNT POINT", "REACHED BY", "ID"];
+  const none = "There are no cluster disks. To see what could become one: muster disk list --available";
+  print(
+    options,
+    disks,
+    () => (disks.length === 0 ? none : table(heading, disks.map(rowOf))),
+    () => disks.map(({ name }) => name),
+  );
+}
+
+async function listAvailable(options: CommonOptions): Promise<void> {
+  const client = await connect(options);
+  const [nodes, taken] = await Promise.all([discover(client), client.ask("disk list")]);
+  const disks = sharedDisks(nodes).filter(({ id }) => !taken.some((one) => one.id === id));
+  const rows = disks.map((disk) => [
+    disk.id,
+    writeSize(disk.sightings[0]!.sizeBytes),
+    describeContent(disk.sightings[0]!.content),
+    driversOf(disk)[0] ?? "-",
+    list(disk.sightings.map(({ node, device }) => `${node}:${device}`)),
+    whyUnavailable(disk) ?? "",
+  ]);
+  print(
+    options,
+    disks,
+    () => table(["ID", "SIZE", "HOLDS", "DRIVER", "SEEN BY", "NOT USABLE"], rows),
+    () => disks.map(({ id }) => id),
+  );
+  for (const { node } of nodes.filter((one) => one.disks === null)) talk(`${node} does not answer.`);
+}
+
+async function add(
+  name: string,
+  disk: string,
+  options: ChangeOptions & Omit<DiskWish, "name" | "disk">,
+): Promise<void> {
+  const untilMs = monotonicMs() + timeoutMs(options);
+  const client = await connect(options);
+  const nodes = await discover(client);
+  const { driver, fileSystem, force } = options;
+  const command = commandToAdd(nodes, { name, disk, driver, fileSystem, force });
+  const start: Command = { verb: "resource.online", resource: name };
+  // A start that would be refused, as on hold, must not leave the disk half added.
+  const plan = await client.whatIf([command, start].map((one) => ({ what: "command", command: one })));
+  const isFormatted = command.uuid === undefined;
+  if (options.dryRun === true) {
+    talk(`${command.id} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`);
+    return printPlan(options, plan);
+  }
+  await client.command(command);
+  // One start formats the disk and proves that it can be taken.
+  for (const [one, settled] of [
+    [start, "online"],
+    [{ verb: "resource.offline", resource: name }, "offline"],
+  ] as const) {
+    const { at } = await client.command(one);
+    const sent = { settled, noun: "resource", name, node: null, before: [], at };
+    await settle(client, sent, untilMs, talk).catch(async (error: unknown) => {
+      await client.command({ verb: "resource.offline", resource: name }).catch(() => undefined);
+      talk(`The disk stays in ${AVAILABLE_STORAGE}, offline. To take it out: muster disk remove ${quoteWord(name)}`);
+      throw error;
+    });
+  }
+  const view = await findDisk(client, name);
+  if (options.json === true || options.output === "name") print(options, view, () => view.name);
+  for (const { node } of nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true))
+    talk(`Warning: ${node} does not see this disk, and cannot run a role that uses it.`);
+  if (!diskDrivers[command.driver].fences)
+    talk("This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent.");
+  talk(
+    `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
+      `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,
+  );
+}
+
+async function findDisk(client: ClusterClient, name: string): Promise<DiskView> {
+  const found = (await client.ask("disk list")).find((one) => same(one.name, name));
+  if (found === undefined) throw invalid("name", `there is no cluster disk '${name}'. See: muster disk list`);
+  return found;
+}
+
+async function remove(name: string, options: ChangeOptions): Promise<void> {
+  const limitMs = timeoutMs(options);
+  const client = await connect(options);
+  const disk = await findDisk(client, name);
+  const command: Command = { verb: "resource.delete", resource: disk.name };
+  if (options.dryRun === true) return printPlan(options, await client.whatIf([{ what: "command", command }]));
+  await client.command(command, { timeoutMs: limitMs });
+  if (options.json === true) print(options, disk, () => disk.name);
+  talk(`Removed disk '${disk.name}'. Its data are still on it.`);
+}
+
+/**
+ * The disks of `role create --disk NAME:/path`.
+ *
+ * @throws MusterError unless each is in Available Storage
+ */
+export async function disksOfRole(
+  client: ClusterClient,
+  words: readonly string[],
+): Promise<{ readonly name: string; readonly mountPoint: string }[]> {
+  return Promise.all(
+    words.map(async (word) => {
+      const [, name, mountPoint] = /^([^:]+):(\/.*)$/.exec(word) ?? [];
+      if (name === undefined || mountPoint === undefined) throw invalid("--disk", "write NAME:/path");
+      const disk = await findDisk(client, name);
+      if (disk.role !== AVAILABLE_STORAGE) throw invalid("--disk", `'${disk.name}' belongs to role '${disk.role}'`);
+      return { name: disk.name, mountPoint: mountPoint.replace(/(?<=.)\/+$/, "") };
+    }),
+  );
+}

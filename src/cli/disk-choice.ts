@@ -1,0 +1,76 @@
+import type { CommandOf } from "../model/commands/index.ts";
+import { describeContent, FILE_SYSTEMS } from "../model/disks.ts";
+import type { DiskDriverName, DisksOfNode, FileSystem, SeenDisk } from "../model/disks.ts";
+import { invalid } from "../model/errors.ts";
+
+/** From what the nodes see and what an administrator typed to the command that adds a disk. Asks nothing. */
+
+/** One disk, as all nodes that have it see it. */
+export interface SharedDisk {
+  readonly id: string;
+  readonly sightings: readonly (SeenDisk & { readonly node: string })[];
+}
+
+export interface DiskWish {
+  readonly name: string;
+  /** Its id, or the path of its device on a node. */
+  readonly disk: string;
+  readonly driver?: DiskDriverName | undefined;
+  readonly fileSystem?: FileSystem | undefined;
+  /** Format it, whatever is on it. */
+  readonly force?: boolean | undefined;
+}
+
+export function sharedDisks(nodes: readonly DisksOfNode[]): SharedDisk[] {
+  const sightings = nodes.flatMap(({ node, disks }) => (disks ?? []).map((disk) => ({ ...disk, node })));
+  return [...Map.groupBy(sightings, ({ id }) => id)].map(([id, own]) => ({ id, sightings: own }));
+}
+
+/** Why the disk cannot become a cluster disk, as a clause; null = it can. */
+export function whyUnavailable({ sightings }: SharedDisk): string | null {
+  const troubled = sightings.find(({ problem }) => problem !== null);
+  if (troubled !== undefined) return `on ${troubled.node}, ${troubled.problem}`;
+  const [first] = sightings;
+  const other = sightings.find(
+    ({ sizeBytes, content }) =>
+      sizeBytes !== first!.sizeBytes || describeContent(content) !== describeContent(first!.content),
+  );
+  return other === undefined ? null : `${first!.node} and ${other.node} see different sizes or contents under this id`;
+}
+
+/** The drivers that all nodes could use for it, the safest first. */
+export function driversOf({ sightings }: SharedDisk): DiskDriverName[] {
+  return sightings[0]!.drivers.filter((name) => sightings.every(({ drivers }) => drivers.includes(name)));
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function commandToAdd(nodes: readonly DisksOfNode[], wish: DiskWish): CommandOf<"disk.add"> {
+  const disk = findShared(sharedDisks(nodes), wish.disk);
+  const problem = whyUnavailable(disk);
+  if (problem !== null) throw invalid("disk", problem);
+  const able = driversOf(disk);
+  const driver = wish.driver ?? able[0];
+  if (driver === undefined || !able.includes(driver))
+    throw invalid("--driver", `this disk can be used with: ${able.join(", ") || "no driver"}`);
+  const { name, fileSystem, force } = wish;
+  const { content } = disk.sightings[0]!;
+  const command = { verb: "disk.add", name, id: disk.id, driver } as const;
+  if (force === true || content.kind === "empty")
+    return { ...command, ...(fileSystem && { fileSystem }), ...(force === true && { force }) };
+  const kept = FILE_SYSTEMS.find((one) => content.kind === "signature" && one === content.type);
+  if (content.kind !== "signature" || kept === undefined || (fileSystem ?? kept) !== kept)
+    throw invalid("disk", `it holds ${describeContent(content)}. To erase that and format the disk, add --force`);
+  return { ...command, fileSystem: kept, uuid: content.uuid };
+}
+
+function findShared(all: readonly SharedDisk[], wanted: string): SharedDisk {
+  const byId = all.filter(({ id }) => id === wanted);
+  const found =
+    byId.length > 0 ? byId : all.filter(({ sightings }) => sightings.some(({ device }) => device === wanted));
+  if (found.length === 1) return found[0]!;
+  if (found.length === 0) throw invalid("disk", `no node has a disk ${wanted}. See: muster disk list --available`);
+  throw invalid(
+    "disk",
+    `${wanted} is a different disk on each node. Give its id: ${found.map(({ id }) => id).join(" or ")}`,
+  );
+}

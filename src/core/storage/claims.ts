@@ -1,0 +1,158 @@
+import { diskOf, unfencedDiskId } from "../../model/disks.ts";
+import type { DiskHolder } from "../../model/disks.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import type { StepContext } from "../context/context.ts";
+import { diskRecord, openClaim } from "../state/disks.ts";
+import { titleOf } from "../state/instances.ts";
+import type { ClusterState } from "../state/state.ts";
+import { runsOn } from "../state/unmanaged-copies.ts";
+import { resourceWantedOnline } from "../state/wanted.ts";
+
+/**
+ * Disks without a fence (docs/safety.md, "Cluster disks"). The end of a lease kills processes, but the kernel goes on
+ * writing what they left in its cache. So a node's claim on such a disk is made durable before it mounts the disk, and
+ * no other node gets a claim before that one is known to be over. No timeout ends a claim.
+ */
+
+/** A request can get lost with the orderer's queue. */
+const ASK_AGAIN_MS = 1_000;
+
+/** Why a role waits for a disk. */
+export interface DiskWait {
+  /** Whole sentences. */
+  readonly text: string;
+  readonly command: string;
+}
+
+/**
+ * To be called when the resource is about to start. Asks for the claim if it can be had.
+ *
+ * @returns whether it may start now
+ */
+export function hasClaim(context: StepContext, group: GroupRecord, resource: ResourceRecord): boolean {
+  const id = unfencedDiskId(resource);
+  if (id === null) return true;
+  const holder = openClaim(context.state, id);
+  const wanted = claimFor(context, resource);
+  if (holder !== null && isSame(holder, wanted)) return true;
+  // On the holder's own node, the exclusive open of the device proves that it is free.
+  if (holder !== null && holder.node !== wanted.node && !hasStopped(context, holder)) {
+    sayWaiting(context, group, resource);
+    return false;
+  }
+  const { claims } = diskRecord(context.state, id);
+  context.state.tables.endedClaims.put(id, { claims });
+  context.requests.push({ verb: "disk.record", id, claims, holder: wanted });
+  context.setGroup(group.id, { lookAtMs: context.now + ASK_AGAIN_MS });
+  return false;
+}
+
+function claimFor(context: StepContext, { id, group }: ResourceRecord): DiskHolder {
+  const { owner, generation } = context.group(group);
+  return { resource: id, node: owner ?? 0, incarnation: context.node(owner ?? 0).incarnation ?? 0, generation };
+}
+
+function isSame(left: DiskHolder, right: DiskHolder): boolean {
+  return (["resource", "node", "incarnation", "generation"] as const).every((key) => left[key] === right[key]);
+}
+
+/** Its node is up and does not run the resource. A disk counts as stopped only when nothing has it open. */
+function hasStopped(context: StepContext, { node, resource }: DiskHolder): boolean {
+  const { state, inventoryKnown } = context.node(node);
+  return state === "Up" && inventoryKnown && !runsOn(context.state, resource, node);
+}
+
+/** Releases the claims of the role that are over, so that no later loss of their node holds the role up. */
+export function settleClaims(context: StepContext, group: GroupRecord): void {
+  if (context.state.tables.disks.size === 0) return;
+  for (const resource of context.resourcesOf(group.id)) {
+    const id = unfencedDiskId(resource);
+    const holder = id === null ? null : openClaim(context.state, id);
+    if (id === null || holder === null || !hasStopped(context, holder)) continue;
+    const { state, waitsFor } = context.resource(resource.id);
+    const startsAgain =
+      isSame(holder, claimFor(context, resource)) &&
+      resourceWantedOnline(group, resource) &&
+      context.group(group.id).movingTo === null &&
+      (state === "Offline" || waitsFor === "restart");
+    if (!startsAgain) release(context, id);
+  }
+}
+
+/** A node has reported what it runs: the claims that it held before it restarted may be over. */
+export function reviewClaims(context: StepContext, node: NodeId): void {
+  for (const [id, holder] of claimsOf(context.state, node))
+    if (holder.incarnation !== context.node(node).incarnation && hasStopped(context, holder)) release(context, id);
+}
+
+/**
+ * The machine is off or was reset, or its monitor has unmounted everything.
+ *
+ * @param incarnation the newest for which that holds; default: all
+ * @returns whether it held a claim
+ */
+export function endClaims(context: StepContext, node: NodeId, incarnation = Number.POSITIVE_INFINITY): boolean {
+  const ended = claimsOf(context.state, node).filter(([, holder]) => holder.incarnation <= incarnation);
+  for (const [id] of ended) release(context, id);
+  return ended.length > 0;
+}
+
+function claimsOf(state: ClusterState, node: NodeId): (readonly [string, DiskHolder])[] {
+  return state.tables.disks.keys().flatMap((id) => {
+    const holder = openClaim(state, id);
+    return holder?.node === node ? [[id, holder] as const] : [];
+  });
+}
+
+function release(context: StepContext, id: string): void {
+  const { claims } = diskRecord(context.state, id);
+  context.state.tables.endedClaims.put(id, { claims });
+  context.requests.push({ verb: "disk.record", id, claims, holder: null });
+  touchRolesOf(context, id);
+}
+
+/** The role with this disk looks again. */
+export function touchRolesOf(context: StepContext, id: string): void {
+  const { resources } = context.state.tables;
+  for (const key of resources.keys())
+    if (diskOf(resources.get(key)!)?.id === id) context.touched.add(resources.get(key)!.group);
+}
+
+/** A disk has come online. The consent was for this start only. */
+export function noteDiskOnline(context: StepContext, resource: ResourceRecord): void {
+  const id = diskOf(resource)?.id;
+  if (id === undefined) return;
+  const { claims, consent } = diskRecord(context.state, id);
+  if (Object.keys(consent).length > 0) context.requests.push({ verb: "disk.record", id, claims, isOnline: true });
+}
+
+/** Why the role cannot start its disk: another node may still be writing. null = that is not so. */
+export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | null {
+  const { disks, groupRuntime, nodeRuntime, nodes, resources } = state.tables;
+  if (disks.size === 0) return null;
+  for (const resource of state.resourceIdsOf(group.id).map((key) => resources.get(key)!)) {
+    const id = unfencedDiskId(resource);
+    const holder = id === null || !resourceWantedOnline(group, resource) ? null : openClaim(state, id);
+    if (holder === null || holder.node === groupRuntime.get(group.id)?.owner) continue;
+    if (nodeRuntime.get(String(holder.node))?.state === "Up") continue;
+    const name = nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
+    return {
+      text:
+        `Disk '${resource.name}' has no fence, and ${name} may still be writing to it. The role starts when ${name} ` +
+        `is back, or when a fence agent reports that it is off. Declare ${name} off only after you have checked that ` +
+        "the machine is powered off, or the file system may be destroyed.",
+      command: `muster node declare-off ${name}`,
+    };
+  }
+  return null;
+}
+
+function sayWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
+  const wait = diskWaitOf(context.state, group);
+  if (wait === null || context.resource(resource.id).reason.text === wait.text) return;
+  context.setResource(resource.id, { waitsFor: "copy", reason: context.reason("waits", wait.text, wait.command) });
+  const { owner, cause } = context.group(group.id);
+  const text = `${titleOf(context.state, group)} waits. ${wait.text}`;
+  context.event("GroupWaiting", { node: owner, group: group.name, text, next: wait.command, cause });
+}

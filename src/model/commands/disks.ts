@@ -1,0 +1,66 @@
+import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
+import type { DiskHolder } from "../disks.ts";
+import { command } from "./declaration.ts";
+import { choice, data, flag, name, optional, text } from "./field.ts";
+
+const ID_LENGTH_MAX = 255;
+const resource = name("the disk");
+
+/** Cluster disks are resources, so most of what can be done with them is a command for resources. */
+export const diskCommands = {
+  /** `muster disk add` fills the fields in from what the nodes see. */
+  "disk.add": command({
+    names: [],
+    api: "POST /disks",
+    words: "Make a disk a cluster disk in Available Storage; it is formatted at its first start unless uuid is given",
+    fields: {
+      name: name("its name in the cluster"),
+      id: text("what identifies it on every node", ID_LENGTH_MAX),
+      driver: choice("how a former owner is kept from writing", DISK_DRIVER_NAMES),
+      settings: optional(
+        data<readonly string[]>("NAME=VALUE pairs for the driver", { type: "array", items: { type: "string" } }),
+      ),
+      fileSystem: optional(choice("default: ext4", FILE_SYSTEMS)),
+      uuid: optional(text("of the file system that is on it already and is kept", 64)),
+      force: optional(flag("format it even if it is not empty")),
+    },
+  }),
+  "disk.consent": command({
+    names: [
+      {
+        name: "disk format",
+        words: "Create the file system of a cluster disk that lacks it, at its next start",
+        sets: { format: true },
+        without: ["takeOver"],
+        said: "Disk '{resource}' is formatted at its next start, unless it has its file system.",
+      },
+      {
+        name: "disk take-over",
+        words: "Take a cluster disk from whatever holds it, at its next start",
+        sets: { takeOver: true },
+        without: ["format", "force"],
+        said: "Disk '{resource}' is taken from its present holder at its next start.",
+      },
+    ],
+    api: "POST /disks/:resource/consent",
+    words: "Allow the next start of a cluster disk what it would refuse to do",
+    fields: {
+      resource,
+      format: optional(flag("create its file system if the disk is empty")),
+      force: optional(flag("format it even if it is not empty")),
+      takeOver: optional(flag("take it from a holder that is not an earlier owner")),
+    },
+  }),
+  /** The core asks for it: only a command can change what is durable. */
+  "disk.record": command({
+    names: [],
+    api: null,
+    words: "Note which node may be writing to a disk",
+    fields: {
+      id: text("of the disk", ID_LENGTH_MAX),
+      claims: data<number>("as many as the sender has seen; otherwise nothing changes", { type: "integer" }),
+      holder: optional(data<DiskHolder | null>("a new claim; null releases the last", { type: ["object", "null"] })),
+      isOnline: optional(flag("it has come online, which withdraws the consent")),
+    },
+  }),
+};

@@ -1,0 +1,132 @@
+import type { Generation, NodeId, ResourceId } from "./identifiers.ts";
+import type { ResourceRecord } from "./objects.ts";
+import type { PropertyBag } from "./property-definition.ts";
+
+/** Cluster disks: block devices that follow a role (docs/disks.md; Windows: Physical Disk). */
+
+export const PHYSICAL_DISK = "Physical Disk";
+/** The role that holds the disks which no other role uses. */
+export const AVAILABLE_STORAGE = "Available Storage";
+
+export const FILE_SYSTEMS = ["ext4", "xfs"] as const;
+export type FileSystem = (typeof FILE_SYSTEMS)[number];
+
+interface DriverTraits {
+  /**
+   * Whether taking the disk proves that its former owner can no longer write. If not, the core gives it to another node
+   * only when the former owner is known to have stopped (core/storage/claims.ts).
+   */
+  readonly fences: boolean;
+}
+
+/** The engines that a disk can be on. The code for each is in `src/storage/drivers/`. */
+export const diskDrivers = {
+  /** A device that all nodes see and that nothing protects. */
+  plain: { fences: false },
+} as const satisfies Record<string, DriverTraits>;
+
+export type DiskDriverName = keyof typeof diskDrivers;
+export const DISK_DRIVER_NAMES = Object.keys(diskDrivers) as DiskDriverName[];
+
+/** Which disk a resource means. */
+export interface DiskSpec {
+  readonly driver: DiskDriverName;
+  /** The same on every node. */
+  readonly id: string;
+  /** What only the driver understands. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+/** @param values private properties of a Physical Disk */
+export function diskSpecOf(values: PropertyBag): DiskSpec {
+  const pairs = (values["DiskSettings"] ?? []) as readonly string[];
+  return {
+    driver: values["DiskDriver"] as DiskDriverName,
+    id: String(values["DiskId"]),
+    settings: Object.fromEntries(pairs.map((pair) => [pair.replace(/=.*/s, ""), pair.replace(/^[^=]*=?/, "")])),
+  };
+}
+
+/** @returns null for a resource of another type */
+export function diskOf({
+  type,
+  privateProperties,
+}: Pick<ResourceRecord, "type" | "privateProperties">): DiskSpec | null {
+  return type === PHYSICAL_DISK ? diskSpecOf(privateProperties) : null;
+}
+
+/** The id of the resource's disk; null = it is no disk, or one with a fence. */
+export function unfencedDiskId(resource: Pick<ResourceRecord, "type" | "privateProperties">): string | null {
+  const disk = diskOf(resource);
+  return disk === null || diskDrivers[disk.driver].fences ? null : disk.id;
+}
+
+/** What an administrator has allowed for the next start of a disk. It is withdrawn when the disk has come online. */
+export interface DiskConsent {
+  /** Create the file system, unless it is there: only on an empty disk, or over whatever is on it. */
+  readonly format?: "ifEmpty" | "force";
+  /** Take the disk even from a holder that the driver does not know as an earlier owner. */
+  readonly takeOver?: true;
+}
+
+/** What the cluster keeps about a disk, by its id. */
+export interface DiskRecord {
+  /** How many claims there have been. */
+  readonly claims: number;
+  /** Of a disk without a fence: the last claim, unless that is released. Its node may be writing. */
+  readonly holder: DiskHolder | null;
+  readonly consent: DiskConsent;
+}
+
+export interface DiskHolder {
+  readonly resource: ResourceId;
+  readonly node: NodeId;
+  readonly incarnation: number;
+  readonly generation: Generation;
+}
+
+/** A block device as one node sees it. */
+export interface SeenDisk {
+  readonly id: string;
+  readonly device: string;
+  readonly sizeBytes: number;
+  /** The drivers that could use it, the safest first. */
+  readonly drivers: readonly DiskDriverName[];
+  readonly content: DiskContent;
+  /** Why this node could not use it now, as a clause; null = it could. */
+  readonly problem: string | null;
+}
+
+/** What is on a device. _unknown_ = it has data without a known signature, or could not be read. */
+export type DiskContent =
+  | { readonly kind: "empty" }
+  | { readonly kind: "unknown" }
+  | { readonly kind: "signature"; readonly type: string; readonly uuid: string };
+
+/** The devices of one node; null = it does not answer. */
+export interface DisksOfNode {
+  readonly node: string;
+  readonly disks: readonly SeenDisk[] | null;
+}
+
+/** A cluster disk, as people see it. */
+export interface DiskView {
+  readonly name: string;
+  readonly id: string;
+  readonly driver: string;
+  readonly role: string;
+  readonly state: string;
+  readonly ownerNode: string | null;
+  readonly fileSystem: string;
+  /** "" = it is not mounted anywhere. */
+  readonly mountPoint: string;
+  /** The nodes that have checked within the last minute that they reach it. */
+  readonly reachedBy: readonly string[];
+  readonly reason: string;
+}
+
+/** "ext4 0b5c…", for messages. */
+export function describeContent(content: DiskContent): string {
+  if (content.kind === "signature") return `${content.type}${content.uuid === "" ? "" : ` ${content.uuid}`}`;
+  return content.kind === "empty" ? "nothing" : "data of an unknown kind";
+}

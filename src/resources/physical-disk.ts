@@ -1,0 +1,152 @@
+import { isAbsolute, normalize } from "node:path";
+import { diskSpecOf, PHYSICAL_DISK } from "../model/disks.ts";
+import type { FileSystem } from "../model/disks.ts";
+import { invalid } from "../model/errors.ts";
+import { defineResourceType } from "../monitor/resource-type.ts";
+import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import { programPath } from "../platform/programs.ts";
+import type { Claimant } from "../storage/contract.ts";
+import { drivers } from "../storage/drivers/index.ts";
+import { isInUse, numberOf } from "../storage/mounts.ts";
+import type { ReleaseOrder } from "../storage/release-main.ts";
+import { TOOL_PATH } from "../storage/tools.ts";
+import { isMounted, PROGRAMS, releaseVolume, takeVolume, whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
+import type { Mounted, Volume, VolumeWork } from "../storage/volume.ts";
+import { text } from "./application-place.ts";
+import { builtIn } from "./built-in.ts";
+
+const CHECKS = ["ifNeeded", "always", "never"] as const;
+const RELEASE_LIMIT_MS = 180_000;
+const PROGRESS_MS = 5_000;
+/** An unmount stops the processes that use the mount point, and a mount hides what is there. */
+const SYSTEM_DIRECTORIES =
+  /^\/((bin|boot|dev|etc|lib\w*|proc|run|sbin|sys|usr)(\/|$)|(root|tmp|var|var\/lib|var\/log)?$|var\/lib\/muster)/;
+/** These would keep the write check from working, or let two nodes believe that they only read. */
+const REFUSED_OPTIONS = /(^|,)(ro|noload|norecovery|bind|remount)(,|$)/;
+
+interface Disk {
+  readonly volume: Volume;
+  readonly claimant: Claimant;
+  /** Whether this start has begun to take the disk. If not, whoever has it open is left alone. */
+  isTaken: boolean;
+  mounted: Mounted | null;
+  defender: NodeJS.Timeout | null;
+}
+
+/** Physical Disk (Windows: resource types): a disk that is fenced, checked and mounted on the owner of its role. */
+export const physicalDisk = defineResourceType<Disk>({
+  ...builtIn(PHYSICAL_DISK),
+
+  validate(values) {
+    const path = text(values, "MountPoint");
+    if (path !== "" && (!isAbsolute(path) || normalize(path).replace(/(?<=.)\/$/, "") !== path))
+      throw invalid("MountPoint", "a plain path that begins with / is required, without a / at its end");
+    if (path !== "" && SYSTEM_DIRECTORIES.test(path)) throw invalid("MountPoint", `${path} belongs to the machine`);
+    const option = REFUSED_OPTIONS.exec(text(values, "MountOptions"))?.[2];
+    if (option !== undefined) throw invalid("MountOptions", `a cluster disk cannot be mounted with ${option}`);
+  },
+
+  whyNotHere,
+
+  isAliveLimitMs: () => WRITE_LIMIT_MS + 2_000,
+
+  open({ resource, values, clusterId, nodeName, generation, diskConsent }) {
+    const volume: Volume = {
+      name: resource.name,
+      disk: diskSpecOf(values),
+      fileSystem: values["FileSystem"] as FileSystem,
+      uuid: text(values, "FileSystemUuid"),
+      mountPoint: text(values, "MountPoint"),
+      mountOptions: text(values, "MountOptions"),
+      check: CHECKS[Number(values["DiskRunChkDsk"])]!,
+    };
+    const claimant = { clusterId, nodeName, generation, consent: diskConsent };
+    return { volume, claimant, isTaken: false, mounted: null, defender: null };
+  },
+
+  async online(context, disk) {
+    const { volume, claimant } = disk;
+    const device = await drivers[volume.disk.driver].deviceOf(volume.disk);
+    // With a wrong id this may be a disk of the machine, which a failed start must not unmount.
+    if (device !== null && (await isInUse(device)))
+      throw new Error(`${device} is in use on this node, and not by the cluster. Unmount it. See: lsblk ${device}`);
+    context.mayStart();
+    noteRemainder(context, disk, device === null ? null : numberOf(device));
+    disk.isTaken = true;
+    disk.mounted = await takeVolume(volume, claimant, workOf(context));
+    noteRemainder(context, disk, disk.mounted.number);
+    defend(context, disk);
+  },
+
+  looksAlive: (_context, { mounted }) => mounted !== null && isMounted(mounted),
+
+  async isAlive(context, { mounted }) {
+    if (mounted === null) return { reason: "it was not started" };
+    // Its programs would write into the empty directory. On hold, an administrator may unmount it for a repair.
+    if (!isMounted(mounted)) return { reason: `${mounted.path} was unmounted`, isFinal: !context.isOnHold };
+    const problem = await whyNotWritable(mounted);
+    return problem === null ? true : { reason: problem };
+  },
+
+  async clear(context, disk) {
+    if (disk.defender !== null) clearTimeout(disk.defender);
+    disk.defender = null;
+    if (!disk.isTaken) return null;
+    const left = await releaseVolume(disk.volume.disk, disk.claimant, disk.mounted?.number ?? null, context.log);
+    if (left === null) context.noteRemainder(null);
+    return left;
+  },
+});
+
+async function whyNotHere(values: PrivateValues, { probe }: Examining): Promise<string | null> {
+  if (process.getuid?.() !== 0) return "the Cluster Service must run as root to mount disks";
+  for (const [program, source] of Object.entries(PROGRAMS[values["FileSystem"] as FileSystem]))
+    if ((await probe.whyNoProgram(program, "/", TOOL_PATH)) !== null)
+      return `there is no program '${program}'. On Debian: apt install ${source}`;
+  const disk = diskSpecOf(values);
+  return drivers[disk.driver].whyUnreachable(disk);
+}
+
+function noteRemainder(context: ResourceContext, { volume, claimant }: Disk, number: string | null): void {
+  const order: ReleaseOrder = { disk: volume.disk, claimant, number };
+  context.noteRemainder({
+    command: process.execPath,
+    words: [programPath("diskRelease"), JSON.stringify(order)],
+    environment: {},
+    limitMs: RELEASE_LIMIT_MS,
+    goodCodes: [0],
+  });
+}
+
+function workOf(context: ResourceContext): VolumeWork {
+  return {
+    signal: context.signal,
+    progress: context.progress,
+    log: context.log,
+    async run(program, words) {
+      const environment = { PATH: TOOL_PATH, LC_ALL: "C" };
+      const child = context.spawn(program, words, { environment, isBare: true, capture: true, main: false });
+      // The check of a large file system takes long, and killing it helps nobody.
+      const timer = program === "mount" ? undefined : setInterval(() => context.progress(), PROGRESS_MS);
+      const { code } = await child.exited.finally(() => clearInterval(timer));
+      return { code, output: await child.output() };
+    },
+  };
+}
+
+/** Asks the driver every DiskArbInterval whether the disk is still this node's. */
+function defend(context: ResourceContext, disk: Disk, warned: string | null = null): void {
+  const { volume, claimant } = disk;
+  disk.defender = setTimeout(
+    async () => {
+      const problem = await drivers[volume.disk.driver]
+        .check(volume.disk, claimant)
+        .catch((error: Error) => ({ text: error.message, isLost: false }));
+      if (disk.defender === null || context.signal.aborted) return;
+      if (problem?.isLost === true) return context.signalFailure({ reason: problem.text, isFinal: true });
+      if (problem !== null && problem.text !== warned) context.warn(problem.text);
+      defend(context, disk, problem?.text ?? null);
+    },
+    1_000 * Number(context.values["DiskArbInterval"]),
+  );
+}

@@ -1,0 +1,67 @@
+import type { DiskConsent, DiskSpec } from "../model/disks.ts";
+
+/**
+ * What a storage engine must do for a cluster disk. A driver arbitrates; it knows nothing of file systems. Those are
+ * handled once, in `volume.ts`, and only with a {@link Fenced} from the driver.
+ */
+
+/** Who wants the disk. */
+export interface Claimant {
+  readonly clusterId: string;
+  readonly nodeName: string;
+  /** Of the role: higher with each change of owner. A driver never takes a disk from a higher one. */
+  readonly generation: number;
+  readonly consent: DiskConsent;
+}
+
+/** A start that is under way. */
+export interface Work {
+  /** Aborted when the start is given up. */
+  readonly signal: AbortSignal;
+  /** How far it is, as a clause for people. It also keeps the start from timing out. */
+  progress(how: string): void;
+  /** A line for the log of the role. */
+  log(text: string): void;
+}
+
+declare const proof: unique symbol;
+
+/** Proof that no former owner can write to the device. Only a driver makes one, with {@link fenced}. */
+export interface Fenced {
+  /** The path of the block device. */
+  readonly device: string;
+  readonly [proof]: true;
+}
+
+/** For drivers: call it when the fence has returned, and no earlier. */
+export function fenced(device: string): Fenced {
+  return { device } as Fenced;
+}
+
+/** Why a disk that this node has taken is not as it should be. */
+export interface DiskProblem {
+  /** A clause, with what helps. */
+  readonly text: string;
+  /** Another node has it, or may take it: the resource fails at once. Otherwise this is a warning. */
+  readonly isLost: boolean;
+}
+
+/**
+ * No method blocks the thread or keeps state between calls: after a crash, another process releases the disk. Errors
+ * are `Error`s whose message is a clause with the next step.
+ */
+export interface DiskDriver {
+  /** Why this node could not take the disk, as a clause; null = it could. Only looks, cheaply: it runs every minute. */
+  whyUnreachable(disk: DiskSpec): Promise<string | null>;
+  /** The block device of the disk on this node, fenced or not; null = there is none now. */
+  deviceOf(disk: DiskSpec): Promise<string | null>;
+  /** Takes the disk. When it returns, no write of a former owner is under way or will be accepted. May be repeated. */
+  acquire(disk: DiskSpec, claimant: Claimant, work: Work): Promise<Fenced>;
+  /** Whether the disk is still this node's; null = it is. Called every DiskArbInterval, and may defend it. */
+  check(disk: DiskSpec, claimant: Claimant): Promise<DiskProblem | null>;
+  /**
+   * Gives the disk up after its file system is unmounted. May be repeated, and called when `acquire` has failed or the
+   * disk was lost: it must not touch what another owner holds.
+   */
+  release(disk: DiskSpec, claimant: Claimant): Promise<void>;
+}

@@ -1,0 +1,113 @@
+import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
+import { basename } from "node:path";
+
+/** The block devices of this machine, and what identifies each on every node. Reads sysfs, which needs no I/O. */
+
+export interface BlockDevice {
+  /** As in /sys/block: "sdb", "dm-3". */
+  readonly name: string;
+  readonly path: string;
+  /** "major:minor". */
+  readonly number: string;
+  /** Its WWID, or "serial:…", or "file:…" of a loop device; null = it has none. */
+  readonly id: string | null;
+  readonly sizeBytes: number;
+  readonly isReadOnly: boolean;
+  /** Of a dm-multipath device: the names of its paths. Otherwise empty. */
+  readonly paths: readonly string[];
+}
+
+const SYSFS = "/sys/block";
+const SECTOR_BYTES = 512;
+
+/** An attribute of a device in sysfs; "" = it has none. */
+export function attributeOf(name: string, attribute: string): string {
+  try {
+    return readFileSync(`${SYSFS}/${name}/${attribute}`, "utf8").trim();
+  } catch {
+    return "";
+  }
+}
+
+function entriesOf(name: string, directory: string): string[] {
+  try {
+    return readdirSync(`${SYSFS}/${name}/${directory}`).sort();
+  } catch {
+    return [];
+  }
+}
+
+function isMultipath(name: string): boolean {
+  return attributeOf(name, "dm/uuid").startsWith("mpath-");
+}
+
+function idOf(name: string): string | null {
+  const prefixed = (prefix: string, attribute: string): string => {
+    const value = attributeOf(name, attribute)
+      .replace(/(\\0|\s)+/g, "_")
+      .replace(/_$/, "");
+    return value === "" ? "" : prefix + value;
+  };
+  const id =
+    prefixed("", "device/wwid") ||
+    prefixed("", "wwid") ||
+    prefixed("serial:", "serial") ||
+    prefixed("file:", "loop/backing_file");
+  return id === "" ? null : id;
+}
+
+/** Whole disks with a size and a device node. A dm-multipath device stands for its paths. */
+export function blockDevices(): BlockDevice[] {
+  return readdirSync(SYSFS)
+    .sort()
+    .filter((name) => !entriesOf(name, "holders").some(isMultipath) && existsSync(`/dev/${name}`))
+    .map((name): BlockDevice => {
+      const paths = isMultipath(name) ? entriesOf(name, "slaves") : [];
+      return {
+        name,
+        path: `/dev/${name}`,
+        number: attributeOf(name, "dev"),
+        id: [name, ...paths].map(idOf).find((id) => id !== null) ?? null,
+        sizeBytes: Number(attributeOf(name, "size")) * SECTOR_BYTES,
+        isReadOnly: attributeOf(name, "ro") === "1",
+        paths,
+      };
+    })
+    .filter(({ sizeBytes }) => sizeBytes > 0);
+}
+
+/** @param id of a device, or for one without an id its path */
+export function devicesWithId(id: string): BlockDevice[] {
+  const name = id.startsWith("/") && existsSync(id) ? basename(realpathSync(id)) : null;
+  return blockDevices().filter((device) => device.id === id || device.name === name);
+}
+
+/**
+ * @throws Error, as a clause, unless exactly one device has it
+ */
+export function findDevice(id: string): BlockDevice {
+  const found = devicesWithId(id);
+  if (found.length === 0) throw new Error(`no disk with the id ${id} is attached. See: muster disk list --available`);
+  if (found.length === 1) return found[0]!;
+  throw new Error(
+    `${found.map(({ path }) => path).join(" and ")} have the same id ${id}. If they are paths to one disk, set up ` +
+      "dm-multipath. If one is a clone, detach it",
+  );
+}
+
+/** The same for a disk that is to be written. */
+export function findWritableDevice(id: string): BlockDevice {
+  const device = findDevice(id);
+  if (device.isReadOnly) throw new Error(`${device.path} is read-only. Allow writes at the storage or the hypervisor`);
+  return device;
+}
+
+/** The message of what `look` throws; null = it throws nothing. */
+export function problemOf(look: () => unknown): string | null {
+  try {
+    look();
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

@@ -1,0 +1,32 @@
+import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
+import { contentOf } from "./content.ts";
+import { blockDevices, findWritableDevice, problemOf } from "./devices.ts";
+import type { BlockDevice } from "./devices.ts";
+import { isInUse } from "./mounts.ts";
+
+const DEVICES_MAX = 1_024;
+const AT_ONCE = 8;
+/** Memory, optical drives, and what other engines build on top of disks. */
+const NEVER = /^(ram|zram|sr|fd|drbd)\d/;
+
+/** The disks of this machine that could become cluster disks, and those that are. Reads each, and changes nothing. */
+export async function discoverDisks(): Promise<SeenDisk[]> {
+  const waiting = blockDevices()
+    .filter(({ name }) => !NEVER.test(name))
+    .slice(0, DEVICES_MAX);
+  const seen: SeenDisk[] = [];
+  while (waiting.length > 0) seen.push(...(await Promise.all(waiting.splice(0, AT_ONCE).map(inspect))));
+  return seen;
+}
+
+async function inspect(device: BlockDevice): Promise<SeenDisk> {
+  const { path, sizeBytes } = device;
+  const id = device.id ?? path;
+  const problem = problemOf(() => findWritableDevice(id)) ?? ((await isInUse(path)) ? `${path} is in use` : null);
+  return { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path), problem };
+}
+
+/** The safest first. */
+async function driversFor(_device: BlockDevice): Promise<DiskDriverName[]> {
+  return ["plain"];
+}

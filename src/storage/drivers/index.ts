@@ -1,0 +1,6 @@
+import type { DiskDriverName } from "../../model/disks.ts";
+import type { DiskDriver } from "../contract.ts";
+import { plainDriver } from "./plain.ts";
+
+/** The code for each driver that `model/disks.ts` declares. */
+export const drivers: Readonly<Record<DiskDriverName, DiskDriver>> = { plain: plainDriver };

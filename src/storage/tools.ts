@@ -1,0 +1,43 @@
+import { spawn } from "node:child_process";
+
+/** Runs the programs that storage needs. */
+
+export interface ToolResult {
+  /** null = it was killed, or did not exit in time. */
+  readonly code: number | null;
+  readonly output: string;
+  /** What it wrote to its standard error, in one line. */
+  readonly errors: string;
+}
+
+export const TOOL_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+const OUTPUT_MAX = 1_048_576;
+const ERRORS_MAX = 400;
+
+/**
+ * A program that waits for a dead disk cannot be killed, so after `limitMs` this resolves without waiting for its exit.
+ *
+ * @throws Error if the program is not installed
+ */
+export function runTool(program: string, words: readonly string[], limitMs: number): Promise<ToolResult> {
+  return new Promise((resolve, reject) => {
+    const env = { PATH: TOOL_PATH, LC_ALL: "C" };
+    const child = spawn(program, words, { cwd: "/", env, stdio: ["ignore", "pipe", "pipe"] });
+    let output = "";
+    let errors = "";
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (output = (output + text).slice(0, OUTPUT_MAX)));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (errors = (errors + text).slice(-ERRORS_MAX)));
+    const timer = setTimeout(() => {
+      child.kill("SIGKILL");
+      resolve({ code: null, output, errors: `it did not exit within ${limitMs / 1_000} s` });
+    }, limitMs);
+    child.once("error", (error) => {
+      clearTimeout(timer);
+      reject(new Error(`${program} cannot be started: ${error.message}`));
+    });
+    child.once("close", (code) => {
+      clearTimeout(timer);
+      resolve({ code, output, errors: errors.trim().replace(/\s*\n\s*/g, " ") });
+    });
+  });
+}

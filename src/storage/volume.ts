@@ -1,0 +1,170 @@
+import { mkdirSync, realpathSync } from "node:fs";
+import { join } from "node:path";
+import { describeContent } from "../model/disks.ts";
+import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../model/disks.ts";
+import { contentOf } from "./content.ts";
+import type { Claimant, Fenced, Work } from "./contract.ts";
+import { drivers } from "./drivers/index.ts";
+import { isInUse, mountsOf, numberOf, unmountEverywhere } from "./mounts.ts";
+import { runTool } from "./tools.ts";
+
+/** The file system of a cluster disk: fence, check and mount, the same for every driver. */
+
+export interface Volume {
+  /** Of the resource, for the commands in messages. */
+  readonly name: string;
+  readonly disk: DiskSpec;
+  readonly fileSystem: FileSystem;
+  readonly uuid: string;
+  /** "" = it is not mounted. */
+  readonly mountPoint: string;
+  readonly mountOptions: string;
+  readonly check: "ifNeeded" | "always" | "never";
+}
+
+export interface VolumeWork extends Work {
+  /** Runs a program that writes to the disk, so that it is killed with the resource. */
+  run(program: string, words: readonly string[]): Promise<{ readonly code: number | null; readonly output: string }>;
+}
+
+/** A volume that is online on this node. */
+export interface Mounted {
+  /** "major:minor" of its device. */
+  readonly number: string;
+  /** As the mount table has it; "" = it is not mounted. */
+  readonly path: string;
+}
+
+const TOOL_LIMIT_MS = 30_000;
+/** dm-multipath takes 15 s to give up a silent path. */
+export const WRITE_LIMIT_MS = 25_000;
+/** e2fsck: no errors, errors corrected, and corrected with a reboot advised, which means only the root file system. */
+const CHECKED = [0, 1, 2];
+const PROBE_FILE = ".muster-check";
+
+/** What the file system needs on a node, each with Debian's package. */
+export const PROGRAMS: Readonly<Record<FileSystem, Readonly<Record<string, string>>>> = {
+  ext4: { "mkfs.ext4": "e2fsprogs", e2fsck: "e2fsprogs" },
+  xfs: { "mkfs.xfs": "xfsprogs" },
+};
+
+/**
+ * Takes the disk and mounts it. If this throws, {@link releaseVolume} must follow.
+ *
+ * @throws Error with a clause that has the next step. Nothing was written unless the disk has the expected file system,
+ *   or its formatting was allowed
+ */
+export async function takeVolume(volume: Volume, claimant: Claimant, work: VolumeWork): Promise<Mounted> {
+  const proof = await drivers[volume.disk.driver].acquire(volume.disk, claimant, work);
+  work.signal.throwIfAborted();
+  await prepare(proof, volume, claimant.consent, work);
+  return { number: numberOf(proof.device), path: volume.mountPoint === "" ? "" : await mount(proof, volume, work) };
+}
+
+/**
+ * What a start does with what it finds. A disk that has its file system is never formatted, whatever was allowed.
+ *
+ * @throws Error with the reason for refusing the disk
+ */
+export function planFor(volume: Volume, content: DiskContent, { format }: DiskConsent): "format" | "use" {
+  const { name, fileSystem, uuid } = volume;
+  const disk = /^[\w.-]+$/.test(name) ? name : `"${name}"`;
+  if (content.kind === "signature" && content.type === fileSystem && content.uuid === uuid.toLowerCase()) return "use";
+  if (format === "force" || (format === "ifEmpty" && content.kind === "empty")) return "format";
+  const force = content.kind === "empty" ? "" : " --force";
+  throw new Error(
+    `the disk holds ${describeContent(content)} instead of ${fileSystem} ${uuid}, so it is not mounted. ` +
+      `Check that it is the right disk. To erase it and start anew: muster disk format ${disk}${force}`,
+  );
+}
+
+async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent, work: VolumeWork): Promise<void> {
+  if (await isInUse(device))
+    throw new Error(`${device} is in use on this node, and not by the cluster. Unmount it. See: lsblk ${device}`);
+  // What this node read while another owned the disk is out of date.
+  await runTool("blockdev", ["--flushbufs", device], TOOL_LIMIT_MS);
+  if (planFor(volume, await contentOf(device), consent) === "format") return format(device, volume, work);
+  if (volume.fileSystem !== "ext4" || volume.check === "never") return;
+  work.progress("its file system is being checked");
+  const { code, output } = await work.run("e2fsck", ["-p", ...(volume.check === "always" ? ["-f"] : []), device]);
+  if (code === null || !CHECKED.includes(code))
+    throw new Error(
+      `its file system needs a repair by hand (${lastLine(output)}). ` +
+        `Put the role on hold, and run here: e2fsck ${device}`,
+    );
+  if (code !== 0) work.log(`e2fsck corrected the file system: ${output.trim()}`);
+}
+
+async function format(device: string, { fileSystem, uuid }: Volume, work: VolumeWork): Promise<void> {
+  work.progress(`it is being formatted with ${fileSystem}`);
+  // No discard: some targets do not apply a reservation to it.
+  const words = fileSystem === "ext4" ? ["-F", "-E", "nodiscard", "-U", uuid] : ["-f", "-K", "-m", `uuid=${uuid}`];
+  for (const [program, ...rest] of [
+    ["wipefs", "--all", "--quiet", device],
+    [`mkfs.${fileSystem}`, "-q", ...words, device],
+  ]) {
+    const { code, output } = await work.run(program!, rest);
+    if (code !== 0) throw new Error(`${program} failed: ${output.trim().split("\n")[0]}`);
+  }
+  work.log(`${device} was formatted with ${fileSystem}`);
+}
+
+async function mount({ device }: Fenced, volume: Volume, work: VolumeWork): Promise<string> {
+  mkdirSync(volume.mountPoint, { recursive: true });
+  const path = realpathSync(volume.mountPoint);
+  if (mountsOf("self").some((one) => one.path === path))
+    throw new Error(`another file system is mounted at ${path}. Unmount it, or change MountPoint`);
+  const options = volume.mountOptions === "" ? [] : ["-o", volume.mountOptions];
+  const { code, output } = await work.run("mount", ["-t", volume.fileSystem, ...options, device, path]);
+  if (code !== 0) throw new Error(`mount failed: ${output.trim().split("\n")[0]}. See: dmesg`);
+  const problem = await whyNotWritable({ number: numberOf(device), path });
+  if (problem !== null) throw new Error(problem);
+  return path;
+}
+
+function lastLine(output: string): string {
+  return output.trim().split("\n").at(-1)!.trim();
+}
+
+/** Whether the mount is still there. Needs no answer from the disk. */
+export function isMounted({ number, path }: Mounted): boolean {
+  return path === "" || mountsOf("self").findLast((one) => one.path === path)?.number === number;
+}
+
+/**
+ * Writes a block through to the disk. A file system that has lost its disk may still call itself writable, and serves
+ * reads from its cache. The block is overwritten in place, so a full file system passes.
+ *
+ * @returns a clause; null = the disk took the write
+ */
+export async function whyNotWritable({ path }: Mounted): Promise<string | null> {
+  if (path === "") return null;
+  const words = ["if=/dev/zero", `of=${join(path, PROBE_FILE)}`, "bs=4096", "count=1", "conv=notrunc,fsync"];
+  const { code, errors } = await runTool("dd", [...words, "oflag=nofollow", "status=none"], WRITE_LIMIT_MS);
+  if (code === 0 || errors.includes("No space left")) return null;
+  return code === null
+    ? `the disk has not answered a write for ${WRITE_LIMIT_MS / 1_000} s. Check its paths and the storage`
+    : `the disk takes no writes (${errors}). See: dmesg`;
+}
+
+/**
+ * Unmounts the disk everywhere on this machine, then gives it up. May be repeated.
+ *
+ * @param number of its device when it was taken; null = not known
+ * @returns what still has it open, as a clause; null = nothing does, and the disk is offline
+ */
+export async function releaseVolume(
+  disk: DiskSpec,
+  claimant: Claimant,
+  number: string | null,
+  log: (text: string) => void,
+): Promise<string | null> {
+  const driver = drivers[disk.driver];
+  const device = await driver.deviceOf(disk);
+  const known = number ?? (device === null ? null : numberOf(device));
+  const left = known === null ? null : await unmountEverywhere(known, device, log);
+  if (left !== null) return left;
+  // The next owner takes the disk whether or not it was given up.
+  await driver.release(disk, claimant).catch((error: Error) => log(`the disk could not be released: ${error.message}`));
+  return null;
+}

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { commandToAdd } from "../../../src/cli/disk-choice.ts";
+import type { DiskConsent, DiskContent, DisksOfNode, SeenDisk } from "../../../src/model/disks.ts";
+import { planFor } from "../../../src/storage/volume.ts";
+import type { Volume } from "../../../src/storage/volume.ts";
+
+const OURS: DiskContent = { kind: "signature", type: "ext4", uuid: "aa" };
+const CONTENTS = {
+  ours: OURS,
+  other: { ...OURS, uuid: "bb" },
+  lvm: { kind: "signature", type: "LVM2_member", uuid: "aa" },
+  unknown: { kind: "unknown" },
+  empty: { kind: "empty" },
+} as const satisfies Record<string, DiskContent>;
+
+test("a start formats only what it may, and never the disk's own file system", () => {
+  const volume = { name: "data", fileSystem: "ext4", uuid: "AA" } as Volume;
+  const outcomes = (consent: DiskConsent): string[] =>
+    Object.values(CONTENTS).map((content) => {
+      try {
+        return planFor(volume, content, consent);
+      } catch {
+        return "refuse";
+      }
+    });
+  assert.deepEqual(outcomes({}), ["use", "refuse", "refuse", "refuse", "refuse"]);
+  assert.deepEqual(outcomes({ format: "ifEmpty" }), ["use", "refuse", "refuse", "refuse", "format"]);
+  assert.deepEqual(outcomes({ format: "force" }), ["use", "format", "format", "format", "format"]);
+});
+
+function seenBy(...changes: readonly Partial<SeenDisk>[]): DisksOfNode[] {
+  const disk = { id: "naa.1", device: "/dev/sdb", sizeBytes: 1e9, drivers: ["plain"], problem: null } as const;
+  return changes.map((change, at) => ({
+    node: `n${at + 1}`,
+    disks: [{ ...disk, content: CONTENTS.empty, ...change }],
+  }));
+}
+
+test("disk add keeps a file system, and erases other data only with --force", () => {
+  const wish = { name: "data", disk: "/dev/sdb" };
+  assert.equal(commandToAdd(seenBy({ content: OURS }), wish).uuid, "aa");
+  assert.throws(() => commandToAdd(seenBy({ content: OURS }), { ...wish, fileSystem: "xfs" }), /--force/);
+  for (const content of [CONTENTS.lvm, CONTENTS.unknown]) {
+    assert.throws(() => commandToAdd(seenBy({ content }), wish), /--force/);
+    assert.equal(commandToAdd(seenBy({ content }), { ...wish, force: true }).force, true);
+  }
+});
+
+test("disk add refuses a disk that the nodes do not agree on, even with --force", () => {
+  const wish = { name: "data", disk: "/dev/sdb", force: true };
+  assert.throws(() => commandToAdd(seenBy({}, { id: "naa.2" }), wish), /different disk on each node/);
+  assert.throws(() => commandToAdd(seenBy({}, { sizeBytes: 2e9 }), wish), /different sizes or contents/);
+  assert.throws(() => commandToAdd(seenBy({}, { problem: "/dev/sdb is in use" }), wish), /on n2, .* in use/);
+});
