@@ -183,7 +183,7 @@ function momentsTable(): string {
 /** The line that speaks of what `why` was asked about, or else the first one. */
 function seenIn(text: string): { readonly seen: string; readonly next: string | null } {
   const [, subject = ""] = /\$ muster why (\S+)/.exec(text) ?? [];
-  const [, notWell = ""] = text.split(/Not well:|In maintenance:/);
+  const [, notWell = ""] = text.split(/Not healthy:|In maintenance:/);
   const lines = [...notWell.matchAll(/^ {2}(\S.*)(?:\n {4}Next: (.*))?$/gm)].map(([, seen = "", next = null]) => ({
     seen,
     next,

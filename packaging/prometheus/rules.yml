@@ -36,7 +36,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Cluster {{ $labels.cluster }} is not well.'
+          summary: 'Cluster {{ $labels.cluster }} is not healthy.'
           command: 'muster status'
       - alert: MusterAtRisk
         expr: 'max by (cluster) (muster_health{level="atRisk"}) == 1'

@@ -7,7 +7,7 @@ import { clusterAnswer } from "./routes/queries.ts";
 /** Working out the health looks at every role: while much changes, it takes a small part of a node's time. */
 const HEALTH_SHARE = 400;
 const HEALTH_PAUSE_MIN_MS = 200;
-/** However large the cluster or busy the machine, "all is well" is never older. */
+/** However large the cluster or busy the machine, "all is healthy" is never older. */
 const HEALTH_PAUSE_MAX_MS = 5_000;
 const CHECKING_MS = 1_000;
 

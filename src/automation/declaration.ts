@@ -78,7 +78,7 @@ export interface Method {
 /** What a method waits for, by what the object says of itself. */
 export interface Settles {
   readonly reads: string;
-  /** All is well then. "Failed" is the end as well: of what was asked, unless it stands here. */
+  /** Everything is healthy then. "Failed" is the end as well: of what was asked, unless it stands here. */
   readonly until: readonly string[];
   /** While something stands here, it is on its way. */
   readonly unless?: string;

@@ -9,10 +9,10 @@ const UNHEALTHY_EXIT_CODE = 1;
 const LINES_MAX = 12;
 
 export const LEVEL_WORDS: Readonly<Record<HealthLevel, string>> = {
-  broken: "is not well",
+  broken: "is not healthy",
   atRisk: "is at risk",
   checking: "is being checked",
-  well: "is well",
+  well: "is healthy",
 };
 
 /** @param check absent = it was not asked for */

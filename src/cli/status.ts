@@ -108,7 +108,7 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
     ...stopLines(cluster),
     answeredBy.phase === "active"
       ? `Cluster ${cluster.name} ${LEVEL_WORDS[health.level]}: ${counts}.`
-      : `Cluster ${cluster.name} is not well: ${answeredBy.node} is in no active view.`,
+      : `Cluster ${cluster.name} is not healthy: ${answeredBy.node} is in no active view.`,
     tableOfStates(
       ["NODE", "STATE", "ROLES"],
       nodes.map((node) => [node.name, stateWord(node), list(node.groups), whyOfNode(node)]),
@@ -156,7 +156,7 @@ function healthParts({ broken, risks, maintenance = [], accepted, level }: Healt
   const all = "muster status --json";
   return [
     ...healthPart(
-      "Not well:",
+      "Not healthy:",
       broken.map(({ text, command }) => [text, nextHelp(command)]),
       all,
     ),

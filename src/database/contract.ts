@@ -24,7 +24,7 @@ export interface DurableState {
   readonly storeId: string;
   /** True when the copy was created again (first start, or set aside as damaged): it has no vote until re-admitted. */
   readonly fresh: boolean;
-  /** Where a damaged file was put, with what was wrong; null when all was well. */
+  /** Where a damaged file was put, with what was wrong; null when all was healthy. */
   readonly damage: { readonly problem: string; readonly aside: string } | null;
   readonly promised: number;
   /** Epoch of the log as a whole: the last one this node accepted. */

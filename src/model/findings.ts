@@ -24,7 +24,7 @@ export const FINDING_CODES = [
 
 export type FindingCode = (typeof FINDING_CODES)[number];
 
-/** A node is not well, and says so to all others. */
+/** A node is not healthy, and says so to all others. */
 export interface NodeFinding {
   readonly code: FindingCode;
   /** Whole sentences that name the node: they are read on every node. */

@@ -13,8 +13,8 @@ export interface RiskLine extends HealthLine {
 }
 
 /**
- * *broken*: something wanted does not run, or a node says that it is not well. *atRisk*: a single loss would stop the
- * cluster or leave a role without a node. *checking*: nothing is broken, and the losses are still being checked.
+ * _broken_: something wanted does not run, or a node says that it is not healthy. _atRisk_: a single loss would stop
+ * the cluster or leave a role without a node. _checking_: nothing is broken, and the losses are still being checked.
  */
 export const healthLevels = ["broken", "atRisk", "checking", "well"] as const;
 export type HealthLevel = (typeof healthLevels)[number];

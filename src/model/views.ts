@@ -368,7 +368,7 @@ export interface WatchdogView {
   readonly isCounting: boolean;
   /** How long after the node has stopped responding it resets it; null = not known yet. */
   readonly timeoutMs: number | null;
-  /** Why it cannot be used, or not as it should be, as a clause; null = all is well. */
+  /** Why it cannot be used, or not as it should be, as a clause; null = all is healthy. */
   readonly problem: string | null;
 }
 

@@ -190,7 +190,7 @@ export interface ResourceContext {
   noteRemainder(remedy: Remedy | null): void;
   /**
    * The application inside has failed although the resource runs; EmbeddedFailureAction says what follows. null = it is
-   * well again.
+   * healthy again.
    */
   signalEmbeddedFailure(reason: string | null): void;
 }

@@ -39,7 +39,7 @@ if (
 }
 
 const TWO_AT_ONCE = 0.25;
-/** How often the next fault does not wait until all is well. */
+/** How often the next fault does not wait until all is healthy. */
 const IN_A_ROW = 0.25;
 const HOLD_MIN_MS = 300;
 const HOLD_MAX_MS = 7_000;
@@ -104,7 +104,7 @@ function tell(text: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** The round before waited until all was well. */
+/** The round before waited until all was healthy. */
 let isWhole = true;
 
 /** One or two faults, held for a while, and mended; sometimes while clients wait for an answer. */

@@ -28,7 +28,7 @@ before(async () => {
   // Nobody has to type a token on the machine itself.
   const [link] = /http:\S+#muster-once-\S+/.exec(cluster.output) ?? [""];
   root = await Visitor.open(browser, link);
-  await root.reads("All is well");
+  await root.reads("Everything is healthy");
   assert.ok(!root.page.url().includes("#"), "the code is not left in the address");
 });
 
@@ -102,13 +102,13 @@ test("free a node for maintenance, and take it back", async () => {
   await root.reads("No roles run on this node.");
   await root.errand(async () => {
     await root.reads("In maintenance");
-    await root.reads("All is well");
+    await root.reads("Everything is healthy");
     await root.reads("3 of 3 nodes up");
     await root.click("button", "Resume");
     await root.confirm("Resume", "Preview");
   });
   await until("it is back", async () => (await cluster.node(node!)).state === "Up");
-  await root.reads("All is well");
+  await root.reads("Everything is healthy");
 });
 
 test("is it safe to take a node down? The page says what the cluster would say", async () => {

@@ -78,7 +78,7 @@ async function playAll(context: TestContext, scene: Scene, moments: Moment[]): P
     if ((await cluster.group("n1", "batch")).ownerNode !== "n1")
       await cluster.muster("n1", "role", "move", "batch", "--to", "n1");
     // Networks and findings take longer than nodes and roles.
-    await cluster.until("all is well", async () => (await cluster.view("n1"))?.problems.length === 0);
+    await cluster.until("all is healthy", async () => (await cluster.view("n1"))?.problems.length === 0);
     context.diagnostic(`${name}: all was well after ${((nowMs() - fromMs) / 1_000).toFixed(1)} s`);
     await context.test(name, () => play(scene, moment));
   }

@@ -47,12 +47,12 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
   };
 
   test("status says first how the cluster is, and --check says it to programs", async () => {
-    assert.match(cluster.muster(2, "status", "--check=risk"), /^Cluster .* is well: 3 of 3 hosts take part\./);
+    assert.match(cluster.muster(2, "status", "--check=risk"), /^Cluster .* is healthy: 3 of 3 hosts take part\./);
     cluster.muster(1, "host", "stop", "3");
     await until("the stop is known", async () => (await cluster.status(1)).hosts[2]?.state === "stopped");
     const { code, out } = cluster.tries(1, "status", "--check");
     assert.equal(code, 1);
-    assert.match(out, /^Cluster .* is not well: 2 of 3 .*Next: muster nlb host start 3/s);
+    assert.match(out, /^Cluster .* is not healthy: 2 of 3 .*Next: muster nlb host start 3/s);
     assert.equal(cluster.tries(1, "status").code, 0);
     cluster.muster(1, "host", "start", "3");
     await cluster.settled();

@@ -34,7 +34,7 @@ install -d -o redis /run/redis 2> /dev/null || true
 interface Outcome {
   readonly type: string;
   readonly times: string;
-  /** null = it was well. */
+  /** null = it was healthy. */
   readonly problem: string | null;
 }
 

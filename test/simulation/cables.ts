@@ -64,7 +64,7 @@ export class Cables {
       : [
           {
             code: "configuration",
-            text: `Not well: ${faulty.toSorted().join(", ")}.`,
+            text: `Not healthy: ${faulty.toSorted().join(", ")}.`,
             command: "muster interface list",
           },
         ];

@@ -119,7 +119,7 @@ type Level = { -readonly [Key in keyof InventoryItem]: InventoryItem[Key] } & {
   status?: ReportedStatus;
 };
 
-/** What a type says of a resource that is well. */
+/** What a type says of a resource that is healthy. */
 const WELL: ReportedStatus = {
   locked: false,
   embeddedFailure: false,

@@ -70,7 +70,7 @@ export const HealthSchema = component(
     {
       level: choice(
         healthLevels,
-        "broken = something wanted does not run, or a node is not well; atRisk = the next loss would stop the " +
+        "broken = something wanted does not run, or a node is not healthy; atRisk = the next loss would stop the " +
           "cluster or leave a role without a node; checking = not broken, and the losses are still being checked.",
       ),
       broken: Type.Array(Type.Object(healthLine)),

@@ -17,7 +17,7 @@ export interface LeaseDatagramOptions {
 /** What a sender knows of how its last ticks went. */
 export interface TickCare {
   readonly isUnanswered: boolean;
-  /** While all is well, something of each member comes more often. */
+  /** While all is healthy, something of each member comes more often. */
   readonly quietMs: number;
 }
 

@@ -80,6 +80,6 @@ export function weightsNumber(terms: LeaseTerms): number {
 export interface TickCare {
   /** There is no evidence for the last ones. */
   readonly isUnanswered: boolean;
-  /** While all is well, something of each member comes more often. */
+  /** While all is healthy, something of each member comes more often. */
   readonly quietMs: number;
 }

@@ -20,7 +20,7 @@ export const healthCheckProperties = propertyTable([
     name: "HealthCheckCommand",
     type: "string",
     default: "",
-    description: "A program whose exit code 0 means alive. With a URL as well, both must be well.",
+    description: "A program whose exit code 0 means alive. With a URL as well, both must pass.",
   },
   {
     name: "HealthCheckTimeout",

@@ -45,7 +45,7 @@ export function metricsText(status: NlbStatus): string {
     family(
       "muster_nlb_rule_healthy",
       "gauge",
-      "1 = the application behind the rule is well on this host.",
+      "1 = the application behind the rule is healthy on this host.",
       status.rules.map(({ key, health }): Sample => [{ cluster, rule: key }, Number(health.isHealthy)]),
     ),
     family(

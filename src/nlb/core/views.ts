@@ -9,7 +9,7 @@ export interface Health {
   readonly isHealthy: boolean;
   /** How much of its weight the host can carry, 0 to 100. */
   readonly capacity: number;
-  /** Of what is not well; null = all is. */
+  /** Of what is not healthy; null = all is. */
   readonly reason: string | null;
 }
 
@@ -43,7 +43,7 @@ export interface HostView {
   /** Windows' number of the state; null = it has none for a host that is not heard. */
   readonly code: number | null;
   readonly reason: OutReason;
-  /** In words, with what helps; null = all is well. */
+  /** In words, with what helps; null = all is healthy. */
   readonly why: { readonly text: string; readonly next: string | null } | null;
   readonly heardAgoMs: number | null;
   readonly isMember: boolean;

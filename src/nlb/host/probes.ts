@@ -12,7 +12,7 @@ const OUTPUT_CHARACTERS_MAX = 4_096;
 const WELL: Health = { isHealthy: true, capacity: 100, reason: null };
 
 /**
- * Looks at the applications behind the rules, each at its own pace. A host that is not well for a rule drains itself
+ * Looks at the applications behind the rules, each at its own pace. A host that is not healthy for a rule drains itself
  * from it, and comes back when the probe says so; a metric makes its share smaller.
  */
 export class Probes {

@@ -71,7 +71,7 @@ export interface Evidence {
 }
 
 export interface Verdict {
-  /** null = it is well. */
+  /** null = it is healthy. */
   readonly problem: string | null;
   /** Why the agent is not believed; for the role's log. */
   readonly doubt: string | null;

@@ -34,7 +34,7 @@ export class MainProcesses {
 
   /** Cheap: whether all that were there are there. */
   areThere(): boolean {
-    // One that had processes and has none is not well, whatever was found since.
+    // One that had processes and has none is not healthy, whatever was found since.
     if (this.#entries.length === 0) return !this.#haveLasted;
     const areThere = this.#entries.every(isThere);
     this.#haveLasted ||= areThere;

@@ -140,7 +140,7 @@ export function whyNoPart(wanted: string, view: UnitView): string | null {
   return null;
 }
 
-/** As it is written, `redis` means `redis.service`. @returns null when the name is well, else what is wrong with it */
+/** As it is written, `redis` means `redis.service`. @returns null when the name is valid, else what is wrong with it */
 export function unitNameProblem(name: string): string | null {
   if (!/^[A-Za-z0-9:_.\\@-]{1,247}\.service$/.test(name)) return `'${name}' is not the name of a service of systemd`;
   if (!name.includes("@.")) return null;

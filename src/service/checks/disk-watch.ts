@@ -62,7 +62,7 @@ export class DiskWatch {
     return this.#failsSinceMs ?? this.#begunMs;
   }
 
-  /** The end of a sentence that begins with the disk; null = it is well. */
+  /** The end of a sentence that begins with the disk; null = it is healthy. */
   problem(nowMs: number): string | null {
     if (this.#error !== null) return `takes no writes: ${this.#error}`;
     if (this.waitsMs(nowMs) >= SLOW_MS) return "does not answer";

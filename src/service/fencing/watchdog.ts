@@ -47,7 +47,7 @@ export function isEmpty(monitor: Pick<MonitorHost, "inventory">): boolean {
   return monitor.inventory().every(({ state }) => state === "offline" || state === "failed");
 }
 
-/** A whole sentence for people; null = all is well. */
+/** A whole sentence for people; null = all is healthy. */
 export function watchdogProblem(node: string, view: WatchdogView | null): string | null {
   return view === null || view.problem === null
     ? null

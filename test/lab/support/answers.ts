@@ -39,7 +39,7 @@ export function parseAnswer(line: string): Answer {
  * A role never runs twice, as its clients see it: no request that was sent after a reply of one generation had been
  * received is answered by an earlier one, a generation is one node's, and a connection is one generation's.
  *
- * @returns sentences; empty = all is well
+ * @returns sentences; empty = all is healthy
  */
 export function checkAnswers(answers: readonly Answer[]): string[] {
   const replied = answers.filter(isReplied);

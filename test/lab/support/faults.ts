@@ -11,7 +11,7 @@ const COROSYNC = "corosync -f";
 
 /**
  * What is killed is started again: by the service, or as systemd would start the service itself, by whoever waits until
- * all is well.
+ * all is healthy.
  */
 const killed =
   (pattern: string | RegExp): Fault =>

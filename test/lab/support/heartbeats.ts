@@ -27,7 +27,7 @@ export function parseHeartbeats(text: string): Heartbeat[] {
 /**
  * No two processes at a time, and who begins later has no smaller generation.
  *
- * @returns sentences; empty = all is well
+ * @returns sentences; empty = all is healthy
  */
 export function checkHeartbeats(heartbeats: readonly Heartbeat[]): string[] {
   const problems: string[] = [];

@@ -75,7 +75,7 @@ export class Workload {
   }
 
   /**
-   * Reads every object once more, now that all is well, and judges all histories.
+   * Reads every object once more, now that all is healthy, and judges all histories.
    *
    * @throws MusterError when the cluster does not answer; SafetyViolation
    */

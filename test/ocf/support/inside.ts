@@ -15,7 +15,7 @@ import type { AgentCase } from "./cases.ts";
 
 /**
  * Hosts real agents on a real cluster. It runs in namespaces of its own (see agents.test.ts), and writes a line for
- * each agent: its type, and what was wrong; nothing = it was well.
+ * each agent: its type, and what was wrong; nothing = it was healthy.
  */
 
 /** They mostly wait. */

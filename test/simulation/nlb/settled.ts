@@ -100,7 +100,7 @@ function calm(world: NlbWorld): void {
   }
 }
 
-/** What is not as it should be when nothing is wrong; null = all is well. */
+/** What is not as it should be when nothing is wrong; null = all is healthy. */
 export function whatIsAmiss(world: NlbWorld): string | null {
   const [first] = world.machines as [Machine];
   const { map } = first.agent!.state;

@@ -55,7 +55,7 @@ describe("status", () => {
   test("well, at risk, accepted, broken: as a word, and as exit codes of both checks", async () => {
     assert.deepEqual(await look(), ["well", 0, 0]);
     const { out } = await run();
-    assert.match(out, /^Cluster test is well: 3 of 3 nodes up, 1 of 1 roles online\.\n/);
+    assert.match(out, /^Cluster test is healthy: 3 of 3 nodes up, 1 of 1 roles online\.\n/);
     assert.doesNotMatch(out, /joined the active view/);
     await facade.command({ verb: "resource.set", resource: "program", possibleOwners: ["n1"] });
     assert.deepEqual(await look(), ["atRisk", 0, 1]);

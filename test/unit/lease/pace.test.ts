@@ -15,7 +15,7 @@ function holder(): TickPace {
   return pace;
 }
 
-test("while all is well there is a tick every two P", () => {
+test("while all is healthy there is a tick every two P", () => {
   const pace = holder();
   assert.equal(pace.isDue(tickMs, tickMs), false);
   assert.equal(pace.isDue(2 * tickMs - 1, tickMs), true, "timers may be early");

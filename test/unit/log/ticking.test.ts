@@ -35,7 +35,7 @@ describe("ticks go past the group", () => {
     return cluster.nodes.every((node) => node.left.length === 0 && cluster.view(node.self.node).length === 3);
   }
 
-  test("while all is well the group carries one in ten seconds, which names what it has carried", () => {
+  test("while all is healthy the group carries one in ten seconds, which names what it has carried", () => {
     const [orderer, ...others] = byGroup(20_000);
     assert.ok(orderer! >= 1 && orderer! <= 3, `${orderer}`);
     assert.deepEqual(others, [0, 0]);

@@ -91,7 +91,7 @@ describe("what a type says beside the state", () => {
     assert.equal(reportsOf("s1").at(-1)?.status, undefined);
   });
 
-  test("an embedded failure has its reason, until it is well again", async () => {
+  test("an embedded failure has its reason, until it is healthy again", async () => {
     await node.bringOnline(bench.online(resource("s2")));
     const failed = await says("s2", "embedded the guest does not answer");
     assert.deepEqual(

@@ -86,9 +86,9 @@ for (const [what, seen, level, command] of rows)
 
 test("people read it first, and what helps last", () => {
   const lines = statusText(status([well(1), well(2, STOPPED)], [share(1)])).split("\n");
-  assert.equal(lines[0], "Cluster web.example.org is not well: 1 of 2 hosts take part.");
-  assert.deepEqual(lines.slice(lines.indexOf("Not well:")), [
-    "Not well:",
+  assert.equal(lines[0], "Cluster web.example.org is not healthy: 1 of 2 hosts take part.");
+  assert.deepEqual(lines.slice(lines.indexOf("Not healthy:")), [
+    "Not healthy:",
     "  Host web2 is stopped: It was stopped.",
     "    Next: muster nlb host start 2",
     "",

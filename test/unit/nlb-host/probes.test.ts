@@ -105,7 +105,7 @@ test("a command that does not end takes with it what it has started", async () =
 test("a command says with its status how it is, and with its first line why not", async () => {
   const look = (command: string): Promise<string | null> =>
     problemOf({ kind: "command", command, intervalMs: 1_000, timeoutMs: 20_000 });
-  assert.equal(await look("echo all is well"), null);
+  assert.equal(await look("echo all is healthy"), null);
   assert.equal(
     await look("echo no disk; echo more; exit 3"),
     "'echo no disk; echo more; exit 3' ended with 3: no disk",

@@ -16,7 +16,7 @@ function lateBy(leftMs: number): LateRenewals {
   return renewals;
 }
 
-test("all is well: nothing is found", () => {
+test("all is healthy: nothing is found", () => {
   const lease = { late: new LateRenewals(), realTimeProblem: null };
   assert.deepEqual(leaseFindings("n3", lease, true, 3, 0), []);
   // corosync is just starting, or the nodes are not machines.

@@ -42,7 +42,7 @@ function healthParts(status: NlbStatus): string[] {
       lines.map(({ text, command }) => [text, nextHelp(command)]),
       "muster nlb status --json",
     );
-  return [...part("Not well:", broken), ...part("At risk:", risks)];
+  return [...part("Not healthy:", broken), ...part("At risk:", risks)];
 }
 
 export function hostsTable({ hosts, self }: NlbStatus): string {

@@ -8,7 +8,7 @@ const verdicts = {
   broken: { look: "bad", text: "Something is broken" },
   atRisk: { look: "warn", text: "Everything is running, but one more failure would cause an outage" },
   checking: { look: "busy", text: "Everything is running. Checking for risks…" },
-  well: { look: "good", text: "All is well" },
+  well: { look: "good", text: "Everything is healthy" },
 } as const;
 
 /** The worst first, each with the command that helps. */

@@ -187,7 +187,7 @@ test("leftovers of corosyncs that are gone are removed, those of other programs 
   await Promise.all(members.map((member) => member.membership([1, 2, 3, 4])));
 });
 
-test("a held UDP port is waited for and named; afterwards all is well", { skip }, async () => {
+test("a held UDP port is waited for and named; afterwards all is healthy", { skip }, async () => {
   const machine = machines[3]!;
   const supervisor = supervisors[3]!;
   await supervisor.ask({ do: "stop" }, "stopped");
