@@ -21,6 +21,8 @@ interface DriverTraits {
 
 /** The engines that a disk can be on. The code for each is in `src/storage/drivers/`. */
 export const diskDrivers = {
+  /** SCSI-3 persistent reservations: iSCSI, Fibre Channel, SAS. */
+  scsi: { fences: true },
   /** A device that all nodes see and that nothing protects. */
   plain: { fences: false },
 } as const satisfies Record<string, DriverTraits>;

@@ -50,6 +50,12 @@ export function ordinalId(epoch: number, index: number, n: number): string {
   return `${epoch}.${index}.${n}`;
 }
 
+/** The generation of the entry that caused an effect. */
+export function generationOfEffect(effect: EffectId): Generation {
+  const [epoch, index] = effect.split(".").map(Number);
+  return generationAt(epoch || 0, index || 0);
+}
+
 /** Orders ids made by {@link ordinalId}; a malformed id sorts first. */
 export function compareOrdinalIds(left: string, right: string): number {
   const a = left.split(".").map(Number);

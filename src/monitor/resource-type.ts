@@ -106,6 +106,8 @@ export interface ResourceContext {
   readonly isRestart: boolean;
   /** What an earlier start, on any node, last passed to {@link ResourceContext.setMemo}; null = nothing. */
   readonly memo: string | null;
+  /** The generation of the order for this start: a later start has a higher one, on any node and in any role. */
+  readonly startGeneration: number;
   /** For cluster disks: what an administrator has allowed for this start. */
   readonly diskConsent: DiskConsent;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */

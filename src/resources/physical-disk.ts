@@ -2,6 +2,7 @@ import { isAbsolute, normalize } from "node:path";
 import { diskSpecOf, PHYSICAL_DISK } from "../model/disks.ts";
 import type { FileSystem } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
+import { quoteWord } from "../model/quote.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { programPath } from "../platform/programs.ts";
@@ -10,7 +11,8 @@ import { drivers } from "../storage/drivers/index.ts";
 import { isInUse, numberOf } from "../storage/mounts.ts";
 import type { ReleaseOrder } from "../storage/release-main.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
-import { isMounted, PROGRAMS, releaseVolume, takeVolume, whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
+import { isMounted, PROGRAMS, releaseVolume, takeVolume, unblockVolume } from "../storage/volume.ts";
+import { whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
 import type { Mounted, Volume, VolumeWork } from "../storage/volume.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
@@ -50,7 +52,7 @@ export const physicalDisk = defineResourceType<Disk>({
 
   isAliveLimitMs: () => WRITE_LIMIT_MS + 2_000,
 
-  open({ resource, values, clusterId, nodeName, generation, diskConsent }) {
+  open({ resource, values, clusterId, nodeName, startGeneration, diskConsent }) {
     const volume: Volume = {
       name: resource.name,
       disk: diskSpecOf(values),
@@ -60,7 +62,8 @@ export const physicalDisk = defineResourceType<Disk>({
       mountOptions: text(values, "MountOptions"),
       check: CHECKS[Number(values["DiskRunChkDsk"])]!,
     };
-    const claimant = { clusterId, nodeName, generation, consent: diskConsent };
+    const diskName = quoteWord(resource.name);
+    const claimant = { clusterId, nodeName, diskName, generation: startGeneration, consent: diskConsent };
     return { volume, claimant, isTaken: false, mounted: null, defender: null };
   },
 
@@ -80,12 +83,15 @@ export const physicalDisk = defineResourceType<Disk>({
 
   looksAlive: (_context, { mounted }) => mounted !== null && isMounted(mounted),
 
-  async isAlive(context, { mounted }) {
+  async isAlive(context, { volume, claimant, mounted }) {
     if (mounted === null) return { reason: "it was not started" };
     // Its programs would write into the empty directory. On hold, an administrator may unmount it for a repair.
     if (!isMounted(mounted)) return { reason: `${mounted.path} was unmounted`, isFinal: !context.isOnHold };
     const problem = await whyNotWritable(mounted);
-    return problem === null ? true : { reason: problem };
+    if (problem === null) return true;
+    // The programs of the role are stopped before the disk. On hold they run on, and their I/O may still succeed.
+    if (!context.isOnHold) void unblockVolume(volume.disk, claimant, context.log);
+    return { reason: problem };
   },
 
   async clear(context, disk) {

@@ -9,7 +9,12 @@ import type { DiskConsent, DiskSpec } from "../model/disks.ts";
 export interface Claimant {
   readonly clusterId: string;
   readonly nodeName: string;
-  /** Of the role: higher with each change of owner. A driver never takes a disk from a higher one. */
+  /** The name of the disk's resource as one word of a shell, for the commands in messages. */
+  readonly diskName: string;
+  /**
+   * Of the order to start the disk: higher with each start, on any node and in any role. A driver never takes a disk
+   * from a higher one. The role's generation would not do, because a disk can move to a role with a lower one.
+   */
   readonly generation: number;
   readonly consent: DiskConsent;
 }
@@ -59,6 +64,11 @@ export interface DiskDriver {
   acquire(disk: DiskSpec, claimant: Claimant, work: Work): Promise<Fenced>;
   /** Whether the disk is still this node's; null = it is. Called every DiskArbInterval, and may defend it. */
   check(disk: DiskSpec, claimant: Claimant): Promise<DiskProblem | null>;
+  /**
+   * Makes I/O fail that would wait without end, so that processes can be killed and the file system unmounted. Called
+   * when the write check has failed, and before the unmount. It leaves a healthy disk as it is.
+   */
+  unblock?(disk: DiskSpec, claimant: Claimant): Promise<void>;
   /**
    * Gives the disk up after its file system is unmounted. May be repeated, and called when `acquire` has failed or the
    * disk was lost: it must not touch what another owner holds.

@@ -37,7 +37,8 @@ function entriesOf(name: string, directory: string): string[] {
   }
 }
 
-function isMultipath(name: string): boolean {
+/** Whether it is a dm-multipath device. */
+export function isMultipath(name: string): boolean {
   return attributeOf(name, "dm/uuid").startsWith("mpath-");
 }
 
@@ -56,6 +57,12 @@ function idOf(name: string): string | null {
   return id === "" ? null : id;
 }
 
+/** Fibre Channel removes dead paths. A multipath device without any still has the WWID, as multipathd writes it. */
+function idOfMap(name: string): string | null {
+  const [, type, digits] = /^mpath-([23])([\da-f]+)$/.exec(attributeOf(name, "dm/uuid")) ?? [];
+  return type === undefined ? null : `${type === "3" ? "naa" : "eui"}.${digits}`;
+}
+
 /** Whole disks with a size and a device node. A dm-multipath device stands for its paths. */
 export function blockDevices(): BlockDevice[] {
   return readdirSync(SYSFS)
@@ -67,7 +74,7 @@ export function blockDevices(): BlockDevice[] {
         name,
         path: `/dev/${name}`,
         number: attributeOf(name, "dev"),
-        id: [name, ...paths].map(idOf).find((id) => id !== null) ?? null,
+        id: [name, ...paths].map(idOf).find((id) => id !== null) ?? idOfMap(name),
         sizeBytes: Number(attributeOf(name, "size")) * SECTOR_BYTES,
         isReadOnly: attributeOf(name, "ro") === "1",
         paths,

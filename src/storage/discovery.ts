@@ -2,6 +2,7 @@ import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
 import { contentOf } from "./content.ts";
 import { blockDevices, findWritableDevice, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
+import { supportsReservations } from "./drivers/scsi/driver.ts";
 import { isInUse } from "./mounts.ts";
 
 const DEVICES_MAX = 1_024;
@@ -27,6 +28,6 @@ async function inspect(device: BlockDevice): Promise<SeenDisk> {
 }
 
 /** The safest first. */
-async function driversFor(_device: BlockDevice): Promise<DiskDriverName[]> {
-  return ["plain"];
+async function driversFor(device: BlockDevice): Promise<DiskDriverName[]> {
+  return (await supportsReservations(device)) ? ["scsi", "plain"] : ["plain"];
 }

@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 
 /** Runs the programs that storage needs. */
 
@@ -13,6 +14,11 @@ export interface ToolResult {
 export const TOOL_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const OUTPUT_MAX = 1_048_576;
 const ERRORS_MAX = 400;
+
+/** Whether {@link runTool} would find the program. */
+export function isInstalled(program: string): boolean {
+  return TOOL_PATH.split(":").some((directory) => existsSync(`${directory}/${program}`));
+}
 
 /**
  * A program that waits for a dead disk cannot be killed, so after `limitMs` this resolves without waiting for its exit.

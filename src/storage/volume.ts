@@ -147,6 +147,13 @@ export async function whyNotWritable({ path }: Mounted): Promise<string | null> 
     : `the disk takes no writes (${errors}). See: dmesg`;
 }
 
+/** Makes I/O fail that waits for a disk which is gone. Processes that wait for it cannot be killed. */
+export async function unblockVolume(disk: DiskSpec, claimant: Claimant, log: (text: string) => void): Promise<void> {
+  await drivers[disk.driver]
+    .unblock?.(disk, claimant)
+    .catch((error: Error) => log(`I/O that waits for the disk could not be stopped: ${error.message}`));
+}
+
 /**
  * Unmounts the disk everywhere on this machine, then gives it up. May be repeated.
  *
@@ -160,6 +167,7 @@ export async function releaseVolume(
   log: (text: string) => void,
 ): Promise<string | null> {
   const driver = drivers[disk.driver];
+  await unblockVolume(disk, claimant, log);
   const device = await driver.deviceOf(disk);
   const known = number ?? (device === null ? null : numberOf(device));
   const left = known === null ? null : await unmountEverywhere(known, device, log);

@@ -1,4 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
+import { generationOfEffect } from "../../model/identifiers.ts";
 import type { EffectId, ResourceId } from "../../model/identifiers.ts";
 import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
@@ -191,6 +192,7 @@ export class Monitor {
       instance: order.instance ?? null,
       isHandover: order.handover === true,
       memo: order.memo ?? null,
+      startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},
       reason: order.reason,
       guard,

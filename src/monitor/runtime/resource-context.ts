@@ -22,6 +22,7 @@ interface ContextOptions {
   readonly generation: Generation;
   readonly isHandover: boolean;
   readonly memo: string | null;
+  readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
   readonly isOnHold: () => boolean;
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
@@ -48,11 +49,12 @@ interface ContextHost {
 
 /** What a resource type sees of Muster. */
 export function resourceContext(
-  { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold, onStatus }: ContextOptions,
+  options: ContextOptions,
   output: RoleOutput,
   signal: AbortSignal,
   life: ContextHost,
 ): ResourceContext {
+  const { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold, onStatus } = options;
   return {
     get resource() {
       return life.resource();
@@ -70,6 +72,7 @@ export function resourceContext(
     generation,
     isHandover,
     memo,
+    startGeneration: options.startGeneration,
     diskConsent,
     get isRestart() {
       return life.isRestart();

@@ -47,6 +47,7 @@ export interface IncarnationOptions {
   readonly generation: Generation;
   readonly isHandover: boolean;
   readonly memo: string | null;
+  readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
   readonly reason: string;
   readonly guard: Guard;

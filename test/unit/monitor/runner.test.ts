@@ -91,6 +91,7 @@ describe("a resource that takes its time to end", () => {
           notes: { make: (_entry, call) => call(), over: () => undefined },
           isOnHold: () => false,
           memo: null,
+          startGeneration: 0,
           diskConsent: {},
           refusal: () => null,
           onDeadlock: () => undefined,

@@ -1,0 +1,91 @@
+import { writeFile } from "node:fs/promises";
+import { withinMs } from "../../../platform/clock.ts";
+import { attributeOf, isMultipath } from "../../devices.ts";
+import type { BlockDevice } from "../../devices.ts";
+import { runTool } from "../../tools.ts";
+
+/** The paths of a SCSI disk, and the dm-multipath device on top of them. A disk without multipath is its only path. */
+
+const LIMIT_MS = 30_000;
+
+export interface Paths {
+  readonly usable: readonly string[];
+  readonly failed: readonly string[];
+}
+
+/** The names of the devices through which the disk is reached. */
+export function allPathsOf({ name, paths }: BlockDevice): readonly string[] {
+  return isMultipath(name) ? paths : [name];
+}
+
+export function isScsi(path: string): boolean {
+  return attributeOf(path, "device/scsi_level") !== "";
+}
+
+/** Asks the kernel, not the disk: with no path left, I/O is queued and does not return. */
+export async function pathsOf(device: BlockDevice): Promise<Paths> {
+  const status = isMultipath(device.name) ? await dmsetup(device, "status", "--noflush") : "";
+  const isUsable = (path: string): boolean =>
+    attributeOf(path, "device/state") === "running" && !status.includes(` ${attributeOf(path, "dev")} F `);
+  const all = allPathsOf(device);
+  return { usable: all.filter(isUsable), failed: all.filter((path) => !isUsable(path)) };
+}
+
+function mapOf({ name }: BlockDevice): string {
+  return attributeOf(name, "dm/name");
+}
+
+async function dmsetup(device: BlockDevice, verb: string, ...words: string[]): Promise<string> {
+  const result = await runTool("dmsetup", ["--noudevsync", verb, mapOf(device), ...words], LIMIT_MS);
+  if (result.code !== 0) throw new Error(`dmsetup ${verb} failed for ${device.path} (${result.errors})`);
+  return result.output;
+}
+
+export function isSuspended({ name }: BlockDevice): boolean {
+  return attributeOf(name, "dm/suspended") === "1";
+}
+
+/** Holds back all I/O of a multipath device, and returns when none is under way. */
+export async function suspend(device: BlockDevice): Promise<void> {
+  await dmsetup(device, "suspend", "--noflush", "--nolockfs");
+}
+
+export async function resume(device: BlockDevice): Promise<void> {
+  await dmsetup(device, "resume", "--noflush", "--nolockfs");
+}
+
+/** Makes I/O fail that a multipath device has queued for lack of a path. */
+export async function stopQueueing(device: BlockDevice): Promise<void> {
+  await askMultipathd(device, "disablequeueing");
+  await dmsetup(device, "message", "0", "fail_if_no_path");
+}
+
+/** Goes back to what the configuration of multipathd says. */
+export async function restoreQueueing(device: BlockDevice): Promise<void> {
+  await askMultipathd(device, "restorequeueing");
+}
+
+/** A map that was made with dmsetup has no multipathd. */
+async function askMultipathd(device: BlockDevice, verb: string): Promise<void> {
+  await runTool("multipathd", [verb, "map", mapOf(device)], LIMIT_MS).catch(() => undefined);
+}
+
+/**
+ * A kernel that first sees a disk while another node has it reserved may be refused its cache mode. It then assumes
+ * "write through" and never flushes the disk's cache, so fsync does not protect against a power loss of the storage.
+ *
+ * @throws Error unless the device now flushes if the disk needs it
+ */
+export async function refreshCacheMode(device: BlockDevice, paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    const rescan = writeFile(`/sys/block/${path}/device/rescan`, "1").then(() => true);
+    if (!(await withinMs(rescan, LIMIT_MS, false))) throw new Error(`/dev/${path} does not answer. Check the path`);
+  }
+  const flushes = (name: string): boolean => attributeOf(name, "queue/write_cache") === "write back";
+  if (flushes(device.name) || !paths.some(flushes)) return;
+  // A multipath device takes the mode from its paths only when its table is loaded.
+  await dmsetup(device, "reload", "--table", (await dmsetup(device, "table")).trim());
+  await resume(device);
+  if (!flushes(device.name))
+    throw new Error(`the disk has a write cache, but ${device.path} does not flush it. Run: multipath -r`);
+}
