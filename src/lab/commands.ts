@@ -91,9 +91,13 @@ function killGroup(processId: number): void {
 export async function command(argv: readonly string[], input?: string): Promise<string> {
   const env = { ...process.env, PATH: `${SYSTEM_PATH}:${process.env["PATH"] ?? ""}`, LC_ALL: "C" };
   const child = spawn(argv[0]!, argv.slice(1), { detached: true, stdio: "pipe", env });
-  const { code, signal, stdout, stderr } = await collect(child, { timeoutMs: COMMAND_LIMIT_MS, input });
+  return checkResult(argv.join(" "), await collect(child, { timeoutMs: COMMAND_LIMIT_MS, input }));
+}
+
+/** @returns the output @throws LabError when the program did not exit with 0 */
+export function checkResult(what: string, { code, signal, stdout, stderr }: CommandResult): string {
   if (code !== 0) {
-    const problem = `${argv.join(" ")} ended with ${signal ?? code}: ${stderr.trim()}`;
+    const problem = `${what} ended with ${signal ?? code}: ${stderr.trim()}`;
     throw new LabError(
       "MUSTER_INTERNAL",
       problem,

@@ -4,7 +4,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { packageUrl } from "../platform/programs.ts";
-import { collect, until } from "./commands.ts";
+import { checkResult, collect, until } from "./commands.ts";
 import type { CommandResult } from "./commands.ts";
 import { LabError, hostIsOff, hostIsOn, switchIsGone } from "./errors.ts";
 import { withProcessNamespaceOf } from "./namespaces.ts";
@@ -44,14 +44,14 @@ const BOOT_LIMIT_MS = 60_000;
 export class LabHost {
   readonly name: string;
   readonly addresses: readonly HostAddress[];
-  readonly #record: LabRecord;
-  readonly #plan: HostPlan;
+  protected readonly record: LabRecord;
+  protected readonly plan: HostPlan;
 
   constructor(record: LabRecord, plan: HostPlan) {
     this.name = plan.name;
     this.addresses = plan.addresses;
-    this.#record = record;
-    this.#plan = plan;
+    this.record = record;
+    this.plan = plan;
   }
 
   get isOn(): boolean {
@@ -59,7 +59,7 @@ export class LabHost {
   }
 
   get isPaused(): boolean {
-    return this.isOn && existsSync(labPaths.paused(this.#record.name, this.name));
+    return this.isOn && existsSync(labPaths.paused(this.record.name, this.name));
   }
 
   /** The host's /var/lib/muster, as seen from outside; it stays when the host is off. */
@@ -102,8 +102,8 @@ export class LabHost {
    * @throws LabError when the host is off
    */
   spawn(argv: readonly string[], options: SpawnOptions = {}): ChildProcess {
-    const child = this.#start(argv, options);
-    const paused = labPaths.paused(this.#record.name, this.name);
+    const child = this.enter(argv, options);
+    const paused = labPaths.paused(this.record.name, this.name);
     if (child.pid !== undefined && existsSync(paused)) {
       sendSignal(child.pid, "SIGSTOP");
       // Resumed meanwhile: that may have happened before the line above.
@@ -112,13 +112,29 @@ export class LabHost {
     return child;
   }
 
-  #start(
-    argv: readonly string[],
-    { stdio = "pipe", environment = {}, workingDirectory, detached = false }: SpawnOptions,
-  ): ChildProcess {
-    if (argv.length === 0) throw new TypeError("there must be a program to run");
+  /** Starts a program in the namespaces of the host. */
+  protected enter(argv: readonly string[], options: SpawnOptions): ChildProcess {
+    const { stdio = "pipe", detached = false } = options;
+    const { words, environment } = this.commandOf(argv, options);
     const { processId } = this.#needInit();
     const inside = ["--target", String(processId), "--mount", "--net", "--uts", "--ipc", "--"];
+    return withProcessNamespaceOf(processId, () =>
+      spawn("nsenter", [...inside, ...words], { cwd: "/", env: environment, stdio, detached }),
+    );
+  }
+
+  /** Runs a shell script in the namespaces of the host, also when it is paused. @throws LabError when it fails */
+  protected async runInChassis(script: string, input?: string): Promise<void> {
+    const child = this.enter(["sh", "-c", script], { detached: true });
+    checkResult(`A script for the host '${this.name}'`, await collect(child, { timeoutMs: BOOT_LIMIT_MS, input }));
+  }
+
+  /** The words and the whole environment of a program of the host. */
+  protected commandOf(
+    argv: readonly string[],
+    { environment = {}, workingDirectory }: SpawnOptions,
+  ): { readonly words: readonly string[]; readonly environment: Readonly<Record<string, string>> } {
+    if (argv.length === 0) throw new TypeError("there must be a program to run");
     const words = workingDirectory === undefined ? argv : ["env", `--chdir=${workingDirectory}`, "--", ...argv];
     const env = {
       // The same Node as outside comes first: the machine's own may be older than what Muster needs.
@@ -132,11 +148,9 @@ export class LabHost {
       // Whoever runs what was built outside runs it inside, too (bin/muster.js).
       ...(process.env["MUSTER_BUILT"] === undefined ? {} : { MUSTER_BUILT: process.env["MUSTER_BUILT"] }),
       ...environment,
-      [LAB_VARIABLE]: this.#record.id,
+      [LAB_VARIABLE]: this.record.id,
     };
-    return withProcessNamespaceOf(processId, () =>
-      spawn("nsenter", [...inside, ...words], { cwd: "/", env, stdio, detached }),
-    );
+    return { words, environment: env };
   }
 
   /** Numbers, on this machine, of the host's processes, its first one left out; none when it is off. */
@@ -163,7 +177,7 @@ export class LabHost {
       throw new LabError(
         "MUSTER_NODE_NOT_FOUND",
         `No process of the host '${this.name}' has '${String(pattern)}' in its command line.`,
-        `See what runs there: muster lab run ${this.name} --name ${this.#record.name} -- ps -ef`,
+        `See what runs there: muster lab run ${this.name} --name ${this.record.name} -- ps -ef`,
         { name: this.name },
       );
     }
@@ -186,7 +200,7 @@ export class LabHost {
    */
   async pause(): Promise<void> {
     this.#needInit();
-    writeFileSync(labPaths.paused(this.#record.name, this.name), "");
+    writeFileSync(labPaths.paused(this.record.name, this.name), "");
     await this.#signalAll("STOP");
     // One that waits for a disk takes its signal when the disk has answered.
     await until(
@@ -198,13 +212,13 @@ export class LabHost {
   /** @throws LabError when the host is off; MusterError MUSTER_TIMEOUT */
   async resume(): Promise<void> {
     this.#needInit();
-    rmSync(labPaths.paused(this.#record.name, this.name), { force: true });
+    rmSync(labPaths.paused(this.record.name, this.name), { force: true });
     await this.#signalAll("CONT");
   }
 
   /** kill(2) with -1, sent from inside: every process of the host but its first one and the sender. */
   async #signalAll(signal: "STOP" | "CONT"): Promise<void> {
-    const child = this.#start(["sh", "-c", `kill -s ${signal} -- -1 2>/dev/null || :`], { detached: true });
+    const child = this.enter(["sh", "-c", `kill -s ${signal} -- -1 2>/dev/null || :`], { detached: true });
     await collect(child, { timeoutMs: SIGNAL_LIMIT_MS });
   }
 
@@ -214,21 +228,26 @@ export class LabHost {
    * @throws LabError when it is on, or when the switch is gone
    */
   async start(): Promise<void> {
-    if (this.isOn) throw hostIsOn(this.#record.name, this.name);
-    rmSync(labPaths.paused(this.#record.name, this.name), { force: true });
-    const switchProcess = readProcess(labPaths.switchProcess(this.#record.name));
-    if (switchProcess === null) throw switchIsGone(this.#record.name);
-    const init = await startHost(this.#record, this.#plan, switchProcess.processId);
-    writeJson(labPaths.init(this.#record.name, this.name), init);
-    if (this.#record.hasSystemd === true) await this.run(["sh", "-c", UNTIL_BOOTED], { timeoutMs: BOOT_LIMIT_MS });
-    const cables = Object.entries(readCables(this.#record.name, this.name)).filter(
+    if (this.isOn) throw hostIsOn(this.record.name, this.name);
+    rmSync(labPaths.paused(this.record.name, this.name), { force: true });
+    const switchProcess = readProcess(labPaths.switchProcess(this.record.name));
+    if (switchProcess === null) throw switchIsGone(this.record.name);
+    const init = await startHost(this.record, this.plan, switchProcess.processId);
+    writeJson(labPaths.init(this.record.name, this.name), init);
+    await this.boot();
+    const cables = Object.entries(readCables(this.record.name, this.name)).filter(
       ([, state]) => state.delayMs !== null || state.rateBitsPerSecond !== null,
     );
     for (const [network, state] of cables) {
       const address = this.addresses.find((candidate) => candidate.network === network);
       if (address !== undefined)
-        await new Switch(switchProcess.processId, this.#record.hosts).setQueue(address, init.processId, state);
+        await new Switch(switchProcess.processId, this.record.hosts).setQueue(address, init.processId, state);
     }
+  }
+
+  /** Returns when the host, whose namespaces exist, can run programs. */
+  protected async boot(): Promise<void> {
+    if (this.record.hasSystemd === true) await this.run(["sh", "-c", UNTIL_BOOTED], { timeoutMs: BOOT_LIMIT_MS });
   }
 
   /**
@@ -241,27 +260,27 @@ export class LabHost {
       sendSignal(init.processId, "SIGKILL");
       await until(() => !isAlive(init), OFF_LIMIT_MS);
     }
-    if (this.#record.hasSystemd === true) await removeGroups(this.#record.name, this.name);
-    rmSync(labPaths.init(this.#record.name, this.name), { force: true });
-    rmSync(labPaths.paused(this.#record.name, this.name), { force: true });
+    if (this.record.hasSystemd === true) await removeGroups(this.record.name, this.name);
+    rmSync(labPaths.init(this.record.name, this.name), { force: true });
+    rmSync(labPaths.paused(this.record.name, this.name), { force: true });
   }
 
   #stateRoot(): string {
-    const root = join(this.#record.stateRoot, this.name);
-    if (this.#record.stateBytesMax === null) return root;
-    const switchProcess = readProcess(labPaths.switchProcess(this.#record.name));
-    if (switchProcess === null) throw switchIsGone(this.#record.name);
+    const root = join(this.record.stateRoot, this.name);
+    if (this.record.stateBytesMax === null) return root;
+    const switchProcess = readProcess(labPaths.switchProcess(this.record.name));
+    if (switchProcess === null) throw switchIsGone(this.record.name);
     // A limited state is mounted where the switch lives, and only there.
     return `/proc/${switchProcess.processId}/root${root}`;
   }
 
   #init(): ProcessIdentity | null {
-    return readProcess(labPaths.init(this.#record.name, this.name));
+    return readProcess(labPaths.init(this.record.name, this.name));
   }
 
   #needInit(): ProcessIdentity {
     const init = this.#init();
-    if (init === null) throw hostIsOff(this.#record.name, this.name);
+    if (init === null) throw hostIsOff(this.record.name, this.name);
     return init;
   }
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalid } from "../model/errors.ts";
@@ -7,6 +7,9 @@ import { until } from "./commands.ts";
 import type { CutOptions, Drop } from "./cuts.ts";
 import { labExists, switchIsGone } from "./errors.ts";
 import { LabHost } from "./host.ts";
+import { KernelHost } from "./kernel/host.ts";
+import { prepareKit } from "./kernel/kit.ts";
+import type { KitOptions } from "./kernel/kit.ts";
 import {
   CLIENT_NAME,
   DEFAULT_NETWORK_COUNT,
@@ -22,6 +25,7 @@ import { isAlive, processesOfLab, sendSignal } from "./processes.ts";
 import {
   WHOLE_CABLE,
   createRecord,
+  diskFiles,
   labPaths,
   readCables,
   readProcess,
@@ -30,7 +34,7 @@ import {
   removeRecord,
   writeJson,
 } from "./record.ts";
-import type { CableState, LabRecord } from "./record.ts";
+import type { CableState, KernelRecord, LabRecord } from "./record.ts";
 import { checkRequirements } from "./requirements.ts";
 import { startSwitch } from "./start.ts";
 import { Switch, checkCable, checkCanDelay } from "./switch.ts";
@@ -52,6 +56,15 @@ export interface LabOptions {
   readonly visible?: readonly string[];
   /** The first process of each host is systemd, with the units of this machine's packages; none starts by itself. */
   readonly hasSystemd?: boolean;
+  /** Each host but the client boots its own kernel. Not together with `hasSystemd`. */
+  readonly kernel?: KernelOptions;
+}
+
+export interface KernelOptions extends KitOptions {
+  /** Of each host. */
+  readonly memoryMb?: number;
+  /** Disks that all hosts share, in bytes: /dev/ubdb, /dev/ubdc and so on. */
+  readonly disks?: readonly number[];
 }
 
 export interface DelayOptions {
@@ -87,7 +100,11 @@ export class Lab {
     this.#record = record;
     this.name = record.name;
     this.networks = record.networks;
-    const all = record.hosts.map((plan) => new LabHost(record, plan));
+    const all = record.hosts.map((plan) =>
+      record.kernel === undefined || plan.name === CLIENT_NAME
+        ? new LabHost(record, plan)
+        : new KernelHost(record, plan),
+    );
     this.hosts = all.filter((host) => host.name !== CLIENT_NAME);
     this.client = all.find((host) => host.name === CLIENT_NAME)!;
   }
@@ -116,6 +133,7 @@ export class Lab {
     if (existsSync(labPaths.record(name))) throw labExists(name);
     const stateRoot = directory === null ? labPaths.state(name) : resolve(directory);
     checkStateRoot(stateRoot, directory);
+    const kernel = options.kernel === undefined ? undefined : await prepareKernel(options.kernel);
     const shown = [installation(), ...visible].map((path) => realpathSync(path));
     const record: LabRecord = {
       name,
@@ -127,11 +145,16 @@ export class Lab {
       stateBytesMax,
       visible: [...new Set(shown)],
       hasSystemd,
+      kernel,
     };
     createRecord(record);
     const lab = new Lab(record);
     try {
       for (const host of plans) mkdirSync(join(stateRoot, host.name), { recursive: true, mode: 0o700 });
+      for (const [position, file] of diskFiles(record).entries()) {
+        writeFileSync(file, "");
+        truncateSync(file, kernel!.disks[position]);
+      }
       writeJson(labPaths.switchProcess(name), await startSwitch(record));
       await lab.#all((host) => host.start());
       return lab;
@@ -342,6 +365,10 @@ export class Lab {
     if (identity === null) throw switchIsGone(this.name);
     return new Switch(identity.processId, this.#record.hosts);
   }
+}
+
+async function prepareKernel({ memoryMb = 1024, disks = [], ...kit }: KernelOptions): Promise<KernelRecord> {
+  return { kit: await prepareKit(kit), memoryMb, disks };
 }
 
 function readId(name: string): string | null {

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { labExists, labNotFound } from "./errors.ts";
+import type { Kit } from "./kernel/kit.ts";
 import type { HostPlan, NetworkOptions } from "./plan.ts";
 import { isAlive } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
@@ -36,6 +37,20 @@ export interface LabRecord {
   readonly visible: readonly string[];
   /** The first process of each host is systemd. */
   readonly hasSystemd?: boolean;
+  /** Each host but the client has its own kernel. */
+  readonly kernel?: KernelRecord;
+}
+
+export interface KernelRecord {
+  readonly kit: Kit;
+  readonly memoryMb: number;
+  /** The size of each shared disk in bytes. */
+  readonly disks: readonly number[];
+}
+
+/** The files that hold the shared disks of a lab. */
+export function diskFiles({ stateRoot, kernel }: LabRecord): readonly string[] {
+  return (kernel?.disks ?? []).map((_, position) => join(stateRoot, `disk${position + 1}.img`));
 }
 
 /** What was done to a host's cables; it is done again when the host is switched on. */

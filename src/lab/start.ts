@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { LabError } from "./errors.ts";
 import { hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
@@ -92,7 +92,11 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       SCRATCH: labPaths.scratch(record.name),
       STATE: join(record.stateRoot, host.name),
       HOSTS_FILE: hostsFile(record.hosts),
-      VISIBLE: record.visible.join("\n"),
+      VISIBLE: [
+        ...record.visible,
+        // A kernel opens its disks and its kit from inside.
+        ...(record.kernel === undefined ? [] : [record.stateRoot, dirname(record.kernel.kit.tools)]),
+      ].join("\n"),
       PORTS: ports.join("\n"),
       DEVICES: devices.join("\n"),
       INIT: record.hasSystemd === true ? SYSTEMD_SCRIPT : INIT_SCRIPT,

@@ -20,6 +20,8 @@ export const programs = {
   leaseChannel: "engine/corosync/lease-channel",
   corosyncWorker: "engine/corosync/worker",
   corosyncReload: "engine/corosync/cfg-main",
+  labAgent: "lab/kernel/agent-main",
+  labRelay: "lab/kernel/relay-main",
   balancerWorker: "nlb/host/worker",
 } as const;
 

@@ -1,0 +1,184 @@
+import { availableParallelism } from "node:os";
+import { programPath } from "../../platform/programs.ts";
+import type { HostPlan } from "../plan.ts";
+import type { KernelRecord, LabRecord } from "../record.ts";
+import { SYSTEM_PATH } from "../requirements.ts";
+import { AGENT, RELAY_ADDRESS } from "./wire.ts";
+
+/**
+ * How a host boots its own kernel. The kernel is a process in an ordinary host of the lab, the *chassis*, which gives
+ * it cables, a host name and state directories. So cuts, delays and power work as for every other host.
+ */
+
+/** In the chassis. */
+export const CHASSIS = {
+  init: "/run/muster-lab/init",
+  console: "/run/muster-lab/console",
+  processId: "/run/muster-lab/kernel",
+} as const;
+
+/** A network namespace in the host that has the agent and the real interfaces. Its programs see only eth0, eth1, … */
+export const WIRING = "muster-lab";
+
+const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
+
+export function quote(word: string): string {
+  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** The name of a shared disk in the kernel. ubda is the system disk. */
+export function diskName(position: number): string {
+  return `ubd${String.fromCodePoint("b".codePointAt(0)! + position)}`;
+}
+
+/**
+ * Runs in the chassis, and returns when the kernel has been started. The chassis ends when the kernel does.
+ *
+ * @param disks the files of the disks that this host has besides its system disk
+ */
+export function chassisScript(record: LabRecord, host: HostPlan, disks: readonly string[]): string {
+  const kernel = record.kernel!;
+  const system = `${record.stateRoot}/${host.name}/system.img`;
+  const links = host.addresses.flatMap(({ device }, cable) => [
+    `address flush dev ${device}`,
+    // The host has the hardware address of this interface.
+    `link set ${device} down`,
+    `link set ${device} address 02:4d:4c:ff:${host.addresses[cable]!.mac.slice(-5)} addrgenmode none`,
+    `link add cable${cable} type bridge forward_delay 0 mcast_snooping 0`,
+    `tuntap add tap${cable} mode tap`,
+    ...[`cable${cable}`, `tap${cable}`].map((name) => `link set ${name} addrgenmode none`),
+    ...[device, `tap${cable}`].map((name) => `link set ${name} master cable${cable} up`),
+    `link set cable${cable} up`,
+  ]);
+  const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
+  const words = [
+    kernel.kit.kernel,
+    `mem=${kernel.memoryMb}M`,
+    `umid=${host.name}`,
+    "uml_dir=/run/muster-lab",
+    "root=/dev/root",
+    "rootfstype=hostfs",
+    "ro",
+    `init=${CHASSIS.init}`,
+    "con=null",
+    "con0=null,fd:1",
+    "ssl=null",
+    // "c": other hosts have the same file open.
+    `ubda=${system}`,
+    ...disks.map((file, position) => `${diskName(position)}c=${file}`),
+    // Without gro=1, large frames between hosts are lost.
+    ...taps.map((tap, position) => `vec${position}:transport=tap,ifname=${tap},gro=1`),
+  ];
+  // A system call is ten times slower if the kernel and its processes run on different processors.
+  const processor = record.hosts.findIndex(({ name }) => name === host.name) % availableParallelism();
+  return `
+set -eu
+mkdir -p /run/muster-lab
+cat > ${CHASSIS.init}
+chmod +x ${CHASSIS.init}
+if [ ! -e ${quote(system)} ]; then
+  truncate --size ${SYSTEM_DISK_BYTES} ${quote(`${system}.new`)}
+  mkfs.ext4 -q -J size=16 -E lazy_itable_init=1,lazy_journal_init=1 ${quote(`${system}.new`)}
+  mv ${quote(`${system}.new`)} ${quote(system)}
+fi
+ip -batch - <<END
+tuntap add agent mode tap
+address add ${RELAY_ADDRESS}/30 dev agent
+link set agent up
+${links.join("\n")}
+END
+processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
+  awk -F- '{ for (p = $1; p <= $NF; p++) print p }' | sed -n ${processor + 1}p)
+(
+  TMPDIR=/dev/shm setsid taskset -c "$processor" ${words.map(quote).join(" ")} &
+  echo $! > ${CHASSIS.processId}
+  wait || :
+  echo "muster-lab: the kernel has exited"
+) < /dev/null > ${CHASSIS.console} 2>&1 &
+`;
+}
+
+/** The first process of the host. Its root is that of the chassis, with the tools and the system disk on top. */
+export function initScript(record: LabRecord, host: HostPlan): string {
+  const shared = ["/var/lib/muster", "/etc/muster", ...record.visible].map(quote);
+  return `#!/bin/sh
+set -e
+${rootScript(record.kernel!)}
+for directory in ${shared.join(" ")}; do
+  mkdir -p "$directory"
+  busybox mount -t hostfs -o "$directory" machine "$directory"
+done
+hostname ${host.name}
+modprobe -a ipv6 veth bridge
+ip link set lo up
+ip netns add ${WIRING}
+${networkScript(host)}
+nsenter --net=/run/netns/${WIRING} ${quote(process.execPath)} ${quote(programPath("labAgent"))} &
+exec env --ignore-signal=CHLD sleep infinity
+`;
+}
+
+function rootScript({ kit }: KernelRecord): string {
+  // pivot_root, not chroot: programs that the kernel starts, such as modprobe, must see the new root.
+  return `
+busybox() { ${quote(`${kit.tools}/usr/bin/busybox`)} "$@"; }
+busybox mount -t proc proc /proc
+busybox mount -t tmpfs stage /mnt
+cd /mnt
+busybox mkdir dev tools system root
+busybox mount -t devtmpfs dev dev
+busybox insmod ${quote(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko
+busybox mount -t hostfs -o ${quote(kit.tools)} machine tools
+busybox mount -t ext4 -o noinit_itable dev/ubda system
+busybox mkdir -p system/upper system/work
+busybox mount -t overlay -o lowerdir=/mnt/tools:/,upperdir=/mnt/system/upper,workdir=/mnt/system/work root root
+cd root
+busybox mkdir -p .chassis usr/lib/modules
+busybox mount -t hostfs -o ${quote(kit.modules)} machine usr/lib/modules
+busybox pivot_root . .chassis
+unset -f busybox
+export PATH=${SYSTEM_PATH}
+cd /
+busybox mount -t proc proc /proc
+busybox mount -t sysfs sysfs /sys
+busybox mount -t cgroup2 cgroup2 /sys/fs/cgroup
+busybox mount -t devtmpfs dev /dev
+mkdir -p /dev/shm /dev/pts
+busybox mount -t devpts devpts /dev/pts
+for directory in /dev/shm /tmp; do busybox mount -t tmpfs tmpfs $directory; done
+busybox mount -t tmpfs -o mode=0755 tmpfs /run
+mkdir -m 1777 /run/lock
+ln -s /proc/self/fd /dev/fd
+ln -s fd/0 /dev/stdin
+ln -s fd/1 /dev/stdout
+ln -s fd/2 /dev/stderr`;
+}
+
+/** An interface of user-mode Linux never loses its carrier, so the host gets a veth that is bridged to it. */
+function networkScript({ addresses }: HostPlan): string {
+  const wiring = addresses.flatMap(({ device, mac }, cable) => [
+    `link add cable${cable} type bridge forward_delay 0 mcast_snooping 0`,
+    `link add ${plugOf(device)} type veth peer name ${device} address ${mac} netns 1`,
+    ...[`cable${cable}`, `vec${cable + 1}`, plugOf(device)].map((name) => `link set ${name} addrgenmode none`),
+    ...[`vec${cable + 1}`, plugOf(device)].map((name) => `link set ${name} master cable${cable} up`),
+    `link set cable${cable} up`,
+  ]);
+  const own = addresses.flatMap(({ device, ipv4, ipv6 }) => [
+    `link set ${device} up`,
+    `address add ${ipv4}/24 brd + dev ${device}`,
+    `address add ${ipv6}/64 dev ${device} nodad`,
+  ]);
+  return `
+for number in $(seq 0 ${addresses.length}); do ip link set vec$number netns ${WIRING}; done
+ip -netns ${WIRING} -batch - <<END
+${[`address add ${AGENT.host}/30 dev vec0`, "link set vec0 up", ...wiring].join("\n")}
+END
+ip -batch - <<END
+${["link set lo up", ...own].join("\n")}
+END`;
+}
+
+/** The interface in {@link WIRING} that gives an interface of the host its carrier. */
+export function plugOf(device: string): string {
+  return `plug-${device}`;
+}

@@ -1,0 +1,164 @@
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { invalid } from "../../model/errors.ts";
+import { collect } from "../commands.ts";
+import { LabError } from "../errors.ts";
+import { SYSTEM_PATH } from "../requirements.ts";
+
+/**
+ * What a host with its own kernel needs: Debian's user-mode Linux, and tools that are unpacked but not installed. Each
+ * part is a directory of the cache that is built under a lock, appears by one rename, and never changes afterwards.
+ */
+
+export interface Kit {
+  /** The executable of the kernel. */
+  readonly kernel: string;
+  /** What a host has as /usr/lib/modules. */
+  readonly modules: string;
+  /** Unpacked packages. A host sees them on top of the files of the machine. */
+  readonly tools: string;
+}
+
+export interface KitOptions {
+  /** Debian packages in addition to {@link DEFAULT_PACKAGES}. */
+  readonly packages?: readonly string[];
+  /** Also builds the modules of nftables that a Muster node needs and Debian's kernel lacks: one minute of CPU. */
+  readonly needsGate?: boolean;
+  /** Called with a line for each step that is not in the cache. */
+  readonly progress?: (text: string) => void;
+}
+
+/** LIO is configured through configfs and needs no package. */
+export const DEFAULT_PACKAGES: readonly string[] = [
+  "busybox-static",
+  "kmod",
+  "udev",
+  "dmsetup",
+  "xfsprogs",
+  "nfs-kernel-server",
+  "drbd-utils",
+  "open-iscsi",
+  "multipath-tools",
+  "sg3-utils",
+];
+
+const DEFAULT_CACHE = "/var/cache/muster-lab";
+const STEP_LIMIT_MS = 20 * 60_000;
+const PACKAGE_NAME = /^[a-z0-9][a-z0-9.+-]+$/;
+
+const KERNEL_SCRIPT = `
+apt-get -qq download user-mode-linux
+dpkg-deb --field user-mode-linux_*.deb Built-Using > "$OUT/built-using"
+dpkg-deb --extract user-mode-linux_*.deb "$OUT"
+`;
+
+/** Packages that are installed are left out: a host sees those anyway. */
+const TOOLS_SCRIPT = `
+for directory in bin sbin lib lib64; do
+  mkdir -p "$OUT/usr/$directory"
+  ln -s "usr/$directory" "$OUT/$directory"
+done
+apt-get --simulate install --no-install-recommends $PACKAGES > plan
+apt-get -qq download $({ awk '/^Inst/ { print $2 }' plan; echo busybox-static; echo kmod; } | sort -u)
+for package in *.deb; do
+  dpkg-deb --fsys-tarfile "$package" | tar --extract --keep-directory-symlink --directory "$OUT"
+done
+`;
+
+const GATE_SCRIPT = String.raw`
+for program in gcc make bc xz; do
+  command -v $program > /dev/null || { echo "the program '$program' was not found" >&2; exit 1; }
+done
+version=$(sed -n 's/.*linux (= \([^)]*\)).*/\1/p' "$KERNEL/built-using")
+series=$(echo "$version" | cut -d. -f1,2)
+apt-get -qq download "linux-source-$series=$version"
+dpkg-deb --fsys-tarfile linux-source-*.deb | tar -xO "./usr/src/linux-source-$series.tar.xz" |
+  tar -xJ --exclude='*/drivers/*.[ch]'
+cd "linux-source-$series"
+export PATH="$PATH:$TOOLS/usr/bin:$TOOLS/usr/sbin"
+export M4=$(command -v m4)
+[ ! -d "$TOOLS/usr/share/bison" ] || export BISON_PKGDATADIR="$TOOLS/usr/share/bison"
+zcat "$KERNEL/usr/share/doc/user-mode-linux/config.gz" > .config
+scripts/config -e NF_TABLES_INET -e NF_TABLES_ARP -e NF_TABLES_NETDEV -e NF_TABLES_IPV4 -e NF_TABLES_IPV6 \
+  -m NFT_FIB_IPV4 -m NFT_FIB_IPV6 -m NFT_FIB_INET -d DEBUG_INFO_DWARF_TOOLCHAIN_DEFAULT -e DEBUG_INFO_NONE
+modules="net/netfilter/nf_tables.ko net/netfilter/nft_fib.ko net/netfilter/nft_fib_inet.ko
+  net/ipv4/netfilter/nft_fib_ipv4.ko net/ipv6/netfilter/nft_fib_ipv6.ko"
+make -s ARCH=um olddefconfig modules_prepare
+make -s ARCH=um KBUILD_MODPOST_WARN=1 $modules
+mkdir "$OUT/lib"
+cp -a "$KERNEL/usr/lib/uml/modules" "$OUT/lib/modules"
+release=$(ls "$OUT/lib/modules")
+cp --parents $modules "$OUT/lib/modules/$release/kernel/"
+ln -s "$TOOLS/usr/bin/kmod" depmod
+./depmod -b "$OUT" "$release"
+`;
+
+/**
+ * Fetches and builds what is not in the cache: /var/cache/muster-lab, or the directory in MUSTER_LAB_CACHE. Several
+ * processes may call it at once, and it may be interrupted.
+ *
+ * @throws LabError when a step fails; MusterError MUSTER_INVALID_ARGUMENT, MUSTER_TIMEOUT (20 minutes for a step)
+ */
+export async function prepareKit({ packages = [], needsGate = false, progress }: KitOptions = {}): Promise<Kit> {
+  const wrong = packages.find((name) => !PACKAGE_NAME.test(name));
+  if (wrong !== undefined) throw invalid("packages", `'${wrong}' is not the name of a Debian package`);
+  const unpack = (names: readonly string[], what: string): Promise<string> => {
+    const list = [...new Set(names)].sort().join(" ");
+    const name = `tools-${createHash("sha256").update(list).digest("hex").slice(0, 12)}`;
+    return part({ name, what, script: TOOLS_SCRIPT, variables: { PACKAGES: list } }, progress);
+  };
+  const kernel = await part({ name: "kernel", what: "Downloading user-mode Linux", script: KERNEL_SCRIPT }, progress);
+  const tools = await unpack([...DEFAULT_PACKAGES, ...packages], "Downloading the storage tools");
+  const kit = { kernel: join(kernel, "usr/bin/linux.uml"), modules: join(kernel, "usr/lib/uml/modules"), tools };
+  if (!needsGate) return kit;
+  const variables = { KERNEL: kernel, TOOLS: await unpack(["flex", "bison"], "Downloading the build tools") };
+  const what = "Building five nftables modules from the kernel source (a few minutes)";
+  const gate = await part({ name: "gate", what, script: GATE_SCRIPT, variables }, progress);
+  return { ...kit, modules: join(gate, "lib/modules") };
+}
+
+interface Part {
+  readonly name: string;
+  readonly what: string;
+  /** Runs in an empty directory, and fills $OUT. */
+  readonly script: string;
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+/** @returns the directory of the part */
+async function part({ name, what, script, variables }: Part, progress: KitOptions["progress"]): Promise<string> {
+  const cache = resolve(process.env["MUSTER_LAB_CACHE"] ?? DEFAULT_CACHE);
+  const directory = join(cache, name);
+  if (existsSync(directory)) return directory;
+  progress?.(`${what} ...`);
+  mkdirSync(cache, { recursive: true });
+  const whole = `
+    set -euo pipefail
+    umask 022
+    [ ! -d "$PART" ] || exit 0
+    rm -rf "$PART.new"
+    trap 'rm -rf "$PART.new"' EXIT
+    OUT="$PART.new/out"
+    mkdir -p "$OUT"
+    cd "$PART.new"
+    ${script}
+    sync -f "$OUT"
+    mv "$OUT" "$PART"`;
+  const child = spawn("flock", [`${directory}.lock`, "bash", "-c", whole], {
+    detached: true,
+    stdio: ["ignore", "pipe", "pipe"],
+    env: { ...process.env, PATH: SYSTEM_PATH, ...variables, PART: directory },
+  });
+  const { code, stderr } = await collect(child, { timeoutMs: STEP_LIMIT_MS });
+  if (code === 0) return directory;
+  const problem = stderr.trim().split("\n").slice(-8).join("\n");
+  throw new LabError(
+    "MUSTER_INTERNAL",
+    `${what} failed: ${problem}`,
+    "Hosts with their own kernel need Debian on amd64 and access to its packages. Run this, then try again: " +
+      "apt-get update && apt-get install gcc libc6-dev make bc xz-utils",
+    { problem },
+  );
+}
