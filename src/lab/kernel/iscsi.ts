@@ -84,7 +84,7 @@ await() {
     sleep 0.2
   done
 }
-daemon() { pidof "\${1##*/}" > /dev/null || setsid "$@" < /dev/null >> "/var/log/\${1##*/}.log" 2>&1 & }
+daemon() { pidof "\${1##*/}" > /dev/null || setsid --fork "$@" < /dev/null >> "/var/log/\${1##*/}.log" 2>&1; }
 modprobe -a iscsi_tcp sd_mod sg
 mkdir -p /etc/iscsi /run/lock/iscsi
 pidof iscsid > /dev/null || echo InitiatorName=${initiator} > /etc/iscsi/initiatorname.iscsi
