@@ -1,8 +1,10 @@
+import { DISK_DRIVER_NAMES } from "../../src/model/disks.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import type { AffinityRuleType, FaultDomainType, WitnessKind } from "../../src/model/states.ts";
 import { UNSET } from "../../src/model/states.ts";
 import type { Random } from "./random.ts";
+import { aDiskCommand, giveDisk } from "./shared-disks.ts";
 
 /** The administrators of a simulated cluster: they use everything there is, each seed with a mixture of its own. */
 
@@ -90,6 +92,7 @@ const ACTS: readonly Act[] = [
       ...(random.chance(0.3) ? { possibleOwners: random.chance(0.6) ? null : someNodes(random, world) } : {}),
     }),
   },
+  { weight: 5, draw: (random) => aDiskCommand(random, random.pick(GROUPS)) },
   { weight: 1, draw: followedBy },
   { weight: 2, draw: newsOfFiles },
   {
@@ -325,12 +328,15 @@ export function firstCommands(random: Random, nodes: number): Command[] {
   // Only where no node has room for everything anybody must be pushed out.
   for (let node = 1; isTight && node <= nodes; node++)
     commands.push({ verb: "node.set", node: `n${node}`, properties: { NodeCapacity: random.integer(1, 2) } });
+  const drivers = random.shuffle(DISK_DRIVER_NAMES.filter(() => random.chance(0.5)));
   for (const name of GROUPS) {
     if (random.chance(0.25)) continue;
     commands.push({ verb: "group.create", name });
     if (isTight)
       commands.push({ verb: "group.set", group: name, properties: { Priority: random.pick([1000, 2000, 3000]) } });
-    commands.push(createAddress(name), createProgram(name, {}), { verb: "group.online", group: name });
+    commands.push(createAddress(name), createProgram(name, {}));
+    if (drivers.length > 0) commands.push(...giveDisk(random, name, drivers.pop()!));
+    commands.push({ verb: "group.online", group: name });
   }
   commands.push(
     { verb: "group.create", name: FARM, instances: random.pick([2, 3, "all"]) },

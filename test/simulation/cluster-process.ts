@@ -1,4 +1,4 @@
-import { createState, durableRows, restore, snapshot, stateHash, step } from "../../src/core/index.ts";
+import { createState, durableRows, newestCopyCheck, restore, snapshot, stateHash, step } from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
 import { payloadOf } from "../../src/log/codec.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../../src/log/types.ts";
@@ -19,12 +19,14 @@ import { Installations } from "./installations.ts";
 import { Machine, SimulatedMonitor } from "./monitors.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
 import { ReplicaProcess } from "./replica-process.ts";
+import { needsNoTakeoverWait } from "./shared-disks.ts";
 import type { ProcessEnvironment, ProcessFactory, SimulatedProcess, Slot, World } from "./world.ts";
 
 /** Every so many entries a state is taken apart and put together, and must go on like the original. */
 const SHADOW_EVERY = 40;
 const SHADOW_FOR = 20;
 const READINESS_EVERY_MS = 700;
+const COPY_CHECK_EVERY_MS = 150;
 
 /** What belongs to a whole simulated cluster beside its nodes. */
 export class SimulatedCluster {
@@ -83,21 +85,24 @@ export class SimulatedCluster {
   #watch(entry: LogEntry, state: ClusterState, input: CoreInput, result: StepResult): void {
     this.#coverage.onStep(state, input, result);
     this.checks.onStep(entry, state, input, result);
-    this.#watchStarts(entry, input, result);
+    if (input.kind === "view" && input.forced === true) this.machine.disks.onForcedStart();
+    this.#watchStarts(entry, state, input, result);
   }
 
-  #watchStarts(entry: LogEntry, input: CoreInput, result: StepResult): void {
+  #watchStarts(entry: LogEntry, state: ClusterState, input: CoreInput, result: StepResult): void {
     const groupOf = (resource: string): string =>
       [...this.nodes.values()]
         .map((node) => node.machine.state.tables.resources.get(resource)?.group)
         .find((group) => group !== undefined) ?? "";
-    if (input.kind === "report" && input.state === "online") this.#seen.set(groupOf(input.resource), entry.epoch);
-    if (input.kind === "inventory")
-      for (const item of input.resources)
-        if (item.state === "online") this.#seen.set(groupOf(item.resource), entry.epoch);
+    const reported = input.kind === "report" ? [input] : input.kind === "inventory" ? input.resources : [];
+    for (const { resource } of reported.filter((item) => item.state === "online")) {
+      const record = state.tables.resources.get(resource);
+      // What started without a wait proves nothing about the rest of its role.
+      if (record === undefined || !needsNoTakeoverWait(state, record)) this.#seen.set(groupOf(resource), entry.epoch);
+    }
     for (const effect of result.effects) {
       const seen = this.#seen.get(effect.group) === entry.epoch;
-      if (effect.action === "online" && !seen)
+      if (effect.action === "online" && !seen && !needsNoTakeoverWait(state, effect.resource))
         this.#world.onStartOfOther(
           entry,
           effect.resource.name,
@@ -122,6 +127,17 @@ export class SimulatedCluster {
       });
       node.flush();
     });
+  }
+
+  /** The node has no service. A fence agent switches its machine off, and reports that to another node. */
+  fence(slot: Slot, incarnation: number): void {
+    const reporter = this.#world.random.pick(this.#world.slots);
+    if (slot.process !== null || reporter.member === null || this.kept.has(slot.node)) return;
+    this.#world.trace.add(this.#world.scheduler.nowMs, slot.node, "fenced", `by n${reporter.node}`);
+    this.machine.disks.unmountAll(slot.node);
+    this.#world.run(reporter, reporter.member, () =>
+      this.nodes.get(reporter.node)!.onReleased({ node: slot.node, incarnation }),
+    );
   }
 
   /** The monitor dies with all it runs; another one takes its place. */
@@ -171,6 +187,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     this.#heldUntilMs = kept?.untilMs ?? null;
     this.node = new ClusterNode(options, durable, weights, this.#surroundings(environment));
     this.#checkReadiness();
+    this.#answerCopyCheck();
   }
 
   #checkReadiness(): void {
@@ -180,6 +197,16 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
         if (news !== null) this.node.reportReadiness(news);
         this.#checkReadiness();
       }),
+    );
+  }
+
+  /** Nothing runs without the cluster here, but starts of disks wait until each node has said so. */
+  #answerCopyCheck(): void {
+    const asked = newestCopyCheck(this.node.machine.state);
+    const answered = this.node.machine.state.tables.unmanagedCopies.get(String(this.#self.node))?.checked ?? 0;
+    if (asked > answered) this.node.reportCopies({ checked: asked, units: [], exited: [] });
+    this.#world.scheduler.after(COPY_CHECK_EVERY_MS, () =>
+      this.#world.run(this.#slot, this.#self, () => this.#answerCopyCheck()),
     );
   }
 
@@ -259,6 +286,9 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     // On hold its roles go on, and the next life takes them over.
     if (untilMs !== null) this.#cluster.kept.set(this.#slot.node, { monitor: this.monitor, untilMs });
     else this.monitor.end(this.#world.random.chance(0.5) ? 0 : this.#world.random.next() * 100);
+    const { random, scheduler } = this.#world;
+    if (!this.#world.isCalm && random.chance(0.3))
+      scheduler.after(random.integer(200, 2_000), () => this.#cluster.fence(this.#slot, this.#self.incarnation));
   }
 
   stateText(): string {

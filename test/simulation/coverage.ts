@@ -43,6 +43,8 @@ const EXPECTED_RULES = [
   "prevented from forming",
   "holds in ACTIVE",
   "holds of everybody who is not there",
+  "disk: mounted without a fence",
+  "disk: late writes",
   "disk hangs",
   "disk full",
   "disk errors",

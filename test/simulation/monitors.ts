@@ -5,6 +5,7 @@ import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { Installations } from "./installations.ts";
+import { SharedDisks } from "./shared-disks.ts";
 import type { Slot, World } from "./world.ts";
 
 /** What takes longer to end is killed. */
@@ -39,10 +40,12 @@ export class Machine {
   readonly #copies = new Map<string, Copy>();
 
   readonly installations: Installations;
+  readonly disks: SharedDisks;
 
   constructor(world: World, installations: Installations) {
     this.#world = world;
     this.installations = installations;
+    this.disks = new SharedDisks(world);
   }
 
   running(): readonly { readonly resource: string; readonly node: number; readonly generation: number }[] {
@@ -87,6 +90,7 @@ export class Machine {
   }
 
   end(copy: Copy): void {
+    this.disks.release(copy);
     if (this.#copies.get(copy.resource.id) === copy) this.#copies.delete(copy.resource.id);
   }
 
@@ -146,6 +150,7 @@ export class SimulatedMonitor {
     this.#slot = slot;
     this.#member = member;
     this.#report = report;
+    machine.disks.unmountAll(slot.node);
     this.#watchPermit();
   }
 
@@ -229,6 +234,7 @@ export class SimulatedMonitor {
   /** The service is gone: everything is killed, at once or a little later. */
   end(lateMs: number): void {
     this.#ended = true;
+    this.#machine.disks.writeLate(this.#slot.node);
     const kill = (): void => {
       for (const level of this.#levels.values()) if (level.copy !== null) this.#machine.end(level.copy);
     };
@@ -271,7 +277,11 @@ export class SimulatedMonitor {
         slot: this.#slot,
         ended: () => this.#set(level, "failed", "ended by the new owner"),
       };
-      if (!this.#machine.start(copy)) return this.#set(level, "failed", "superseded");
+      const refusal = this.#machine.disks.acquire(copy) ?? (this.#machine.start(copy) ? null : "superseded");
+      if (refusal !== null) {
+        this.#machine.disks.release(copy);
+        return this.#set(level, "failed", refusal);
+      }
       level.copy = copy;
       level.processId = 1_000 + this.#world.random.integer(0, 999);
       if (this.#world.isCalm || this.#world.random.chance(0.5)) level.status = WELL;

@@ -1,0 +1,137 @@
+import type { ClusterState } from "../../src/core/index.ts";
+import { DISK_DRIVER_NAMES, PHYSICAL_DISK } from "../../src/model/disks.ts";
+import type { DiskDriverName } from "../../src/model/disks.ts";
+import type { Member, NodeId } from "../../src/model/identifiers.ts";
+import type { Command } from "../../src/model/inputs.ts";
+import type { ResourceRecord } from "../../src/model/objects.ts";
+import { BrokenInvariant } from "./checker.ts";
+import type { Random } from "./random.ts";
+import type { World } from "./world.ts";
+
+/** Cluster disks in the simulator: a fake of each driver, kernels that write late, and what administrators do. */
+
+/** After its service is gone, a node may go on writing to a disk for this long: longer than any takeover wait. */
+const LATE_WRITES_MAX_MS = 10_000;
+
+/** A started resource, as far as disks are concerned. */
+export interface Started {
+  readonly resource: ResourceRecord;
+  readonly generation: number;
+  readonly owner: Member;
+}
+
+interface Mount {
+  readonly started: Started;
+  /** Its service is gone, and its kernel writes until then. null = it is unmounted with its resource. */
+  lateUntilMs: number | null;
+}
+
+function driverOf({ type, privateProperties }: ResourceRecord): DiskDriverName | null {
+  return type === PHYSICAL_DISK ? (privateProperties["DiskDriver"] as DiskDriverName) : null;
+}
+
+export class SharedDisks {
+  readonly #world: World;
+  /** Of disks without a fence. */
+  #mounts: Mount[] = [];
+  /** By the id of the disk. A node that is lost leaves its reservation behind. */
+  readonly #reservations = new Map<unknown, Started>();
+  #isForced = false;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** @returns why the driver refuses the disk; null = it is mounted, or the resource is no disk */
+  acquire(started: Started): string | null {
+    const driver = driverOf(started.resource);
+    if (driver === null) return null;
+    return driver === "plain" ? this.#mountWithoutFence(started) : this.#preempt(started);
+  }
+
+  #mountWithoutFence(started: Started): null {
+    const { coverage, scheduler } = this.#world;
+    const { resource, owner } = started;
+    this.#mounts = this.#mounts.filter(({ lateUntilMs }) => lateUntilMs === null || lateUntilMs > scheduler.nowMs);
+    const other = this.#mounts.find(
+      (one) => idOf(one.started) === idOf(started) && one.started.owner.node !== owner.node,
+    );
+    if (other !== undefined && !this.#isForced)
+      throw new BrokenInvariant(
+        `n${owner.node} mounts ${resource.name}, to which n${other.started.owner.node} may still be writing`,
+      );
+    coverage.count("disk: mounted without a fence");
+    this.#mounts.push({ started, lateUntilMs: null });
+    return null;
+  }
+
+  #preempt(started: Started): string | null {
+    const holder = this.#reservations.get(idOf(started));
+    if (holder !== undefined && holder.generation > started.generation && !this.#isForced)
+      return "a newer owner has reserved it";
+    if (holder !== undefined && holder.owner.node !== started.owner.node) this.#world.coverage.count("disk: preempted");
+    this.#reservations.set(idOf(started), started);
+    return null;
+  }
+
+  /** The resource has stopped. */
+  release(started: Started): void {
+    this.#mounts = this.#mounts.filter((one) => one.started !== started || one.lateUntilMs !== null);
+  }
+
+  /** The service of the node is gone. Its processes are killed, but its kernel is not. */
+  writeLate(node: NodeId): void {
+    const { coverage, random, scheduler } = this.#world;
+    for (const mount of this.#mounts) {
+      if (mount.started.owner.node !== node || mount.lateUntilMs !== null) continue;
+      mount.lateUntilMs = scheduler.nowMs + random.integer(0, LATE_WRITES_MAX_MS);
+      coverage.count("disk: late writes");
+    }
+  }
+
+  /** The machine is off, or its next service has unmounted what the last one left. */
+  unmountAll(node: NodeId): void {
+    this.#mounts = this.#mounts.filter(({ started }) => started.owner.node !== node);
+  }
+
+  /** Whoever forces a start vouches for the absent nodes, and takes disks over by hand (docs/safety.md). */
+  onForcedStart(): void {
+    this.#isForced = true;
+  }
+}
+
+function idOf({ resource }: Started): unknown {
+  return resource.privateProperties["DiskId"];
+}
+
+/** The simulator's own copy of the rule: which resources need not wait for the lease of a lost node. */
+export function needsNoTakeoverWait({ tables: { resources } }: ClusterState, resource: ResourceRecord): boolean {
+  if (driverOf(resource) !== null) return driverOf(resource) !== "plain";
+  const drivers = resource.dependencies.flat().flatMap((id) => driverOf(resources.get(id)!) ?? []);
+  return resource.properties["WritesOnlyToDisks"] === 1 && drivers.length > 0 && !drivers.includes("plain");
+}
+
+/** A disk with this driver is added, and the program of the role depends on it. */
+export function giveDisk(random: Random, role: string, driver: DiskDriverName): Command[] {
+  const [disk, program] = [`${driver} disk`, `${role} program`];
+  return [
+    { verb: "disk.add", name: disk, id: driver, driver },
+    { verb: "resource.move", resource: disk, group: role },
+    { verb: "resource.depend", resource: program, dependency: `[${disk}]` },
+    { verb: "resource.set", resource: program, properties: { WritesOnlyToDisks: random.integer(0, 1) } },
+  ];
+}
+
+/** One step of adding a disk, of handing it to another role, or of removing it. */
+export function aDiskCommand(random: Random, role: string): Command {
+  const driver = random.pick(DISK_DRIVER_NAMES);
+  const resource = `${driver} disk`;
+  return random.pick<Command>([
+    ...giveDisk(random, role, driver),
+    {
+      verb: random.pick(["resource.online", "resource.offline", "resource.fail", "resource.restart"] as const),
+      resource,
+    },
+    { verb: "resource.delete", resource, force: true },
+  ]);
+}
