@@ -25,6 +25,8 @@ const PACKAGES: Readonly<Record<string, string>> = {
   ldapsearch: "ldap-utils",
   "llvm-strip": "llvm",
   man: "man-db",
+  mariadb: "mariadb-client-core",
+  "mariadb-install-db": "mariadb-server-core",
   mariadbd: "mariadb-server",
   "mkfs.ext4": "e2fsprogs",
   modprobe: "kmod",

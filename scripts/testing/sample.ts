@@ -54,6 +54,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "bad-moments",
       "checkers",
       "cluster-disks",
+      "databases",
       "interrupted-join",
       "keys",
       "known-copies",

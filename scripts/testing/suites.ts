@@ -45,6 +45,8 @@ const LAB_PROGRAMS = [
   "systemctl",
   "dbus-daemon",
   "pg_createcluster",
+  "mariadb",
+  "mariadb-install-db",
   "nginx",
   "redis-server",
   "cupsd",

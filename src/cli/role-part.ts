@@ -19,7 +19,7 @@ export interface PartOptions {
   readonly agent?: string;
   readonly script?: string;
   /** Of a program or a script. */
-  readonly user?: string;
+  readonly user?: string | undefined;
   readonly port?: string;
 }
 

@@ -6,11 +6,11 @@ import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
 /** What a role runs beside its address: a resource to be. */
 export interface RolePart {
   /** Its name is the role's with this word behind it. */
-  readonly word: "program" | "service" | "agent" | "script" | "resource";
+  readonly word: "program" | "service" | "agent" | "script" | "database" | "resource";
   readonly type: string;
   readonly properties?: PropertyBag;
   readonly privateProperties: PropertyBag;
-  /** More of them, from what is known of a service. */
+  /** More of them, from what is known of a service or from a template. Those above win. */
   readonly settings?: PropertyBag | undefined;
 }
 

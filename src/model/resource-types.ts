@@ -1,3 +1,4 @@
+import { databaseProperties } from "./database-templates.ts";
 import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
@@ -48,6 +49,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
       },
       ...programPlaceProperties,
       ...portProperties,
+      ...databaseProperties,
       ...healthCheckProperties,
       {
         name: "StopTimeout",

@@ -11,6 +11,7 @@ import { LimitWatch, limitsOf } from "./application-limits.ts";
 import type { ReachedLimit } from "./application-limits.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
+import { prepareDataDirectory, validateDataDirectory } from "./data-directory.ts";
 import { foreignListener } from "./foreign-listener.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "./health-checks.ts";
 
@@ -43,6 +44,7 @@ export const genericApplication = defineResourceType<Application>({
     if (parseCommandLine(text(values, "CommandLine")).length === 0)
       throw invalid("CommandLine", "it does not name a program");
     validateHealthChecks(values);
+    validateDataDirectory(values);
     environmentOf(values);
     parseCommandLine(text(values, "StopCommand"), "StopCommand");
     if (text(values, "User") !== "" && process.getuid?.() !== 0)
@@ -70,6 +72,8 @@ export const genericApplication = defineResourceType<Application>({
   },
 
   async online(context, application) {
+    await prepareDataDirectory(context, application.user);
+    if (application.isStopping) return;
     const [command = "", ...words] = parseCommandLine(text(context.values, "CommandLine"));
     const child = context.spawn(command, words, {
       ...placeOf(context, application.user),
@@ -103,8 +107,9 @@ export const genericApplication = defineResourceType<Application>({
   },
 
   async offline(context, application) {
-    if (application.process === null || application.exit !== null) return;
+    if (application.exit !== null) return;
     application.isStopping = true;
+    if (application.process === null) return;
     const limitMs = Number(context.values["StopTimeout"]);
     const deadlineMs = monotonicMs() + limitMs;
     // The time is bounded by StopTimeout, which may be longer than PendingTimeout.

@@ -45,6 +45,7 @@ const EXPECTED_RULES = [
   "holds of everybody who is not there",
   "disk: mounted without a fence",
   "disk: late writes",
+  "disk: preempted",
   "disk hangs",
   "disk full",
   "disk errors",

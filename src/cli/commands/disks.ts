@@ -159,8 +159,8 @@ export async function disksOfRole(
 ): Promise<{ readonly name: string; readonly mountPoint: string }[]> {
   return Promise.all(
     words.map(async (word) => {
-      const [, name, mountPoint] = /^([^:]+):(\/.*)$/.exec(word) ?? [];
-      if (name === undefined || mountPoint === undefined) throw invalid("--disk", "write NAME:/path");
+      const [, name, mountPoint = `/srv/${name}`] = /^([^:]+)(?::(\/.*))?$/.exec(word) ?? [];
+      if (name === undefined) throw invalid("--disk", "write NAME or NAME:/path");
       const disk = await findDisk(client, name);
       if (disk.role !== AVAILABLE_STORAGE) throw invalid("--disk", `'${disk.name}' belongs to role '${disk.role}'`);
       return { name: disk.name, mountPoint: mountPoint.replace(/(?<=.)\/+$/, "") };

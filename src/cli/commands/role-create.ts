@@ -4,10 +4,12 @@ import { createRole } from "../../client/new-role.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command, FieldsOf } from "../../model/commands/index.ts";
 import { isPair, namedCommands } from "../../model/commands/words.ts";
+import { adviceOnDatabase } from "../../model/database-templates.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { newRole } from "../../model/new-role.ts";
 import type { NewRole, RolePart } from "../../model/new-role.ts";
-import { DATA_DIRECTORY, SERVICE_NAME } from "../../model/properties/generic-service.ts";
+import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
+import { DATA_DIRECTORY } from "../../model/references.ts";
 import { serviceTemplateOf } from "../../model/service-templates.ts";
 import { isInside, parseSubnet } from "../../model/subnets.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -21,6 +23,7 @@ import { partOf, sortPairs, withPairs } from "../role-part.ts";
 import type { PartOptions } from "../role-part.ts";
 import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
+import { templatePart } from "../template.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
 import { disksOfRole } from "./disks.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
@@ -31,6 +34,7 @@ interface CreateOptions extends ChangeOptions, PartOptions {
   readonly address?: string;
   readonly disk?: readonly string[];
   readonly directory?: string;
+  readonly template?: string;
   readonly force?: boolean;
   readonly fix?: boolean;
 }
@@ -38,6 +42,7 @@ interface CreateOptions extends ChangeOptions, PartOptions {
 const EXAMPLES = `
 Examples:
   muster role create shop --address 10.0.0.60 --user www -- python3 /srv/shop.py
+  muster role create db --address 10.0.0.70 --template postgresql --disk data
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`;
 const PORT_MAX = 65_535;
@@ -55,12 +60,17 @@ export function createCommand(role: Program): void {
     .option("--preferred-owners <names>", "nodes, best first; with commas")
     .option("--instances <number>", "on how many nodes it runs, or all")
     .option("--address <address>", "the address its clients use")
-    .option("--disk <name:path>", "a cluster disk and where it is mounted; can be repeated", collect)
+    .option(
+      "--disk <name:path>",
+      "a cluster disk and where it is mounted, by default /srv/NAME; can be repeated",
+      collect,
+    )
     .option("--port <port>", "the port it serves: it is watched there, and a program gets it as PORT")
     .option("--user <name>", "the user that its program runs as")
     .option("--unit <name>", "it runs this service of systemd")
     .option("--agent <name>", "it runs what this OCF agent controls")
     .option("--script <path>", "it runs what this script controls")
+    .option("--template <name>", "it runs a database server on its disk: postgresql or mariadb")
     .option("--type <type>", "program, service, agent or script: asks at a terminal for what is missing")
     .option("--fix", "with --unit: no node goes on starting the service by itself, as its package wants it")
     .option("--force", "also when no node can run it or have the address")
@@ -71,7 +81,11 @@ export function createCommand(role: Program): void {
       const file = given.find((word) => word.includes("/") && !isPair(word));
       if (file !== undefined)
         throw invalid(file, `a role cannot be called so. To run a file: --script ${file}, or write -- before it`);
-      const part = await partOf(options, program);
+      const hasTemplate = options.template !== undefined;
+      const part = await partOf(hasTemplate ? { ...options, user: undefined } : options, program);
+      if (hasTemplate && (part !== null || options.instances !== undefined))
+        throw invalid("--template", "it says what runs, on one node: leave out --instances and what else is to run");
+      if (hasTemplate) return createWhole(given, null, options);
       if (options.port !== undefined && part?.word !== "program" && part?.word !== "service")
         throw invalid("--port", "it is the port of a program, which follows after --, or of a service");
       if (options.fix === true && part?.word !== "service") throw invalid("--fix", "it goes with --unit");
@@ -86,18 +100,22 @@ function collect(word: string, before: readonly string[] = []): string[] {
 }
 
 /** A role with its resources, which is brought online. */
-async function createWhole(words: readonly string[], part: RolePart | null, options: CreateOptions): Promise<void> {
-  const { own, ofPart } = part === null ? { own: words, ofPart: [] } : sortPairs(words);
+async function createWhole(words: readonly string[], given: RolePart | null, options: CreateOptions): Promise<void> {
+  const { template, user, port } = options;
+  const { own, ofPart } = given === null && template === undefined ? { own: words, ofPart: [] } : sortPairs(words);
   const [role, another] = commandsFor(create, own, { ...options }) as unknown as FieldsOf<"role create">[];
   if (another !== undefined) throw invalid("role", "what runs, and its address, belong to one role: give one name");
   const { name } = role!;
   const client = await connect(options);
+  const disks = await disksOfRole(client, options.disk ?? []);
+  const part = template === undefined ? given : templatePart(template, disks);
+  const more = template === undefined ? [] : [...(user ? [`User=${user}`] : []), ...(port ? [`Port=${port}`] : [])];
   const whole: NewRole = {
     ...role!,
     address: await addressOf(client, options.address),
-    disks: await disksOfRole(client, options.disk ?? []),
-    part: part === null ? null : await withPairs(client, name, part, ofPart),
-    port: options.port === undefined ? null : portOf(options.port),
+    disks,
+    part: part === null ? null : await withPairs(client, name, part, [...ofPart, ...more]),
+    port: port === undefined || template !== undefined ? null : portOf(port),
     force: options.force === true,
   };
   const limitMs = timeoutMs(options);
@@ -159,6 +177,7 @@ async function make(client: ClusterClient, role: NewRole, isFixing: boolean, sig
 /** What only an administrator can decide about a service that Muster knows. */
 function adviceOn({ name, part }: NewRole): readonly string[] {
   const values = part?.privateProperties ?? {};
+  if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];
   const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
   if (known === null) return [];
   const resource = quoteWord(`${name} ${part!.word}`);

@@ -1,10 +1,10 @@
 import { propertyTable } from "../property-definition.ts";
+import { DATA_DIRECTORY } from "../references.ts";
 import { healthCheckProperties } from "./health-checks.ts";
 
 export const SERVICE_NAME = "ServiceName";
 export const STOPS_OTHER_COPIES = "StopOtherCopies";
 export const ADDS_ROLE_SETTINGS = "AddRoleSettings";
-export const DATA_DIRECTORY = "DataDirectory";
 export const SERVICE_DIRECTORIES = "ServiceDirectories";
 
 export const genericServiceProperties = propertyTable([

@@ -1,4 +1,5 @@
-import { DATA_DIRECTORY, SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
+import { DATA_DIRECTORY } from "../../model/references.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { claimOf, claimedUnits, hasSystemd } from "../../monitor/processes/role-units.ts";
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";

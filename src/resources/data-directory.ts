@@ -1,0 +1,148 @@
+import { constants } from "node:fs";
+import { chown, lstat, mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from "node:fs/promises";
+import { dirname, isAbsolute, join, normalize } from "node:path";
+import { parseCommandLine, quoteWord } from "../model/command-line.ts";
+import type { DatabaseServer } from "../model/database-templates.ts";
+import { PHYSICAL_DISK } from "../model/disks.ts";
+import { invalid } from "../model/errors.ts";
+import { DATA_DIRECTORY } from "../model/references.ts";
+import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import type { SystemUser } from "../platform/users.ts";
+import { mountsOf } from "../storage/mounts.ts";
+import { placeOf, text } from "./application-place.ts";
+
+/** The DataDirectory of a Generic Application, and what a database server needs there before it starts. */
+
+/** Stored by the cluster once there has been a database, so that a lost one is not replaced by an empty one. */
+const HAS_DATA = "has data";
+const PROGRESS_MS = 5_000;
+
+interface Server {
+  /** The command that creates a database. @param programs the directory of the server's program */
+  initialize(programs: string, directory: string, user: string): readonly string[];
+  /** Added to a file of a new database. */
+  readonly configuration: readonly [file: string, lines: string];
+  /** Files whose first line is a process id. */
+  readonly lockFiles: RegExp | null;
+}
+
+const SERVERS: Readonly<Record<DatabaseServer, Server>> = {
+  postgresql: {
+    initialize: (programs, directory) => [
+      join(programs, "initdb"),
+      `--pgdata=${directory}`,
+      ..."--locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256".split(" "),
+    ],
+    configuration: ["pg_hba.conf", "# Clients in the networks of the nodes\nhost all all samenet scram-sha-256\n"],
+    lockFiles: /^(postmaster\.pid|\.s\.PGSQL\.\d+\.lock)$/,
+  },
+  mariadb: {
+    initialize: (_programs, directory, user) => [
+      "mariadb-install-db",
+      ..."--no-defaults --skip-test-db --skip-name-resolve".split(" "),
+      `--datadir=${directory}`,
+      `--auth-root-socket-user=${user}`,
+    ],
+    configuration: ["my.cnf", "[mariadbd]\ncharacter-set-server = utf8mb4\n"],
+    // It locks its files through the kernel.
+    lockFiles: null,
+  },
+};
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function validateDataDirectory(values: PrivateValues): void {
+  const directory = text(values, DATA_DIRECTORY);
+  // It becomes part of command lines.
+  if (directory !== "" && (!isAbsolute(directory) || normalize(directory) !== directory || /["\\]|\/$/.test(directory)))
+    throw invalid(DATA_DIRECTORY, "a plain path that begins with / is required, without a / at its end");
+  if (text(values, "DatabaseServer") !== "none" && (directory === "" || text(values, "User") === ""))
+    throw invalid("DatabaseServer", `it needs ${DATA_DIRECTORY} and User`);
+}
+
+/** To be called before the program starts. @throws Error with the reason why it must not */
+export async function prepareDataDirectory(context: ResourceContext, user: SystemUser | null): Promise<void> {
+  const directory = text(context.values, DATA_DIRECTORY);
+  if (directory === "") return;
+  await requireDisk(context, directory);
+  const server = SERVERS[text(context.values, "DatabaseServer") as DatabaseServer] as Server | undefined;
+  if (server === undefined || user === null) return;
+  const entries = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ENOENT") throw error;
+    return null;
+  });
+  if (entries === null && context.memo === HAS_DATA)
+    throw new Error(
+      `its database in ${directory} is gone. Restore it. To begin with an empty one: mkdir ${quoteWord(directory)}`,
+    );
+  if (entries === null || entries.length === 0) await initialize(context, server, directory, user);
+  context.setMemo(HAS_DATA);
+  // Debian gives a package's user the next free number, so it often differs between nodes.
+  const { uid, gid } = await lstat(await realpath(directory));
+  if (uid !== user.userId || gid !== user.groupId) {
+    context.log(`${directory} belongs to user ${uid}, and ${user.name} is ${user.userId} here: its owner is changed`);
+    await run(context, null, ["chown", "-hR", `${user.userId}:${user.groupId}`, `${directory}/`]);
+  }
+  for (const name of entries ?? []) if (server.lockFiles?.test(name) === true) await removeIfStale(directory, name);
+}
+
+/** Without its disk, the program would write to the machine's own file system, and find nothing after a failover. */
+async function requireDisk({ providers }: ResourceContext, directory: string): Promise<void> {
+  const mountPoint = providers
+    .flatMap(({ resource }) => (resource.type === PHYSICAL_DISK ? text(resource.privateProperties, "MountPoint") : []))
+    .find((path) => path !== "" && `${directory}/`.startsWith(`${path}/`));
+  if (mountPoint === undefined)
+    throw new Error(
+      `${DATA_DIRECTORY} ${directory} is not on a cluster disk that it depends on. See: muster disk list`,
+    );
+  const path = await realpath(mountPoint);
+  if (!mountsOf("self").some((mount) => mount.path === path)) throw new Error(`its disk is not mounted at ${path}`);
+}
+
+/** Beside the directory, so that a start that is interrupted leaves no half of a database. */
+async function initialize(
+  context: ResourceContext,
+  server: Server,
+  directory: string,
+  user: SystemUser,
+): Promise<void> {
+  const fresh = `${directory}.muster-new`;
+  context.progress("its database is being created");
+  await rm(fresh, { recursive: true, force: true });
+  await mkdir(dirname(directory), { recursive: true });
+  await mkdir(fresh, { mode: 0o700 });
+  await chown(fresh, user.userId, user.groupId);
+  const [program = ""] = parseCommandLine(text(context.values, "CommandLine"));
+  await run(context, user, server.initialize(dirname(program), fresh, user.name));
+  const [name, lines] = server.configuration;
+  const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
+  await using file = await open(join(fresh, name), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600);
+  await file.write(lines);
+  await file.chown(user.userId, user.groupId);
+  await run(context, null, ["sync", "--file-system", fresh]);
+  await rename(fresh, directory);
+  await run(context, null, ["sync", dirname(directory)]);
+  context.log(`an empty database was created in ${directory}`);
+}
+
+/**
+ * The process id is that of another node. PostgreSQL refuses to start if one of its processes has that id here, which
+ * is likely on machines that are alike. A server that was started here by hand works in the directory, and keeps it.
+ */
+async function removeIfStale(directory: string, name: string): Promise<void> {
+  const processId = Math.abs(Number.parseInt(await readFile(join(directory, name), "utf8"), 10));
+  const place = await readlink(`/proc/${processId}/cwd`).catch(() => null);
+  if (place !== (await realpath(directory))) await rm(join(directory, name), { force: true });
+}
+
+async function run(
+  context: ResourceContext,
+  user: SystemUser | null,
+  [program = "", ...words]: readonly string[],
+): Promise<void> {
+  const child = context.spawn(program, words, { ...placeOf(context, user), main: false, capture: true });
+  const timer = setInterval(() => context.progress(), PROGRESS_MS);
+  const { code } = await child.exited.finally(() => clearInterval(timer));
+  if (code === 0) return;
+  context.log(await child.output());
+  throw new Error(`${program} failed. See: muster role log ${quoteWord(context.groupName)}`);
+}
