@@ -5,7 +5,7 @@ import type { StepContext } from "../context/context.ts";
 import { areOrIs } from "../context/words.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
-import { isCoveredByFence } from "../state/disks.ts";
+import { startsBehindFence } from "../state/disks.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { endClaims } from "../storage/claims.ts";
@@ -120,7 +120,8 @@ function resumeWaitingRoles(context: StepContext): void {
 /** A member of this view has a resource online: then none of those that were left out has its role. */
 export function seenRunning(context: StepContext, resource: ResourceRecord): void {
   const { holds, holdFree } = context.state.tables;
-  // What a fence covers has started without waiting, so it says nothing about the rest of its role.
-  if (holds.size === 0 || holdFree.has(resource.group) || isCoveredByFence(context.state, resource)) return;
+  // What a fence covers has started without waiting, so it says nothing about the rest of its role. Its declaration
+  // may have been withdrawn since.
+  if (holds.size === 0 || holdFree.has(resource.group) || startsBehindFence(context.state, resource)) return;
   holdFree.put(resource.group, { epoch: context.stamp.epoch });
 }

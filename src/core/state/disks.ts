@@ -2,6 +2,7 @@ import { diskDrivers, diskOf } from "../../model/disks.ts";
 import type { DiskConsent, DiskHolder, DiskRecord } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { builtInResourceTypes } from "../../model/resource-types.ts";
 import type { ClusterState } from "./state.ts";
 
 /** What can be read off the tables about cluster disks. */
@@ -35,8 +36,16 @@ export function isFencedDisk(resource: ResourceRecord): boolean {
  * writes only to its disks and cannot start before all of these are fenced.
  */
 export function isCoveredByFence(state: ClusterState, resource: ResourceRecord): boolean {
+  const isDeclared = numberPropertyOf(resourceProperties, resource.properties, "WritesOnlyToDisks") === 1;
+  return isFencedDisk(resource) || (isDeclared && startsBehindFence(state, resource));
+}
+
+/** Whether a fence covers the resource, or would if it declared that it writes only to its disks. */
+export function startsBehindFence(state: ClusterState, resource: ResourceRecord): boolean {
   if (isFencedDisk(resource)) return true;
-  if (numberPropertyOf(resourceProperties, resource.properties, "WritesOnlyToDisks") !== 1) return false;
+  // No disk keeps the old copy of an address or a name from answering clients, or another disk from being written.
+  const protection = builtInResourceTypes.find(({ name }) => name === resource.type)?.protection;
+  if (protection === "gatedNetwork" || diskOf(resource) !== null) return false;
   const providers = resource.dependencies.map((clause) => clause.map((id) => state.tables.resources.get(id)!));
   const withDisks = providers.filter((clause) => clause.some((one) => diskOf(one) !== null));
   // With "this disk or that" it could start while one of them is not fenced.
