@@ -83,7 +83,7 @@ export const QUICK: readonly Suite[] = [
       "test/unit/{quorum,core,history,log,lease,nlb,service,api,client,cli,host,model,security,bench}/*.test.ts",
       "test/unit/console/*.test.ts",
       "test/unit/providers/*.test.ts",
-      "test/unit/{checkpoints,platform}/*.test.ts",
+      "test/unit/{checkpoints,platform,storage}/*.test.ts",
       "test/unit/witness/witness.test.ts",
       "test/{conformance,recorded}/*.test.ts",
     ),
@@ -298,6 +298,12 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(2, "test/endtoend/*.test.ts"),
     needs: ["ansible-playbook", "python3", "nginx", "named", "nsupdate"],
     isBuilt: true,
+  },
+  {
+    name: "storage",
+    covers: "the drivers of cluster disks with their real engines, in user-mode Linux",
+    command: nodeTest(1, "test/storage/*.test.ts"),
+    needs: ["ip", "nft", "mkfs.ext4"],
   },
   {
     name: "lab",

@@ -30,6 +30,17 @@ export function sharedDisks(nodes: readonly DisksOfNode[]): SharedDisk[] {
 export function whyUnavailable({ sightings }: SharedDisk): string | null {
   const troubled = sightings.find(({ problem }) => problem !== null);
   if (troubled !== undefined) return `on ${troubled.node}, ${troubled.problem}`;
+  // The storage takes such nodes for one, so a reservation does not keep them apart.
+  for (const { node, initiators = [] } of sightings) {
+    const twin = sightings.find(
+      (one) => one.node !== node && one.initiators?.some((name) => initiators.includes(name)),
+    );
+    if (twin !== undefined)
+      return (
+        `${node} and ${twin.node} have the same iSCSI initiator name. Give each its own in ` +
+        "/etc/iscsi/initiatorname.iscsi, restart iscsid, and log in again"
+      );
+  }
   const [first] = sightings;
   const other = sightings.find(
     ({ sizeBytes, content }) =>

@@ -94,6 +94,8 @@ export interface SeenDisk {
   readonly sizeBytes: number;
   /** The drivers that could use it, the safest first. */
   readonly drivers: readonly DiskDriverName[];
+  /** The iSCSI names under which the node reaches it; absent = it is no iSCSI disk. */
+  readonly initiators?: readonly string[];
   readonly content: DiskContent;
   /** Why this node could not use it now, as a clause; null = it could. */
   readonly problem: string | null;

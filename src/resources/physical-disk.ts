@@ -76,9 +76,8 @@ export const physicalDisk = defineResourceType<Disk>({
     context.mayStart();
     noteRemainder(context, disk, device === null ? null : numberOf(device));
     disk.isTaken = true;
-    disk.mounted = await takeVolume(volume, claimant, workOf(context));
+    disk.mounted = await takeVolume(volume, claimant, { ...workOf(context), onFenced: () => defend(context, disk) });
     noteRemainder(context, disk, disk.mounted.number);
-    defend(context, disk);
   },
 
   looksAlive: (_context, { mounted }) => mounted !== null && isMounted(mounted),

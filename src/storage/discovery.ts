@@ -3,6 +3,7 @@ import { contentOf } from "./content.ts";
 import { blockDevices, findWritableDevice, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
 import { supportsReservations } from "./drivers/scsi/driver.ts";
+import { initiatorsOf } from "./drivers/scsi/paths.ts";
 import { isInUse } from "./mounts.ts";
 
 const DEVICES_MAX = 1_024;
@@ -24,7 +25,9 @@ async function inspect(device: BlockDevice): Promise<SeenDisk> {
   const { path, sizeBytes } = device;
   const id = device.id ?? path;
   const problem = problemOf(() => findWritableDevice(id)) ?? ((await isInUse(path)) ? `${path} is in use` : null);
-  return { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path), problem };
+  const initiators = initiatorsOf(device);
+  const seen = { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path) };
+  return { ...seen, ...(initiators.length > 0 && { initiators }), problem };
 }
 
 /** The safest first. */

@@ -23,6 +23,8 @@ export interface Volume {
 }
 
 export interface VolumeWork extends Work {
+  /** The disk is this node's. It must be defended from now on: a check of its file system can take long. */
+  onFenced?(): void;
   /** Runs a program that writes to the disk, so that it is killed with the resource. */
   run(program: string, words: readonly string[]): Promise<{ readonly code: number | null; readonly output: string }>;
 }
@@ -57,6 +59,7 @@ export const PROGRAMS: Readonly<Record<FileSystem, Readonly<Record<string, strin
 export async function takeVolume(volume: Volume, claimant: Claimant, work: VolumeWork): Promise<Mounted> {
   const proof = await drivers[volume.disk.driver].acquire(volume.disk, claimant, work);
   work.signal.throwIfAborted();
+  work.onFenced?.();
   await prepare(proof, volume, claimant.consent, work);
   return { number: numberOf(proof.device), path: volume.mountPoint === "" ? "" : await mount(proof, volume, work) };
 }

@@ -52,4 +52,7 @@ test("disk add refuses a disk that the nodes do not agree on, even with --force"
   assert.throws(() => commandToAdd(seenBy({}, { id: "naa.2" }), wish), /different disk on each node/);
   assert.throws(() => commandToAdd(seenBy({}, { sizeBytes: 2e9 }), wish), /different sizes or contents/);
   assert.throws(() => commandToAdd(seenBy({}, { problem: "/dev/sdb is in use" }), wish), /on n2, .* in use/);
+  const [one, two] = [{ initiators: ["iqn.one"] }, { initiators: ["iqn.two"] }];
+  assert.throws(() => commandToAdd(seenBy(one, two, one), wish), /n1 and n3 have the same iSCSI initiator name/);
+  assert.equal(commandToAdd(seenBy(one, two), wish).id, "naa.1");
 });

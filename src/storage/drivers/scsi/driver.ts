@@ -4,9 +4,10 @@ import { devicesWithId, findDevice, findWritableDevice, isMultipath, problemOf }
 import type { BlockDevice } from "../../devices.ts";
 import { isInstalled } from "../../tools.ts";
 import { intruders, keyOf, nextStep, printKey, whyLost } from "./keys.ts";
-import type { Key, Step } from "./keys.ts";
+import type { Key, Registrations, Step } from "./keys.ts";
 import { allPathsOf, isScsi, isSuspended, pathsOf, refreshCacheMode } from "./paths.ts";
 import { restoreQueueing, resume, stopQueueing, suspend } from "./paths.ts";
+import type { Paths } from "./paths.ts";
 import { changeKey, hasReservations, preempt, preemptAndAbort, readHolder, readKeys } from "./persist.ts";
 import { readRegistrations, register, reserve, SG_PERSIST } from "./persist.ts";
 
@@ -21,30 +22,22 @@ export const scsiDriver: DiskDriver = {
   deviceOf: async ({ id }) => (problemOf(() => findDevice(id)) === null ? findDevice(id).path : null),
 
   async acquire({ id }, claimant, work) {
-    const { device, usable } = await reach(id);
-    const { path: first } = await firstHolder(usable);
-    await takeReservation(first, claimant, work);
-    const others = usable.filter((path) => path !== first);
-    // A path that fails now is registered by the check when it is back.
-    const results = await Promise.allSettled(others.map((path) => register(path, keyOf(claimant))));
-    const registered = others.filter((_, index) => results[index]!.status === "fulfilled");
-    await refreshCacheMode(device, [first, ...registered]);
-    const lost = whyLost(await readHolder(first), keyOf(claimant));
-    if (lost !== null) throw new Error(lost);
+    const { device, connected } = await reach(id);
+    await refreshCacheMode(device, await takeReservation(connected, claimant, work));
     if (isMultipath(device.name)) await restoreQueueing(device);
     return fenced(device.path);
   },
 
   async check({ id }, claimant) {
     const device = findDevice(id);
-    const { usable, failed } = await pathsOf(device);
-    if (usable.length === 0) return warning(noPath(device));
+    const { usable, connected } = await pathsOf(device);
+    if (connected.length === 0) return warning(noPath(device));
     const own = keyOf(claimant);
-    const { path: first, holder } = await firstHolder(usable);
+    const { path: first, holder } = await firstHolder(connected);
     const lost = whyLost(holder, own);
     if (lost !== null) return { text: lost, isLost: true };
-    const problems = await Promise.all(usable.map((path) => isRegistered(path, own)));
-    const unregistered = usable.filter((_, index) => problems[index] === false);
+    const answers = await Promise.all(connected.map((path) => isRegistered(path, own)));
+    const unregistered = connected.filter((_, index) => answers[index] === false);
     const refused = unregistered.length === 0 ? null : await registerAgain(device, unregistered, own);
     if (refused !== null) return { text: refused, isLost: true };
     const strays = intruders(await readKeys(first), own);
@@ -52,7 +45,9 @@ export const scsiDriver: DiskDriver = {
       if ((await preemptAndAbort(first, own, key)) === "unsupported") await preempt(first, own, key);
     if (strays.length > 0)
       return warning(`another machine had registered on the disk (key ${printKey(strays[0]!)}), and was removed`);
-    const down = [...failed, ...usable.filter((_, index) => problems[index] === null)].sort();
+    const down = allPathsOf(device).filter(
+      (path) => !usable.includes(path) || answers[connected.indexOf(path)] === null,
+    );
     if (down.length === 0) return null;
     return warning(`${down.length} of ${allPathsOf(device).length} paths failed: ${down.join(", ")}. ${hint(device)}`);
   },
@@ -60,21 +55,21 @@ export const scsiDriver: DiskDriver = {
   async unblock({ id }, claimant) {
     const [device] = devicesWithId(id);
     if (device === undefined || !isMultipath(device.name)) return;
-    const { usable } = await pathsOf(device);
+    const { usable, connected } = await pathsOf(device);
     if (usable.length === 0) await stopQueueing(device);
     if (!isSuspended(device)) return;
     // The process may have died in `registerAgain`.
-    await confirmOrWithdraw(usable, keyOf(claimant)).finally(() => resume(device));
+    await confirmOrWithdraw(connected, keyOf(claimant)).finally(() => resume(device));
   },
 
   async release({ id }, claimant) {
     const device = findDevice(id);
-    const { usable } = await pathsOf(device);
-    if (usable.length === 0) throw new Error(noPath(device));
+    const { connected } = await pathsOf(device);
+    if (connected.length === 0) throw new Error(noPath(device));
     const own = keyOf(claimant);
     // This also removes the key from paths that are down. Each command is refused unless the path has this key.
-    for (const path of usable) if (await preempt(path, own, own).catch(() => false)) break;
-    await Promise.all(usable.map((path) => changeKey(path, own, 0n)));
+    for (const path of connected) if (await preempt(path, own, own).catch(() => false)) break;
+    await Promise.all(connected.map((path) => changeKey(path, own, 0n)));
   },
 };
 
@@ -88,14 +83,14 @@ export async function supportsReservations(device: BlockDevice): Promise<boolean
   return usable[0] !== undefined && hasReservations(usable[0]);
 }
 
-async function reach(id: string): Promise<{ readonly device: BlockDevice; readonly usable: readonly string[] }> {
+async function reach(id: string): Promise<Paths & { readonly device: BlockDevice }> {
   const device = findWritableDevice(id);
   if (!isInstalled(SG_PERSIST))
     throw new Error(`there is no program '${SG_PERSIST}'. On Debian: apt install sg3-utils`);
   if (!allPathsOf(device).every(isScsi)) throw new Error(`${device.path} is not a SCSI disk. Use the driver plain`);
-  const { usable } = await pathsOf(device);
-  if (usable.length === 0) throw new Error(noPath(device));
-  return { device, usable };
+  const paths = await pathsOf(device);
+  if (paths.usable.length === 0) throw new Error(noPath(device));
+  return { device, ...paths };
 }
 
 function noPath(device: BlockDevice): string {
@@ -117,22 +112,36 @@ function firstHolder(paths: readonly string[]) {
   );
 }
 
-/** Returns when this node holds the reservation, and no other key is registered. */
-async function takeReservation(path: string, claimant: Claimant, work: Work): Promise<void> {
+/**
+ * Returns when a read after the last registration shows that this node is the holder and that no other key is left.
+ *
+ * @returns the paths that are registered. One that fails now is registered by the check when it is back
+ */
+async function takeReservation(paths: readonly string[], claimant: Claimant, work: Work): Promise<string[]> {
   const own = keyOf(claimant);
-  const mayTakeOver = claimant.consent.takeOver === true;
-  let mustRegister = true;
-  for (let steps = 0; steps < STEPS_MAX; steps++) {
-    const step = nextStep(await readRegistrations(path), own, mayTakeOver);
+  const { path, holder } = await firstHolder(paths);
+  let seen: Registrations = { holder, keys: await readKeys(path) };
+  let registered: string[] | null = null;
+  for (let steps = 0; steps < STEPS_MAX; steps++, seen = await readRegistrations(path)) {
+    const step = nextStep(seen, own, claimant.consent.takeOver === true);
     work.signal.throwIfAborted();
     if (step.kind === "refuse") throw new Error(refusal(step, path, claimant));
-    if (mustRegister) mustRegister = !(await register(path, own));
-    else if (step.kind === "done") return;
-    // After a conflict, another node may have removed this node's key.
-    else if (step.kind === "preempt") mustRegister = !(await fence(path, step.key, claimant, work));
-    else mustRegister = !(await reserve(path, own));
+    if (step.kind === "done" && registered !== null) return registered;
+    registered ??= await registerAll(paths, path, own);
+    if (step.kind === "done") continue;
+    const isAccepted = await (step.kind === "preempt" ? fence(path, step.key, claimant, work) : reserve(path, own));
+    // After a conflict this node's key may be gone. Preempting 0 or the own key removes it from the other paths.
+    if (!isAccepted || (step.kind === "preempt" && [0n, own].includes(step.key))) registered = null;
   }
   throw new Error(`other machines keep changing the reservation. See: sg_persist --read-full-status /dev/${path}`);
+}
+
+/** @throws Error if the path `needed` fails */
+async function registerAll(paths: readonly string[], needed: string, own: Key): Promise<string[]> {
+  const results = await Promise.all(
+    paths.map((path) => (path === needed ? register(path, own) : register(path, own).catch(() => false))),
+  );
+  return paths.filter((_, index) => results[index]);
 }
 
 async function fence(path: string, key: Key, claimant: Claimant, work: Work): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { readFileSync, realpathSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { withinMs } from "../../../platform/clock.ts";
 import { attributeOf, isMultipath } from "../../devices.ts";
@@ -9,8 +10,10 @@ import { runTool } from "../../tools.ts";
 const LIMIT_MS = 30_000;
 
 export interface Paths {
+  /** Those that carry I/O. */
   readonly usable: readonly string[];
-  readonly failed: readonly string[];
+  /** Those that take commands. This includes a path that is back, before multipathd reinstates it. */
+  readonly connected: readonly string[];
 }
 
 /** The names of the devices through which the disk is reached. */
@@ -25,10 +28,21 @@ export function isScsi(path: string): boolean {
 /** Asks the kernel, not the disk: with no path left, I/O is queued and does not return. */
 export async function pathsOf(device: BlockDevice): Promise<Paths> {
   const status = isMultipath(device.name) ? await dmsetup(device, "status", "--noflush") : "";
-  const isUsable = (path: string): boolean =>
-    attributeOf(path, "device/state") === "running" && !status.includes(` ${attributeOf(path, "dev")} F `);
-  const all = allPathsOf(device);
-  return { usable: all.filter(isUsable), failed: all.filter((path) => !isUsable(path)) };
+  const connected = allPathsOf(device).filter((path) => attributeOf(path, "device/state") === "running");
+  return { connected, usable: connected.filter((path) => !status.includes(` ${attributeOf(path, "dev")} F `)) };
+}
+
+/** The iSCSI names under which this machine reaches the device. */
+export function initiatorsOf(device: BlockDevice): string[] {
+  const names = allPathsOf(device).flatMap((path) => {
+    try {
+      const session = /\/(session\d+)\//.exec(realpathSync(`/sys/block/${path}`))?.[1];
+      return session ? [readFileSync(`/sys/class/iscsi_session/${session}/initiatorname`, "utf8").trim()] : [];
+    } catch {
+      return [];
+    }
+  });
+  return [...new Set(names)];
 }
 
 function mapOf({ name }: BlockDevice): string {

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { build } from "esbuild";
+import { withKernel } from "../support/kernel.ts";
+import type { WithKernelOptions } from "../support/kernel.ts";
+import { IS_SAMPLE } from "../support/sample.ts";
+
+const LIMIT_MS = 600_000;
+const BUNDLE = "/tmp/tests.mjs";
+
+/**
+ * Runs a file of `in-kernel/` with the tests that it declares, in a host with its own kernel. Its output is passed on,
+ * including the marker of a safety violation. STORAGE_TESTS chooses tests by a pattern.
+ *
+ * @param sample matches the names of the tests that CI runs; default: all
+ */
+export async function runInKernel(file: string, options: WithKernelOptions, sample?: RegExp): Promise<void> {
+  // In user-mode Linux, a Node process that has loaded its type stripper takes three times as long to fork.
+  const entryPoints = [fileURLToPath(new URL(`in-kernel/${file}`, import.meta.url))];
+  const { outputFiles } = await build({ entryPoints, bundle: true, write: false, platform: "node", format: "esm" });
+  const pattern = process.env["STORAGE_TESTS"] ?? (IS_SAMPLE ? sample?.source : undefined);
+  const words = ["--test-reporter=spec", ...(pattern === undefined ? [] : [`--test-name-pattern=${pattern}`])];
+  await withKernel(options, async (host) => {
+    await host.run(["sh", "-c", `cat > ${BUNDLE}`], { input: outputFiles[0]!.text });
+    const { code, stdout, stderr } = await host.run([process.execPath, ...words, BUNDLE], { timeoutMs: LIMIT_MS });
+    process.stdout.write(stdout + stderr);
+    assert.equal(code, 0, `tests of ${file} failed`);
+    assert.match(stdout, /pass [1-9]/);
+  });
+}
