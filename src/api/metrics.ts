@@ -38,6 +38,8 @@ export interface ClusterFigures {
   readonly process: { readonly memoryBytes: number; readonly processorS: number; readonly startedAtS: number };
   /** Where its files lie; null = not known. */
   readonly disk: { readonly freeBytes: number; readonly sizeBytes: number } | null;
+  /** The cluster disks that it has mounted, as far as they answer. */
+  readonly clusterDisks: readonly { readonly name: string; readonly freeBytes: number; readonly sizeBytes: number }[];
   /** As the cluster is; null = this node is in no active view, and what it knows may be out of date. */
   readonly view: ViewFigures | null;
 }
@@ -80,7 +82,10 @@ export function clusterMetricsText(figures: ClusterFigures): string {
   ].join("");
 }
 
-function ownFamilies({ events, findings, readinessAgeMs, process, disk }: ClusterFigures, own: Labels): string[] {
+function ownFamilies(figures: ClusterFigures, own: Labels): string[] {
+  const { events, findings, readinessAgeMs, process, disk, clusterDisks } = figures;
+  const ofDisks = (field: "freeBytes" | "sizeBytes"): Sample[] =>
+    clusterDisks.map((one) => [{ ...own, disk: one.name }, one[field]]);
   return [
     family(
       "muster_events_total",
@@ -107,6 +112,13 @@ function ownFamilies({ events, findings, readinessAgeMs, process, disk }: Cluste
       disk === null ? [] : [[own, disk.freeBytes]],
     ),
     family("muster_disk_size_bytes", "gauge", "Size of that disk.", disk === null ? [] : [[own, disk.sizeBytes]]),
+    family(
+      "muster_cluster_disk_free_bytes",
+      "gauge",
+      "Free on a cluster disk that the node has.",
+      ofDisks("freeBytes"),
+    ),
+    family("muster_cluster_disk_size_bytes", "gauge", "Size of its file system.", ofDisks("sizeBytes")),
     family("muster_service_memory_bytes", "gauge", "Memory of the service of the node.", [[own, process.memoryBytes]]),
     family("muster_service_processor_seconds_total", "counter", "Processor time that it has used.", [
       [own, process.processorS],

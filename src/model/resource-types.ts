@@ -131,7 +131,8 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   {
     name: PHYSICAL_DISK,
     description: "A disk with a file system that is mounted on the owner only.",
-    properties: { IsAlivePollInterval: 10_000 },
+    // A full disk or a lost path is shown, and restarts nothing.
+    properties: { IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
     privateProperties: physicalDiskProperties,
     protection: "diskReservation",
     unique: [["DiskId"]],

@@ -83,3 +83,11 @@ export function probeFreeBytes(directory: string): Promise<number | null> {
     return blocks === 0 ? null : bavail * bsize;
   });
 }
+
+/** Size and free space of the file system with this directory; null = there is no such directory. */
+export function probeSpace(directory: string): Promise<{ freeBytes: number; sizeBytes: number } | null> {
+  return probe(directory, async () => {
+    const { bavail, blocks, bsize } = await statfs(directory);
+    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+  });
+}

@@ -12,7 +12,7 @@ import { isInUse, numberOf } from "../storage/mounts.ts";
 import type { ReleaseOrder } from "../storage/release-main.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
 import { isMounted, PROGRAMS, releaseVolume, takeVolume, unblockVolume } from "../storage/volume.ts";
-import { whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
+import { whyFull, whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
 import type { Mounted, Volume, VolumeWork } from "../storage/volume.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
@@ -33,6 +33,8 @@ interface Disk {
   isTaken: boolean;
   mounted: Mounted | null;
   defender: NodeJS.Timeout | null;
+  /** What is wrong although it works, as clauses. */
+  readonly troubles: Record<"paths" | "space", string | null>;
 }
 
 /** Physical Disk (Windows: resource types): a disk that is fenced, checked and mounted on the owner of its role. */
@@ -64,7 +66,7 @@ export const physicalDisk = defineResourceType<Disk>({
     };
     const diskName = quoteWord(resource.name);
     const claimant = { clusterId, nodeName, diskName, generation: startGeneration, consent: diskConsent };
-    return { volume, claimant, isTaken: false, mounted: null, defender: null };
+    return { volume, claimant, isTaken: false, mounted: null, defender: null, troubles: { paths: null, space: null } };
   },
 
   async online(context, disk) {
@@ -82,12 +84,16 @@ export const physicalDisk = defineResourceType<Disk>({
 
   looksAlive: (_context, { mounted }) => mounted !== null && isMounted(mounted),
 
-  async isAlive(context, { volume, claimant, mounted }) {
+  async isAlive(context, disk) {
+    const { volume, claimant, mounted } = disk;
     if (mounted === null) return { reason: "it was not started" };
     // Its programs would write into the empty directory. On hold, an administrator may unmount it for a repair.
     if (!isMounted(mounted)) return { reason: `${mounted.path} was unmounted`, isFinal: !context.isOnHold };
     const problem = await whyNotWritable(mounted);
-    if (problem === null) return true;
+    if (problem === null) {
+      noteTrouble(context, disk, "space", await whyFull(mounted, volume.name));
+      return true;
+    }
     // The programs of the role are stopped before the disk. On hold they run on, and their I/O may still succeed.
     if (!context.isOnHold) void unblockVolume(volume.disk, claimant, context.log);
     return { reason: problem };
@@ -103,11 +109,15 @@ export const physicalDisk = defineResourceType<Disk>({
   },
 });
 
-async function whyNotHere(values: PrivateValues, { probe }: Examining): Promise<string | null> {
+async function whyNotHere(values: PrivateValues, { probe, mayRunHere }: Examining): Promise<string | null> {
   if (process.getuid?.() !== 0) return "the Cluster Service must run as root to mount disks";
   for (const [program, source] of Object.entries(PROGRAMS[values["FileSystem"] as FileSystem]))
     if ((await probe.whyNoProgram(program, "/", TOOL_PATH)) !== null)
       return `there is no program '${program}'. On Debian: apt install ${source}`;
+  const path = text(values, "MountPoint");
+  // On the owner this would ask the disk itself, which may hang.
+  const found = path === "" || mayRunHere ? null : await probe.file(path);
+  if (found !== null && found.kind !== "directory") return `MountPoint: ${path} is not a directory. Remove it`;
   const disk = diskSpecOf(values);
   return drivers[disk.driver].whyUnreachable(disk);
 }
@@ -139,8 +149,16 @@ function workOf(context: ResourceContext): VolumeWork {
   };
 }
 
+/** No restart would help, so it is only shown, for as long as it lasts. */
+function noteTrouble(context: ResourceContext, disk: Disk, kind: keyof Disk["troubles"], text: string | null): void {
+  if (disk.troubles[kind] === text) return;
+  disk.troubles[kind] = text;
+  const all = Object.values(disk.troubles).filter((one) => one !== null);
+  context.signalEmbeddedFailure(all.length === 0 ? null : all.join(". Also, "));
+}
+
 /** Asks the driver every DiskArbInterval whether the disk is still this node's. */
-function defend(context: ResourceContext, disk: Disk, warned: string | null = null): void {
+function defend(context: ResourceContext, disk: Disk): void {
   const { volume, claimant } = disk;
   disk.defender = setTimeout(
     async () => {
@@ -149,8 +167,8 @@ function defend(context: ResourceContext, disk: Disk, warned: string | null = nu
         .catch((error: Error) => ({ text: error.message, isLost: false }));
       if (disk.defender === null || context.signal.aborted) return;
       if (problem?.isLost === true) return context.signalFailure({ reason: problem.text, isFinal: true });
-      if (problem !== null && problem.text !== warned) context.warn(problem.text);
-      defend(context, disk, problem?.text ?? null);
+      noteTrouble(context, disk, "paths", problem?.text ?? null);
+      defend(context, disk);
     },
     1_000 * Number(context.values["DiskArbInterval"]),
   );

@@ -1,6 +1,6 @@
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
-import type { SeenDisk } from "../model/disks.ts";
+import type { GrownDisk, SeenDisk } from "../model/disks.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
 import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
@@ -97,6 +97,8 @@ export interface ServiceFacade {
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
   /** Reads the block devices of a node; null when it does not answer. */
   disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
+  /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */
+  growDisk(name: string, dryRun: boolean): Promise<GrownDisk>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
   loadTypes(nodeName: string): Promise<NodeTypes | null>;
   /** Kills the service of a node, to see what comes of it; null when it does not answer. */

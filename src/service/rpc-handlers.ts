@@ -3,6 +3,8 @@ import type { EventQuery } from "../history/events.ts";
 import type { FailoverQuery } from "../history/waterfall.ts";
 import type { AgentName } from "../model/agents.ts";
 import type { Secrets } from "../security/secrets.ts";
+import { growFileSystem, rescanDisk } from "../storage/grow.ts";
+import type { GrowOrder } from "../storage/grow.ts";
 import { describeAgent } from "./admission/agent-types.ts";
 import { examineHere } from "./admission/examination.ts";
 import type { Examination } from "./admission/examination.ts";
@@ -69,6 +71,8 @@ export class RpcHandlers implements Rpc {
       checkReadiness: (incarnation, limitMs) =>
         incarnation.subsystems.readiness.checkNow(limitMs as number).then(() => true),
       disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
+      rescanDisk: async (_life, id) => ({ sizeBytes: await rescanDisk(id as string) }),
+      growDisk: async (_life, order) => ({ problem: await growFileSystem(order as GrowOrder) }),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),
       events: (_life, about) => history().events.known(about as EventQuery),

@@ -42,6 +42,7 @@ import { DatabaseWatch } from "./events/database-watch.ts";
 import { ServiceHistory } from "./events/history.ts";
 import { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
+import { growDisk } from "./grow-disk.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
 import { linksOf, rolesEnding, whyWaiting } from "./information.ts";
@@ -328,6 +329,8 @@ export class ClusterService implements ServiceFacade {
   }
 
   readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
+
+  readonly growDisk: ServiceFacade["growDisk"] = (name, dryRun) => growDisk(this.state(), this.#rpc, name, dryRun);
 
   readinessAgeMs(): number | null {
     return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;

@@ -1,7 +1,10 @@
 import { mkdirSync, realpathSync } from "node:fs";
+import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { describeContent } from "../model/disks.ts";
 import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../model/disks.ts";
+import { quoteWord } from "../model/quote.ts";
+import { withinMs } from "../platform/clock.ts";
 import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Work } from "./contract.ts";
 import { drivers } from "./drivers/index.ts";
@@ -42,6 +45,7 @@ const TOOL_LIMIT_MS = 30_000;
 export const WRITE_LIMIT_MS = 25_000;
 /** e2fsck: no errors, errors corrected, and corrected with a reboot advised, which means only the root file system. */
 const CHECKED = [0, 1, 2];
+const FREE_SHARE_MIN = 0.02;
 const PROBE_FILE = ".muster-check";
 
 /** What the file system needs on a node, each with Debian's package. */
@@ -71,13 +75,12 @@ export async function takeVolume(volume: Volume, claimant: Claimant, work: Volum
  */
 export function planFor(volume: Volume, content: DiskContent, { format }: DiskConsent): "format" | "use" {
   const { name, fileSystem, uuid } = volume;
-  const disk = /^[\w.-]+$/.test(name) ? name : `"${name}"`;
   if (content.kind === "signature" && content.type === fileSystem && content.uuid === uuid.toLowerCase()) return "use";
   if (format === "force" || (format === "ifEmpty" && content.kind === "empty")) return "format";
   const force = content.kind === "empty" ? "" : " --force";
   throw new Error(
     `the disk holds ${describeContent(content)} instead of ${fileSystem} ${uuid}, so it is not mounted. ` +
-      `Check that it is the right disk. To erase it and start anew: muster disk format ${disk}${force}`,
+      `Check that it is the right disk. To erase it and start anew: muster disk format ${quoteWord(name)}${force}`,
   );
 }
 
@@ -155,6 +158,14 @@ export async function unblockVolume(disk: DiskSpec, claimant: Claimant, log: (te
   await drivers[disk.driver]
     .unblock?.(disk, claimant)
     .catch((error: Error) => log(`I/O that waits for the disk could not be stopped: ${error.message}`));
+}
+
+/** @param name of the disk. @returns a clause; null = programs can write, or the file system does not say */
+export async function whyFull({ path }: Mounted, name: string): Promise<string | null> {
+  const space = path === "" ? null : await withinMs(statfs(path), TOOL_LIMIT_MS, null).catch(() => null);
+  if (space === null || (space.bavail >= space.blocks * FREE_SHARE_MIN && space.ffree > 0)) return null;
+  const what = space.ffree > 0 ? "is more than 98 % full" : "has no free inode";
+  return `${path} ${what}. Delete files, or enlarge the disk and run: muster disk grow ${quoteWord(name)}`;
 }
 
 /**

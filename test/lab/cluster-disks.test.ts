@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
+import { existsSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { test } from "node:test";
 import type { DiskView } from "../../src/model/disks.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
@@ -36,7 +36,8 @@ async function addDisks(site: Site): Promise<void> {
   const available = await cluster.muster("n1", "disk", "list", "--available");
   assert.match(available, new RegExp(`${data.id} +320 ?M\\S* +nothing +plain +n1:.*n2:.*n3:`));
   assert.match((await cluster.refused("n1", "disk", "add", "used", used.id)).message, /unknown kind.*--force/);
-  await cluster.muster("n1", "disk", "add", "data", data.deviceOn("n2"));
+  await cluster.muster("n1", "disk", "add", "data", data.deviceOn("n2"), "--file-system", "ext4");
+  assert.equal((await cluster.refused("n1", "disk", "grow", "data")).code, "MUSTER_DISK_NOT_GROWN");
   const [view] = await cluster.json<DiskView[]>("n1", "disk", "list");
   assert.deepEqual([view!.name, view!.state, view!.role], ["data", "Offline", "Available Storage"]);
   assert.match(execFileSync("/usr/sbin/blkid", ["-p", data.file], { encoding: "utf8" }), /TYPE="ext4"/);
@@ -46,6 +47,9 @@ async function moveWhileBusy(site: Site): Promise<void> {
   const { cluster } = site;
   const words = ["ledger", "--disk", `data:${PLACE}`, "--preferred-owners", HOSTS.join(",")];
   await cluster.muster("n1", "role", "create", ...words, "--", "sh", "-c", WRITER);
+  const file = join(site.shared, "cluster.yaml");
+  writeFileSync(file, await cluster.muster("n1", "cluster", "export"));
+  await cluster.muster("n1", "cluster", "diff", file);
   await cluster.muster("n1", "role", "move", "ledger", "--to", "n1");
   await sh(cluster.host("n1"), `systemd-run --unit shell -p WorkingDirectory=${PLACE} sleep infinity`);
   await sh(cluster.host("n1"), "systemd-run --unit container unshare --mount --propagation private sleep infinity");
@@ -55,6 +59,21 @@ async function moveWhileBusy(site: Site): Promise<void> {
     (await sh(cluster.host("n2"), `cat ${PLACE}/starts`)).endsWith("n1\nn2"),
   );
   assert.equal(await sh(cluster.host("n1"), "systemctl is-active shell container || :"), "inactive\nactive");
+}
+
+async function fillAndGrow(site: Site): Promise<void> {
+  const { cluster } = site;
+  const owner = cluster.host("n2");
+  const isReported = async (): Promise<boolean> =>
+    /98 % full.*disk grow data/.test(await cluster.muster("n1", "status"));
+  await cluster.muster("n1", "resource", "set", "data", "IsAlivePollInterval=500ms");
+  await sh(owner, `fallocate -l $(df -B1 --output=avail ${PLACE} | tail -1) ${PLACE}/filler`);
+  await cluster.until("status reports the full disk", isReported);
+  truncateSync(site.disk("data").file, 2 * statSync(site.disk("data").file).size);
+  assert.match(await cluster.muster("n3", "disk", "grow", "data"), /fills 640M/);
+  await cluster.until("status no longer reports it", async () => !(await isReported()));
+  assert.deepEqual(await site.events("n1", "ResourceFailed"), []);
+  await sh(owner, `rm ${PLACE}/filler`);
 }
 
 async function mountByHand(site: Site): Promise<void> {
@@ -103,6 +122,7 @@ test("a shared disk without a fence", (t) =>
   Site.with(HOSTS.length, async (site) => {
     await t.test("is formatted only if it is empty", () => addDisks(site));
     await t.test("follows its role past a busy mount and a container", () => moveWhileBusy(site));
+    await t.test("is reported when it is full, and grows while its role runs", () => fillAndGrow(site));
     await t.test("is not mounted while it is mounted by hand on another node", () => mountByHand(site));
     await t.test("is not mounted if it has another file system", () => wrongFileSystem(site));
     await t.test("stays with a lost node until that is declared off", () => loseOwner(site));

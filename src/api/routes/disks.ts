@@ -5,7 +5,7 @@ import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { DisksOfNodeSchema } from "../schemas/disks.ts";
 
-/** It starts programs and reads devices on every node, so it is not for users who may only read. */
+/** These start programs and read devices on every node, so they are not for users who may only read. */
 export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/devices/scan",
@@ -24,5 +24,20 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
         await Promise.all(nodes.map(async ({ name }) => ({ node: name, disks: await facade.disksOf(name) }))),
       );
     },
+  );
+  server.post(
+    "/disks/:resource/grow",
+    {
+      config: { needs: "Full" },
+      schema: {
+        operationId: "diskGrow",
+        tags: ["disk"],
+        summary: "Grow the file system of a cluster disk that has become larger",
+        params: Type.Object({ resource: Type.String() }),
+        querystring: Type.Object({ dryRun: Type.Optional(Type.Union([Type.Literal("true"), Type.Literal("false")])) }),
+        response: { 200: Type.Object({ name: Type.String(), sizeBytes: Type.Number() }), ...failures },
+      },
+    },
+    ({ params, query }) => facade.growDisk(params.resource, query.dryRun === "true"),
   );
 }

@@ -1,6 +1,6 @@
-import { statfs } from "node:fs/promises";
 import * as Type from "typebox";
 import {
+  describeDisks,
   describeHealth,
   clusterHold,
   describeNetworkInterfaces,
@@ -17,6 +17,7 @@ import { METRICS_CONTENT_TYPE } from "../../http/prometheus.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { HealthLevel } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
+import { probeSpace } from "../../platform/file-probe.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { clusterMetricsText } from "../metrics.ts";
 import type { ClusterFigures } from "../metrics.ts";
@@ -53,12 +54,21 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
         readinessAgeMs: facade.readinessAgeMs(),
         process: processFigures(),
         disk: await diskFigures(facade.directory),
+        clusterDisks: view === null ? [] : await clusterDiskFigures(facade),
         level: view?.level ?? "broken",
         view,
       });
       return reply.type(METRICS_CONTENT_TYPE).send(text);
     },
   );
+}
+
+async function clusterDiskFigures(facade: ServiceFacade): Promise<ClusterFigures["clusterDisks"]> {
+  const own = describeDisks(facade.state()).filter(
+    ({ state, ownerNode, mountPoint }) => state === "Online" && ownerNode === facade.nodeName && mountPoint !== "",
+  );
+  const figures = await Promise.all(own.map(({ mountPoint }) => diskFigures(mountPoint)));
+  return own.flatMap(({ name }, at) => (figures[at] ? [{ name, ...figures[at] }] : []));
 }
 
 function processFigures(): ClusterFigures["process"] {
@@ -71,12 +81,7 @@ function processFigures(): ClusterFigures["process"] {
 }
 
 async function diskFigures(directory: string): Promise<ClusterFigures["disk"]> {
-  try {
-    const { bavail, blocks, bsize } = await statfs(directory);
-    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
-  } catch {
-    return null;
-  }
+  return probeSpace(directory).catch(() => null);
 }
 
 function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly level: HealthLevel }) | null {

@@ -4,7 +4,7 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { AVAILABLE_STORAGE, describeContent, DISK_DRIVER_NAMES, diskDrivers, FILE_SYSTEMS } from "../../model/disks.ts";
-import type { DisksOfNode, DiskView } from "../../model/disks.ts";
+import type { DisksOfNode, DiskView, GrownDisk } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -34,6 +34,9 @@ export function diskCommands(program: Program): void {
     .addOption(new Option("--file-system <type>", "default: ext4").choices(FILE_SYSTEMS))
     .option("--force", "erase what is on it")
     .action(add);
+  changing(disk.command("grow").argument("<name>"))
+    .description("Use the space that was added to a disk at the storage; its role keeps running")
+    .action(grow);
   changing(disk.command("remove").argument("<name>"))
     .description("Take an offline disk out of the cluster; its data stay on it")
     .action(remove);
@@ -135,6 +138,14 @@ async function findDisk(client: ClusterClient, name: string): Promise<DiskView> 
   const found = (await client.ask("disk list")).find((one) => same(one.name, name));
   if (found === undefined) throw invalid("name", `there is no cluster disk '${name}'. See: muster disk list`);
   return found;
+}
+
+async function grow(name: string, options: ChangeOptions): Promise<void> {
+  const request = { query: { dryRun: String(options.dryRun === true) }, timeoutMs: timeoutMs(options) };
+  const client = await connect(options);
+  const grown = await client.send<GrownDisk>("POST", `/v1/disks/${encodeURIComponent(name)}/grow`, request);
+  const verb = options.dryRun === true ? "would fill" : "fills";
+  print(options, grown, () => `The file system of disk '${grown.name}' ${verb} ${writeSize(grown.sizeBytes)}.`);
 }
 
 async function remove(name: string, options: ChangeOptions): Promise<void> {

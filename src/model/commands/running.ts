@@ -89,6 +89,18 @@ export const runningCommands = {
         sets: { isOnHold: false },
         said: "Resource '{resource}' is no longer on hold.",
       },
+      {
+        name: "disk maintenance",
+        words: "Put the role of a disk on hold, so that the disk can be unmounted and repaired on its owner",
+        sets: { isOnHold: true },
+        said: "Disk '{resource}' is in maintenance: its whole role is left as it is.",
+      },
+      {
+        name: "disk resume",
+        words: "End the maintenance of a disk",
+        sets: { isOnHold: false },
+        said: "Disk '{resource}' is no longer in maintenance.",
+      },
     ],
     api: "POST /resources/:resource/hold",
     words: "Leave the role of a resource as it is",

@@ -104,6 +104,12 @@ export const clusterErrors = {
     message: "Resource '{name}' has failed: {reason}",
     next: "See more: muster resource show {name}",
   },
+  MUSTER_DISK_NOT_GROWN: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "Disk '{name}' was not grown: {reason}.",
+    next: "When that is fixed: muster disk grow {name}",
+  },
   MUSTER_CONDITION_FAILED: {
     httpStatus: 412,
     exitCode: 113,

@@ -9,6 +9,8 @@ export const ANSWER_LIMITS_MS = {
   examine: 3_000,
   checkReadiness: 35_000,
   disks: 120_000,
+  rescanDisk: 120_000,
+  growDisk: 120_000,
   fixUnits: 120_000,
   agent: 12_000,
   events: 3_000,

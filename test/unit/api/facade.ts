@@ -41,6 +41,7 @@ export class FacadeOfCore implements ServiceFacade {
   lease = async (): Promise<null> => null;
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
     planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });
+  growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
   disksOf: ServiceFacade["disksOf"] = async () => [];
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {

@@ -49,6 +49,7 @@ function figures(change: Partial<ClusterFigures> = {}): ClusterFigures {
     events: new Map([["error", 3]]),
     findings: ["disk"],
     readinessAgeMs: 1_500,
+    clusterDisks: [{ name: "data", freeBytes: 1, sizeBytes: 2 }],
     process: { memoryBytes: 1_000, processorS: 1.5, startedAtS: 1_700_000_000 },
     disk: { freeBytes: 10, sizeBytes: 100 },
     view: null,

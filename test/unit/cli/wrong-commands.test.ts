@@ -80,6 +80,8 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "resource rollback": ["resource rollback 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk format": ["disk format 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk take-over": ["disk take-over 'web program'", "MUSTER_INVALID_ARGUMENT"],
+  "disk maintenance": null,
+  "disk resume": ["disk resume 'web program'", "MUSTER_NOT_ON_HOLD"],
   "resource hold": null,
   "resource release": ["resource release 'web program'", "MUSTER_NOT_ON_HOLD"],
   "resource fail": ["resource fail 'idle program'", "MUSTER_RESOURCE_NOT_ONLINE"],

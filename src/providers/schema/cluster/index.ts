@@ -1,7 +1,9 @@
+import type { DiskView } from "../../../model/disks.ts";
 import type { GroupView, NetworkInterfaceView, ResourceView } from "../../../model/views.ts";
 import type { CimAssociation, CimClass, Namespace } from "../definition.ts";
 import { caption, status } from "../parts.ts";
 import { cluster } from "./cluster.ts";
+import { disk } from "./disks.ts";
 import { event } from "./events.ts";
 import { network, networkInterface } from "./networks.ts";
 import { node } from "./nodes.ts";
@@ -78,6 +80,7 @@ export const failoverCluster: Namespace = {
     resourceType,
     network,
     networkInterface,
+    disk,
     groupSet,
     affinityRule,
     faultDomain,
@@ -115,6 +118,7 @@ export const failoverCluster: Namespace = {
       "MSCluster_ResourceToPossibleOwner",
     ),
     component<ResourceView>([resourceType, resource], 1, ({ type }) => [type], "Resources of a type."),
+    component<DiskView>([resource, disk], 1, ({ name }) => [name], "The disk of a Physical Disk resource."),
     component<NetworkInterfaceView>(
       [network, networkInterface],
       1,

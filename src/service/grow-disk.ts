@@ -1,0 +1,45 @@
+import { describeDisks, describeNodes } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
+import type { FileSystem, GrownDisk } from "../model/disks.ts";
+import { invalid, MusterError } from "../model/errors.ts";
+import { writeSize } from "../model/sizes.ts";
+import type { GrowOrder } from "../storage/grow.ts";
+import type { Rpc } from "./peers/rpc.ts";
+
+/** What a node answers when it is asked to rescan a disk. */
+export interface Rescanned {
+  /** null = it does not have the disk. */
+  readonly sizeBytes: number | null;
+}
+
+/**
+ * Has every node read the size of a disk again, and its owner grow the file system. May be repeated.
+ *
+ * @param dryRun only read the size
+ * @throws MusterError MUSTER_RESOURCE_NOT_ONLINE, MUSTER_DISK_NOT_GROWN
+ */
+export async function growDisk(state: ClusterState, rpc: Rpc, wanted: string, dryRun: boolean): Promise<GrownDisk> {
+  const disk = describeDisks(state).find((one) => one.name.toLowerCase() === wanted.toLowerCase());
+  if (disk === undefined) throw invalid("disk", `there is no cluster disk '${wanted}'. See: muster disk list`);
+  const { name, id, ownerNode, mountPoint } = disk;
+  const refuse = (reason: string): MusterError => new MusterError("MUSTER_DISK_NOT_GROWN", { name, reason });
+  if (mountPoint === "") throw refuse("it has no MountPoint. Give it to a role first");
+  if (disk.state !== "Online" || ownerNode === null) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name });
+  const sizes = await Promise.all(
+    describeNodes(state).map(async ({ name: node }) => {
+      const answer = await rpc.ask<Rescanned>(node, "rescanDisk", id);
+      // It may be running, and could not mount a file system that is larger than the disk that it remembers.
+      if (answer === null) throw refuse(`${node} does not answer`);
+      return { node, ...answer };
+    }),
+  );
+  const sizeBytes = sizes.find(({ node }) => node === ownerNode)!.sizeBytes ?? 0;
+  const other = sizes.find((one) => one.sizeBytes !== null && one.sizeBytes !== sizeBytes);
+  if (other !== undefined)
+    throw refuse(`${ownerNode} sees ${writeSize(sizeBytes)}, but ${other.node} sees ${writeSize(other.sizeBytes!)}`);
+  const order: GrowOrder = { id, mountPoint, fileSystem: disk.fileSystem as FileSystem };
+  const answer = dryRun ? { problem: null } : await rpc.ask<{ problem: string | null }>(ownerNode, "growDisk", order);
+  if (answer === null) throw refuse(`${ownerNode} does not answer`);
+  if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
+  return { name, sizeBytes };
+}

@@ -1,0 +1,45 @@
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import type { FileSystem } from "../model/disks.ts";
+import { withinMs } from "../platform/clock.ts";
+import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
+import { runTool } from "./tools.ts";
+
+/** Using the space that the storage has added to a disk. */
+
+const LIMIT_MS = 20_000;
+const GROW_LIMIT_MS = 110_000;
+
+/**
+ * Has the kernel ask the disk for its size again.
+ *
+ * @returns its size in bytes; null = this node does not have the disk
+ */
+export async function rescanDisk(id: string): Promise<number | null> {
+  const [device] = devicesWithId(id);
+  if (device === undefined) return null;
+  const { name, path, paths } = device;
+  // A path that does not answer leaves the size as it was, which the caller sees.
+  for (const file of [name, ...paths].map((one) => `/sys/block/${one}/device/rescan`).filter(existsSync))
+    await withinMs(writeFile(file, "1"), LIMIT_MS, undefined).catch(() => undefined);
+  if (isMultipath(name)) await runTool("multipathd", ["resize", "map", attributeOf(name, "dm/name")], LIMIT_MS);
+  if (name.startsWith("loop")) await runTool("losetup", ["--set-capacity", path], LIMIT_MS);
+  return findDevice(id).sizeBytes;
+}
+
+export interface GrowOrder {
+  readonly id: string;
+  readonly fileSystem: FileSystem;
+  readonly mountPoint: string;
+}
+
+/** Grows the mounted file system to the size of its disk. @returns what went wrong, as a clause; null = nothing */
+export async function growFileSystem({ id, fileSystem, mountPoint }: GrowOrder): Promise<string | null> {
+  const { path, number } = findDevice(id);
+  const command = fileSystem === "ext4" ? ["resize2fs", path] : ["xfs_growfs", "."];
+  // If the role had just moved, resize2fs would write to the device itself. The working directory holds the mount.
+  const script = `cd "$1" && [ "$(mountpoint -d .)" = "$2" ] || { echo "it is not mounted" >&2; exit 1; }
+    shift 2; exec "$@"`;
+  const { code, errors } = await runTool("sh", ["-c", script, "sh", mountPoint, number, ...command], GROW_LIMIT_MS);
+  return code === 0 ? null : errors;
+}
