@@ -80,6 +80,8 @@ function isOnItsWay({ role, resources }: RoleSeen, settled: Settled): boolean {
   const { state, movingTo, reason } = role;
   if (movingTo !== null || state === "Pending" || state === "StateUnknown") return true;
   if (resources.some(mayBeShortLived)) return true;
+  const isRestarting = resources.some((one) => one.state === "Online" && one.reason.rule === "restart");
+  if (isRestarting && state === "Online") return true;
   // A move of a role that is offline changes its node alone.
   if (settled === "moved" || state === "Failed" || state === "Online") return false;
   return !(state === "PartialOnline" && reason.rule === "partial");

@@ -17,6 +17,7 @@ export const FINDING_CODES = [
   "types",
   "alerts",
   "units",
+  "mounts",
   "certificate",
   "history",
   "keys",

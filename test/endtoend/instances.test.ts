@@ -179,6 +179,30 @@ test("the primary goes where the program reports the best score, and nowhere whi
   await run("resource", "set", "farm program", "ScoreCommand=");
 });
 
+test("a ScoreCommand whose program is missing is refused", async () => {
+  const { stderr } = await launcher.muster("resource", "set", "farm program", "ScoreCommand=/srv/no-such-score");
+  assert.match(stderr.replaceAll(/\s+/g, " "), /ScoreCommand: there is no program/);
+});
+
+test("a restart returns when the last instance has restarted, also if another role follows them", async () => {
+  const processIds = async (): Promise<(number | null)[]> => {
+    const names = ["farm program#1", "farm program#2", "farm program#3"];
+    const views = await Promise.all(names.map((name) => run("resource", "show", name, "--json")));
+    return views.map((text) => (JSON.parse(text) as ResourceView).processId);
+  };
+  // It takes a second to leave, during which all instances are online.
+  await run("role", "create", "follower", "--", "sh", "-c", "trap 'sleep 1; exit' TERM; while :; do sleep 1; done");
+  await run("rule", "create", "follows", "--type", "same-node", "--roles", "follower,farm");
+  const before = await processIds();
+  await run("role", "restart", "farm");
+  assert.deepEqual(
+    (await processIds()).filter((id) => id === null || before.includes(id)),
+    [],
+  );
+  await run("rule", "delete", "follows");
+  await run("role", "delete", "follower", "--force");
+});
+
 test("with fewer instances some end; those that stay are not interrupted", async () => {
   const processOf = async (): Promise<number | null> =>
     (await launcher.json<ResourceView>("resource", "show", "farm program#1")).processId;

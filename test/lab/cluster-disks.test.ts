@@ -53,8 +53,8 @@ async function moveWhileBusy(site: Site): Promise<void> {
   await cluster.muster("n1", "role", "move", "ledger", "--to", "n1");
   await sh(cluster.host("n1"), `systemd-run --unit shell -p WorkingDirectory=${PLACE} sleep infinity`);
   await sh(cluster.host("n1"), "systemd-run --unit container unshare --mount --propagation private sleep infinity");
-  await cluster.muster("n1", "role", "move", "ledger", "--to", "n2");
-  assert.deepEqual(mountedOn(site), ["n2"]);
+  const said = await cluster.muster("n1", "role", "move", "ledger", "--to", "n2");
+  assert.deepEqual(mountedOn(site), ["n2"], said + (await cluster.muster("n1", "events")));
   await cluster.until("both starts are on the disk", async () =>
     (await sh(cluster.host("n2"), `cat ${PLACE}/starts`)).endsWith("n1\nn2"),
   );
@@ -83,6 +83,9 @@ async function mountByHand(site: Site): Promise<void> {
   await site.post("n1", "/groups/ledger/online");
   await untilReason(site, "n1", /a mount of \/dev\/loop\d+\) is on n3/);
   assert.deepEqual(mountedOn(site), ["n3"]);
+  await cluster.until("status reports it", async () =>
+    /On n3, disk 'data' has a mount/.test(await cluster.muster("n1", "status")),
+  );
   await sh(cluster.host("n3"), "umount /run/look");
   await cluster.untilOnline("n1", "ledger");
 }

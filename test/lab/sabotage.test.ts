@@ -41,6 +41,10 @@ const taken = (port: number): readonly [string, string] => [
   `systemd-run --collect --unit squatter python3 -m http.server ${port}`,
   "systemctl stop squatter",
 ];
+const dropIn = (section: string, line: string): readonly [string, string] => [
+  `mkdir -p ${UNIT}.d; printf '[${section}]\\n${line}\\n' > ${UNIT}.d/more.conf; systemctl daemon-reload`,
+  `rm ${UNIT}.d/more.conf; systemctl daemon-reload`,
+];
 
 /** By name: the command that does the damage on the standby, and the one that repairs it. */
 const SABOTAGES: Readonly<Record<string, readonly [damage: string, repair: string]>> = {
@@ -51,6 +55,8 @@ const SABOTAGES: Readonly<Record<string, readonly [damage: string, repair: strin
     `mv ${UNIT} ${UNIT}.away; systemctl mask shop`,
     `systemctl unmask shop; mv ${UNIT}.away ${UNIT}; systemctl daemon-reload`,
   ],
+  "hook of the unit": dropIn("Service", "ExecStartPre=/usr/bin/nonesuch"),
+  "required unit": dropIn("Unit", "Requires=nonesuch.service"),
   "unit deleted": moved(UNIT),
   user: renamed("app"),
   "user of the unit": renamed("shop"),

@@ -59,6 +59,8 @@ COMMANDS = {
     "role release": ["POST", "/groups/{group}/hold", ["group"], {"isOnHold": False}],
     "resource hold": ["POST", "/resources/{resource}/hold", ["resource"], {"isOnHold": True}],
     "resource release": ["POST", "/resources/{resource}/hold", ["resource"], {"isOnHold": False}],
+    "disk maintenance": ["POST", "/resources/{resource}/hold", ["resource"], {"isOnHold": True}],
+    "disk resume": ["POST", "/resources/{resource}/hold", ["resource"], {"isOnHold": False}],
     "resource fail": ["POST", "/resources/{resource}/fail", ["resource"], {}],
     "resource create": ["POST", "/resources", [], {}],
     "resource set": ["PATCH", "/resources/{resource}", ["resource"], {}],

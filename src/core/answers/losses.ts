@@ -4,11 +4,11 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ObstacleCode } from "../../model/reasons.ts";
 import { survivalOf } from "../../quorum/survival.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted, quoteWhole } from "../context/words.ts";
 import { machinesOf } from "../networks/links.ts";
 import { obstacleFor } from "../placement/eligibility.ts";
 import { clusterNumber, steppedMembers } from "../state/cluster-properties.ts";
-import { hasInstances, primaryOf, roleOf } from "../state/instances.ts";
+import { hasInstances, instancesOf, primaryOf, roleOf } from "../state/instances.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -134,11 +134,14 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
     const why = `its disk has no fence, so it waits until you declare ${name} off; a fence agent would do that`;
     return { name: role.name, isAccepted, why, command: `muster node set ${name} --help` };
   }
+  // If instances are left, it is their primary that has no node.
+  const hasOthers = instancesOf(after, role.id).some((id) => groupRow(after, id).owner !== null);
+  const group = (hasOthers ? primaryOf(after, role.id) : undefined) ?? role;
   const context = contextOf(after);
   const byCode = new Map<ObstacleCode, NodeId[]>();
   let isOpen = false;
   for (const node of after.nodeIds()) {
-    const code = node === lost ? null : (obstacleFor(context, role, node)?.code ?? unreadyCode(after, role, node));
+    const code = node === lost ? null : (obstacleFor(context, group, node)?.code ?? unreadyCode(after, group, node));
     if (code !== null) byCode.set(code, [...(byCode.get(code) ?? []), node]);
     else if (node !== lost) isOpen = true;
   }
@@ -147,7 +150,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
   return {
     name: role.name,
     isAccepted,
-    why: isOpen ? groupRow(after, role.id).reason.text.replace(/\.$/, "") : obstacles,
+    why: isOpen ? groupRow(after, group.id).reason.text.replace(/\.$/, "") : obstacles,
     command: commandFor(after, role, byCode) ?? `muster what-if node ${nodeName(after, lost)} down`,
   };
 }
@@ -178,7 +181,7 @@ function commandFor(
     .map((id) => state.tables.resources.get(id)!)
     .find(({ possibleOwners }) => possibleOwners !== null);
   return byCode.has("notPossibleOwner") && bound !== undefined
-    ? `muster resource set ${quote(bound.name)} --possible-owners all`
+    ? `muster resource set ${quoteWhole(bound.name)} --possible-owners all`
     : null;
 }
 

@@ -6,10 +6,12 @@ import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifier
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
+import { ResourceStatus } from "../../model/states.ts";
 import type { OwnerChange } from "../context/context.ts";
 import { nodeText } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
 import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
+import { isOnHold } from "../state/on-hold.ts";
 import { compareText, sortedText } from "../state/order.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
 import { findNode, findResource } from "../state/resolve.ts";
@@ -93,7 +95,7 @@ export class Rehearsal {
             resource: findResource(this.#state, hypothesis.resource).name,
           });
         case "command":
-          return this.#command(hypothesis.command);
+          return this.#commandAndChecks(hypothesis.command);
       }
     } catch (error) {
       return MusterError.from(error).toBody();
@@ -149,6 +151,28 @@ export class Rehearsal {
   #cutOff(note: string): void {
     this.#quiet = false;
     this.#notes.push(note);
+  }
+
+  /** A hold puts off the failure of a check. The monitor reports it at the release. */
+  #commandAndChecks(command: Command): ErrorBody | null {
+    const before = this.#failingOnHold();
+    const error = this.#command(command);
+    const still = this.#failingOnHold();
+    for (const resource of before.filter((id) => !still.includes(id))) {
+      const name = this.#state.tables.resources.get(resource)?.name;
+      if (name === undefined || this.#command({ verb: "resource.fail", resource }) !== null) continue;
+      this.#notes.push(`'${name}' fails its check, so it is stopped at the release and handled as failed.`);
+    }
+    return error;
+  }
+
+  #failingOnHold(): ResourceId[] {
+    const { groups, resources, resourceRuntime } = this.#state.tables;
+    return resourceRuntime.keys().filter((id) => {
+      if ((resourceRuntime.get(id)!.status & ResourceStatus.CheckFailed) === 0) return false;
+      const group = groups.get(resources.get(id)?.group ?? "");
+      return group !== undefined && isOnHold(this.#state, group);
+    });
   }
 
   #command(command: Command): ErrorBody | null {

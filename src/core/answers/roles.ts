@@ -103,6 +103,12 @@ function reasonOf(instances: readonly InstanceView[], primary: GroupView | null,
   const rule = state === "PartialOnline" ? "partial" : null;
   if (shown !== undefined) {
     const count = `${online.length} of ${instances.length} instances are online: ${nodes}`;
+    if (primary !== null && (primary.reason.rule === WAITING || primary.state === "Failed"))
+      return {
+        ...primary.reason,
+        rule: rule ?? primary.reason.rule,
+        text: `${count}. There is no primary: ${primary.reason.text}`,
+      };
     const text = `${count}. ${shown.name}: ${shown.reason.text}`;
     return { ...shown.reason, rule: rule ?? shown.reason.rule, text };
   }
@@ -163,14 +169,25 @@ function withCopies(state: ClusterState, view: ResourceView): ResourceView {
   const record = state.tables.groups.get(group)!;
   if (isOfPrimary(record)) return { ...view, group: state.tables.groups.get(roleOf(record))?.name ?? view.group };
   const [, ...further] = instancesOf(state, group);
-  if (further.length === 0) return view;
+  if (further.length === 0) return withRestart(state, view);
   const copies = further.map((id) =>
     describeResource(state, idOfInstance(view.id, state.tables.groups.get(id)!.instance!.number)),
   );
-  const placed = [view, ...copies].filter(({ ownerNode }) => ownerNode !== null);
+  const placed = [view, ...copies].filter(({ ownerNode }) => ownerNode !== null).map((one) => withRestart(state, one));
   const isUnknownOne = ({ state: one }: ResourceView): boolean => one === "StateUnknown";
-  const shown = placed.find(isUnknownOne) ?? placed.find((one) => one.state !== view.wantedState) ?? placed[0] ?? view;
+  const shown =
+    placed.find(isUnknownOne) ??
+    placed.find((one) => one.state !== view.wantedState) ??
+    placed.find((one) => one.reason.rule === "restart") ??
+    placed[0] ??
+    view;
   const { known, ownerNode, processId, reason, failures, nextAttemptMs } = shown;
   const nodes = sortedText(placed.flatMap((one) => one.nodes));
   return { ...view, state: shown.state, known, ownerNode, nodes, processId, reason, failures, nextAttemptMs };
+}
+
+/** It is still online while it waits for its turn, or for a role that follows it to leave. */
+function withRestart(state: ClusterState, view: ResourceView): ResourceView {
+  if (view.state !== "Online" || state.tables.resourceRuntime.get(view.id)?.isRestarting !== true) return view;
+  return { ...view, reason: { ...view.reason, rule: "restart", text: "It is about to be restarted." } };
 }

@@ -7,7 +7,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { ADDRESS_REFERENCE } from "../../model/references.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quoteWhole } from "../context/words.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";
 import { bestNode, whyNeverOn } from "../placement/placement.ts";
 import { noteAddition } from "../roles/additions.ts";
@@ -95,7 +95,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     leaveForbiddenNode(context, group, cause);
     context.touched.add(group.id);
     const start = groupWantedOnline(group)
-      ? `The resource is offline. To bring it online: muster resource start ${quote(resource.name)}`
+      ? `The resource is offline. To bring it online: muster resource start ${quoteWhole(resource.name)}`
       : null;
     return joined(start, oddAddressNetwork(context.state, resource));
   };

@@ -7,7 +7,7 @@ import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
 import { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/words.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { choose } from "../placement/placement.ts";
 import { failResource } from "../roles/failure.ts";
@@ -102,7 +102,7 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
       context.group(group.id).announced === "Offline"
     ) {
       context.setGroup(group.id, {
-        reason: context.reason("offline", "It is set to offline.", `muster role start ${quote(group.name)}`),
+        reason: context.reason("offline", "It is set to offline.", `muster role start ${quoteWhole(group.name)}`),
       });
       return `Role '${group.name}' is already offline.`;
     }
@@ -180,7 +180,7 @@ function resourceOffline({ state }: Configuring, command: CommandOf<"resource.of
       reason: context.reason(
         "asked offline",
         `An administrator set '${resource.name}' to offline.`,
-        `muster resource start ${quote(resource.name)}`,
+        `muster resource start ${quoteWhole(resource.name)}`,
       ),
     });
     context.touched.add(group.id);

@@ -3,6 +3,11 @@ export function quote(name: string): string {
   return name.includes(" ") ? `'${name}'` : name;
 }
 
+/** The same for commands that are refused for one instance: web#2 becomes web. */
+export function quoteWhole(name: string): string {
+  return quote(name.replace(/#.*$/, ""));
+}
+
 /** Names in quotes, for a sentence: 'a', 'b'. */
 export function quoted(names: readonly string[]): string {
   return names.map((name) => `'${name}'`).join(", ");

@@ -5,7 +5,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { writeSize } from "../../model/sizes.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration, quote } from "../context/words.ts";
+import { duration, quote, quoteWhole } from "../context/words.ts";
 import type { ResourceRow } from "../state/records.ts";
 import { findType } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -52,7 +52,8 @@ export function stopFailed(context: StepContext, resource: ResourceRecord, node:
 
 /** The command that allows twice as much. */
 export function raise(state: ClusterState, resource: ResourceRecord, limit: ExceededLimit): string {
-  return `muster resource set ${quote(resource.name)} ${limit}=${inWords(2 * limitOf(state, resource, limit), limit)}`;
+  const doubled = inWords(2 * limitOf(state, resource, limit), limit);
+  return `muster resource set ${quoteWhole(resource.name)} ${limit}=${doubled}`;
 }
 
 function isTime(limit: ExceededLimit): boolean {

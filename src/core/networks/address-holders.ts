@@ -3,7 +3,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quoteWhole } from "../context/words.ts";
 import type { ClusterState } from "../state/state.ts";
 import { allInterfaces } from "./networks.ts";
 
@@ -83,7 +83,7 @@ export function sayDuplicate(context: StepContext, node: NodeRecord, duplicate: 
     text:
       `${node.name} has ${address} on its adapter ${adapter} as its own address. The resource '${resource.name}' has ` +
       "the same address. Clients do not reach the role reliably until one of the two gets another address.",
-    next: `muster resource set ${quote(resource.name)} Address=ADDRESS`,
+    next: `muster resource set ${quoteWhole(resource.name)} Address=ADDRESS`,
   });
 }
 

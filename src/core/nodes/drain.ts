@@ -143,7 +143,7 @@ function notBackYet(context: StepContext, id: NodeId): GroupRecord[] {
     const { owner, announced, reason } = context.group(group.id);
     const isOnline = announced === "Online" || (announced === "PartialOnline" && reason.rule === "partial");
     // An instance for which there is no other node stops with the drain, as intended.
-    const isSpare = owner === null && hasInstances(context.state, roleOf(group));
+    const isSpare = owner === null && !isOfPrimary(group) && hasInstances(context.state, roleOf(group));
     return owner !== id && !isOnline && !isSpare && wantsAnything(context.state, group.id);
   });
 }

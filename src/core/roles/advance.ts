@@ -5,7 +5,7 @@ import type { ReasonRule } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
 import { handoverOf } from "../context/handover.ts";
 import { isLocked, sayLocked } from "../context/status-bits.ts";
-import { areOrIs, quote } from "../context/words.ts";
+import { areOrIs, quote, quoteWhole } from "../context/words.ts";
 import { isOfOtherSubnet } from "../placement/adapters.ts";
 import { waitsForTurn } from "../placement/instances.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
@@ -449,7 +449,7 @@ function noteOffline(context: StepContext, group: GroupRecord): void {
     text: `${titleOf(context.state, group)} is offline.`,
     cause: row.cause,
   });
-  const reason = context.reason("offline", "It is set to offline.", `muster role start ${quote(group.name)}`);
+  const reason = context.reason("offline", "It is set to offline.", `muster role start ${quoteWhole(group.name)}`);
   context.setGroup(group.id, { announced: "Offline", cause, reason });
 }
 
@@ -461,6 +461,6 @@ function notePartial(context: StepContext, group: GroupRecord, resources: readon
   if (announced === "PartialOnline" && (reason.rule !== "partial" || reason.text === text)) return;
   context.setGroup(group.id, {
     announced: "PartialOnline",
-    reason: context.reason("partial", text, `muster role start ${quote(group.name)}`),
+    reason: context.reason("partial", text, `muster role start ${quoteWhole(group.name)}`),
   });
 }

@@ -34,8 +34,12 @@ function nextPhase(context: StepContext, group: GroupRecord, before: Election): 
   if (!instancesOf(context.state, roleOf(group)).some((id) => works(context, id))) return "first";
   const isServed = owner !== null && isServedOn(context, group, owner);
   const phase = before === "done" && movingTo === null && !isServed ? "due" : before;
-  if (!hasRunning(context.state, group.id))
+  if (!hasRunning(context.state, group.id)) {
+    // While all decline, the wait has not begun. Otherwise the first to change its mind would win.
+    const hasCandidate = context.state.nodeIds().some((node) => isServedOn(context, group, node));
+    if (!hasCandidate && (phase !== "first" || whyElectionWaits(context, group) === null)) return "due";
     return phase === "due" ? context.now + intervalMs(context, group) + SCORE_DELIVERY_MS : phase;
+  }
   const isStopping = context.state.someResourceOf(group.id, (id) => context.resource(id).state === "OfflinePending");
   return isServed && movingTo === null && !isStopping ? "done" : phase;
 }

@@ -3,7 +3,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction, UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { HOUR_MS, duration, quote, quoted, times } from "../context/words.ts";
+import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/words.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
 import { choose, companyAlong, nextNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { hasRunning, standInsFor } from "../state/group-state.ts";
@@ -333,7 +333,7 @@ function leaveOut(
   const others = quoted(standIns.map((one) => one.name));
   const text = `It failed: ${why}. ${titleOf(context.state, group)} continues without it, using ${others}.${retry}`;
   context.setResource(resource.id, {
-    reason: context.reason("spare", text, `muster resource start ${quote(resource.name)}`),
+    reason: context.reason("spare", text, `muster resource start ${quoteWhole(resource.name)}`),
   });
 }
 
@@ -341,7 +341,7 @@ function leaveOut(
 function continueWithout(context: StepContext, { group, resource, why }: Failure, retries: boolean): void {
   const retry = retries ? planRetry(context, resource) : "";
   const text = `It failed: ${why}. It has never been online, so role '${group.name}' continues without it.${retry}`;
-  const command = `muster resource start ${quote(resource.name)}`;
+  const command = `muster resource start ${quoteWhole(resource.name)}`;
   context.setResource(resource.id, { reason: context.reason("failed", text, command) });
 }
 
@@ -364,7 +364,7 @@ function sayStaysFailed(
     readonly event?: "FailoverThresholdExceeded" | undefined;
   },
 ): void {
-  const command = `muster role start ${quote(group.name)}`;
+  const command = `muster role start ${quoteWhole(group.name)}`;
   const cause = context.event(end.event ?? "GroupNotOnline", {
     node: context.group(group.id).owner,
     group: group.name,

@@ -1,7 +1,7 @@
 import type { EventId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quoteWhole } from "../context/words.ts";
 import { isPending, isRunning } from "../state/group-state.ts";
 import { clusterHold, isOnHold, mayRunOn, resourceOnHold, roleOnHold, unheardOwner } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -24,8 +24,8 @@ export function releaseOf(state: ClusterState, group: GroupRecord): string {
   if (clusterHold(state) !== null) return "muster cluster release";
   const resource = resourceOnHold(state, group);
   return resource === null
-    ? `muster role release ${quote(group.name)}`
-    : `muster resource release ${quote(resource.name)}`;
+    ? `muster role release ${quoteWhole(group.name)}`
+    : `muster resource release ${quoteWhole(resource.name)}`;
 }
 
 /** After a hold: a role that a node may still be running is started nowhere before that node is accounted for. */

@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { stopAskingIfDone } from "../context/recording.ts";
-import { quote } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/words.ts";
 import { hasPeers, peersOf } from "../placement/affinity.ts";
 import { capacityMatters } from "../placement/capacity.ts";
 import { makesPlace } from "../placement/company.ts";
@@ -134,12 +134,12 @@ function sayOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
     node: null,
     group: group.name,
     text: `${titleOf(context.state, group)} waits. ${text}`,
-    next: `muster role start ${quote(group.name)}`,
+    next: `muster role start ${quoteWhole(group.name)}`,
     cause: row.cause,
   });
   context.setGroup(group.id, {
     cause: event,
-    reason: context.reason("preferred owner", text, `muster role start ${quote(group.name)}`),
+    reason: context.reason("preferred owner", text, `muster role start ${quoteWhole(group.name)}`),
   });
 }
 
@@ -152,7 +152,7 @@ function commandThatHelps(context: StepContext, group: GroupRecord): string {
   const stopped = followedBy(context.state, group).find(
     ({ role, rule }) => !rule.soft && !wantsAnything(context.state, role.id),
   );
-  if (stopped !== undefined) return `muster role start ${quote(stopped.role.name)}`;
+  if (stopped !== undefined) return `muster role start ${quoteWhole(stopped.role.name)}`;
   const unit = unitOf(context, group);
   const holder = unit.find(({ id }) => id !== group.id && context.group(id).owner !== null);
   if (holder !== undefined) {

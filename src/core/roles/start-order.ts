@@ -4,7 +4,7 @@ import { groupProperties, groupSetProperties, numberPropertyOf } from "../../mod
 import type { ReasonRule } from "../../model/reasons.ts";
 import { ColdStartSetting, ReadySetting, ResourceStatus, UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/words.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
 import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
@@ -269,7 +269,7 @@ export function closeAfterLoss(context: StepContext, group: GroupRecord, before:
 const ONLY_BY_HAND = "It only starts when an administrator starts it.";
 
 function startCommand(group: GroupRecord): string {
-  return `muster role start ${quote(group.name)}`;
+  return `muster role start ${quoteWhole(group.name)}`;
 }
 
 function onlyByHand(context: StepContext, group: GroupRecord, why: string): void {

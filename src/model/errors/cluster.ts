@@ -48,7 +48,7 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "Role '{group}' was left running: {reason}.",
-    next: "Stop the copy first: muster status --fix",
+    next: "Unmount it there if it is a disk. To stop a service: muster status --fix",
   },
   MUSTER_ON_HOLD: {
     httpStatus: 409,

@@ -269,7 +269,11 @@ function toView(unit: Record<string, unknown>, service: Record<string, unknown>)
     pidFile: text(service["PIDFile"]),
     user: text(service["User"]),
     endedByItself: service["RemainAfterExit"] !== true && ended > 0 && ended <= askedToStop,
-    needs: needsOf(unit, service),
+    needs: {
+      ...needsOf(unit, service),
+      units: names("Requires", "Requisite", "BindsTo"),
+      hooks: [...commands("ExecStartPreEx"), ...commands("ExecStartPostEx")],
+    },
   };
 }
 
@@ -278,7 +282,7 @@ const OWN_FILES = ["RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths
 /** Settings with which files and directories may be created at the start. */
 const CREATES = ["ExecStartPreEx", "RuntimeDirectory", "StateDirectory", "CacheDirectory", "LogsDirectory"];
 
-function needsOf(unit: Record<string, unknown>, service: Record<string, unknown>): UnitNeeds {
+function needsOf(unit: Record<string, unknown>, service: Record<string, unknown>): Omit<UnitNeeds, "units" | "hooks"> {
   const isSet = (key: string): boolean => ((service[key] ?? "") as string | unknown[]).length > 0;
   const fragment = String(unit["FragmentPath"] ?? "");
   const directory = String(service["WorkingDirectory"] ?? "");

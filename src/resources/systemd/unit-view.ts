@@ -55,6 +55,10 @@ export interface UnitView {
 export interface UnitNeeds {
   /** "" = none, or systemd creates it. */
   readonly user: string;
+  /** Requires=, Requisite=, BindsTo=. */
+  readonly units: readonly string[];
+  /** ExecStartPre=, ExecStartPost=. */
+  readonly hooks: readonly UnitCommand[];
   /** Its unit file and drop-ins. */
   readonly sources: readonly string[];
   /** null = it has a root directory or mounts of its own, so that its paths mean something else here. */

@@ -48,10 +48,10 @@ async function whyNotReady(
   place: Examining,
 ): Promise<string | null> {
   const { probe } = place;
-  const family = await familyOf(manager, unit, probe);
-  const problem = whyNoFamily(unit, family);
+  const { family, missingUnit } = await familyOf(manager, unit, probe);
+  const problem = whyNoFamily(unit, family) ?? missingUnit;
   if (problem !== null) return problem;
-  for (const view of [family.main, ...family.parts.filter(({ name }) => family.pulledIn.includes(name))]) {
+  for (const view of startedUnits(family)) {
     const missing = about(view.name, await whyUnitFails(view, place));
     if (missing !== null) return missing;
   }
@@ -72,7 +72,7 @@ async function whyUnitFails({ name, commands, needs }: UnitView, place: Examinin
   const { directory, fragment, files } = needs.paths;
   // systemd keeps a deleted unit until it reloads, which the cluster has it do before some starts.
   if (fragment !== "" && (await probe.file(fragment)) === null) return `the unit file of ${name} was deleted`;
-  for (const { path, words, flags } of commands) {
+  for (const { path, words, flags } of [...commands, ...needs.hooks]) {
     if (flags.includes("ignore-failure")) continue;
     const problem = await whyNoWords([path, ...words.slice(1)], place, directory ?? "/", SYSTEMD_PATH);
     if (problem !== null) return problem;
@@ -81,23 +81,45 @@ async function whyUnitFails({ name, commands, needs }: UnitView, place: Examinin
   return directory === null ? null : ((await probe.whyNoDirectory(directory)) ?? probe.whyNoSpace(directory));
 }
 
-/** By unit. Reading one from systemd takes milliseconds, so it is kept until unit files or systemd's view change. */
-const families = new Map<string, { readonly inputs: string; readonly family: UnitFamily }>();
+function startedUnits({ main, parts, pulledIn }: UnitFamily): UnitView[] {
+  return [main, ...parts.filter(({ name }) => pulledIn.includes(name))];
+}
 
-async function familyOf(manager: UnitManager, unit: string, probe: Probe): Promise<UnitFamily> {
+async function whyUnitIsMissing(manager: UnitManager, family: UnitFamily): Promise<string | null> {
+  for (const { name, needs } of startedUnits(family))
+    for (const needed of needs.units) {
+      const { load } = await manager.view(needed);
+      if (load !== "loaded") return `${name} requires ${needed}, which is ${load.replace("-", " ")}`;
+    }
+  return null;
+}
+
+interface KnownFamily {
+  readonly inputs: string;
+  readonly family: UnitFamily;
+  /** A clause; null = all units that it requires can be loaded. */
+  readonly missingUnit: string | null;
+}
+
+/** By unit. Reading one from systemd takes milliseconds, so it is kept until unit files or systemd's view change. */
+const families = new Map<string, KnownFamily>();
+
+async function familyOf(manager: UnitManager, unit: string, probe: Probe): Promise<KnownFamily> {
   const loadedAt = await probe.once("systemd", () => manager.loadedAt());
   const inputsOf = async (paths: readonly string[]): Promise<string> => {
     const files = await Promise.all([...UNIT_DIRECTORIES, ...paths].map((path) => probe.file(path)));
     return JSON.stringify([loadedAt, files.map((file) => file?.version)]);
   };
   const known = families.get(unit);
-  if (known !== undefined && known.inputs === (await inputsOf(sourcesOf(known.family)))) return known.family;
+  if (known !== undefined && known.inputs === (await inputsOf(sourcesOf(known.family)))) return known;
   // A change between these two steps must not be taken for seen.
   await inputsOf([]);
   const family = await readFamily(manager, unit);
   if (families.size >= FAMILIES_MAX) families.clear();
-  families.set(unit, { inputs: await inputsOf(sourcesOf(family)), family });
-  return family;
+  const missingUnit = await whyUnitIsMissing(manager, family);
+  const found = { inputs: await inputsOf(sourcesOf(family)), family, missingUnit };
+  families.set(unit, found);
+  return found;
 }
 
 function sourcesOf({ main, parts }: UnitFamily): string[] {

@@ -12,11 +12,13 @@ import {
 } from "../../core/index.ts";
 import type { ClusterState, ExaminationResult } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
+import { parseCommandLine } from "../../model/command-line.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
+import { Probe } from "../../platform/probe.ts";
 
 /** What a node is asked about a resource before it is made or changed. */
 export interface Examination {
@@ -28,6 +30,8 @@ export interface Examination {
   readonly after: PropertyBag;
   /** The mount points of its role's disks: what is on them is not there before the role runs. */
   readonly following?: readonly string[];
+  /** The ScoreCommand that it is to get. */
+  readonly scoreCommand?: string;
 }
 
 export interface Proposed extends Examination {
@@ -43,8 +47,13 @@ type AskNode = (node: string, examination: Examination) => Promise<ExaminationRe
 /** The answer of this node. */
 export async function examineHere(
   monitor: Pick<MonitorHost, "examine">,
-  { before, after, ...about }: Examination,
+  { before, after, scoreCommand = "", ...about }: Examination,
 ): Promise<ExaminationResult> {
+  // Without its program every instance would decline. Only a whole path means the same here as in the resource.
+  const [program = ""] = parseCommandLine(scoreCommand, "ScoreCommand");
+  const probe = new Probe(undefined, about.following);
+  const missing = program.startsWith("/") ? await probe.whyNoProgram(program, "/", process.env["PATH"]) : null;
+  if (missing !== null) return { before: null, after: `ScoreCommand: ${missing}` };
   const problem = (await monitor.examine({ ...about, privateProperties: after })) ?? null;
   if (problem === null || before === null) return { before: null, after: problem };
   return { before: (await monitor.examine({ ...about, privateProperties: before })) ?? null, after: problem };
@@ -77,6 +86,8 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
   // Its file system is not looked at yet.
   if (given.verb === "disk.add") return proposedBy(state, resourceOfDisk(given, "-"));
   const command = given.verb === "resource.set" ? withWholeFields(state, given) : given;
+  const score = "properties" in command ? command.properties?.["ScoreCommand"] : undefined;
+  const scored = typeof score === "string" ? { scoreCommand: score } : {};
   if (command.verb === "resource.create" && command.force !== true) {
     const type = describeResourceTypes(state).find((known) => isCalled(known.name, wholeTypeName(command.type)));
     if (type === undefined) return null;
@@ -86,12 +97,14 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
       nodes: nodesOf(state, command.possibleOwners ?? null),
       excluded: excludedBy(state, command.group, null),
       ...mountPointsOf(state, command.group),
+      ...scored,
       before: null,
       after: valuesAfter(state, command),
     };
   }
   if (command.verb !== "resource.set" || command.force === true) return null;
-  if (command.privateProperties === undefined && command.possibleOwners === undefined) return null;
+  if (command.privateProperties === undefined && command.possibleOwners === undefined && score === undefined)
+    return null;
   const resource = describeResources(state).find(
     ({ id, name }) => id === command.resource || isCalled(name, command.resource),
   );
@@ -105,6 +118,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
     nodes: nodesOf(state, hasNewOwners ? command.possibleOwners : resource.possibleOwners),
     excluded: excludedBy(state, group, id),
     ...mountPointsOf(state, group),
+    ...scored,
     // With other nodes it is another question, whatever was so before.
     before: hasNewOwners ? null : kept,
     after: valuesAfter(state, command),

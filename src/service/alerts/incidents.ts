@@ -107,7 +107,8 @@ export function reportOfEnd(known: readonly Incident[], isOver: (one: Incident) 
       text,
       next: null,
     };
-    const more = [...limited(others), ...limited(rest.map((one) => `Still open: ${one.text}`))];
+    const standing = (one: Incident): string => (over.includes(one) ? "Over, unless it recurs" : "Still open");
+    const more = [...limited(others), ...limited(rest.map((one) => `${standing(one)}: ${one.text}`))];
     return {
       report: { event, status: rest.length === 0 ? "resolved" : "update", incident: id, more },
       changed: due.map((one) => ({ ...one, isEnded: true, changedMs: Math.max(nowMs, one.changedMs + 1) })),

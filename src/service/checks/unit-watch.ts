@@ -57,6 +57,7 @@ export class UnitWatch {
   readonly #sightings = new Map<string, UnitSighting>();
   readonly #problems = new Map<string, string>();
   readonly #changed = new Set<string>();
+  #mounts: readonly UnmanagedCopy[] = [];
   /** Of the last tick; null = there was none, or the watch is closed. */
   #nowMs: number | null = null;
   #lookAtMs = Number.NEGATIVE_INFINITY;
@@ -76,7 +77,16 @@ export class UnitWatch {
   }
 
   findings(): NodeFinding[] {
-    return finding("units", this.problem, "muster status --fix");
+    const { name } = this.#options.self;
+    const { resources } = this.#options.state().tables;
+    const mounts = this.#mounts.map(
+      (one) => `On ${name}, disk '${resources.get(one.resource)?.name}' has ${one.name} that the cluster did not make.`,
+    );
+    const advice = " Unmount it there at once: two mounts destroy a file system.";
+    return [
+      ...finding("units", this.problem, "muster status --fix"),
+      ...finding("mounts", mounts.length === 0 ? null : mounts.join(" ") + advice),
+    ];
   }
 
   /** To be called often. */
@@ -188,7 +198,8 @@ export class UnitWatch {
           return running.slice(0, 1).map((name) => ({ resource: id, name }));
         }),
     );
-    if (!sharesMachine) units.push(...unmanagedMounts(state, self.id));
+    this.#mounts = sharesMachine ? [] : unmanagedMounts(state, self.id);
+    units.push(...this.#mounts);
     const exited = known.flatMap(({ process }) =>
       process === undefined || isCopyRunning(process) ? [] : process.processId,
     );

@@ -46,7 +46,7 @@ const RUNNING: UnitView = {
   user: "",
   endedByItself: false,
   pidFile: "",
-  needs: { user: "", sources: [], paths: null },
+  needs: { user: "", units: [], hooks: [], sources: [], paths: null },
 };
 const dead = { active: "inactive", sub: "dead" };
 const failed = { active: "failed", sub: "failed" };
