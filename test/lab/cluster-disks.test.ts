@@ -54,7 +54,7 @@ async function moveWhileBusy(site: Site): Promise<void> {
   await sh(cluster.host("n1"), `systemd-run --unit shell -p WorkingDirectory=${PLACE} sleep infinity`);
   await sh(cluster.host("n1"), "systemd-run --unit container unshare --mount --propagation private sleep infinity");
   const said = await cluster.muster("n1", "role", "move", "ledger", "--to", "n2");
-  assert.deepEqual(mountedOn(site), ["n2"], said + (await cluster.muster("n1", "events")));
+  assert.deepEqual(mountedOn(site), ["n2"], said);
   await cluster.until("both starts are on the disk", async () =>
     (await sh(cluster.host("n2"), `cat ${PLACE}/starts`)).endsWith("n1\nn2"),
   );

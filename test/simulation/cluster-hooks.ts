@@ -1,4 +1,4 @@
-import { describeNode, describeNodes } from "../../src/core/index.ts";
+import { describeDisks, describeNode, describeNodes } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import { createAdministrator, firstCommands, healingCommands } from "./administrator.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
@@ -42,6 +42,7 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
       else if (draw < 0.21) cluster.cables.disturb();
       else if (draw < 0.23) replaceSwitch(world, cluster);
       else if (draw < 0.26) cluster.installations.disturb(cluster.nodes.get(slot.node)?.machine.state);
+      else if (draw < 0.27) loseOwnerOfDisk(world, cluster, slot);
       else cluster.command(slot.node, administrators.get(world)!());
     },
     calm: (world) => {
@@ -92,6 +93,18 @@ function replaceSwitch(world: World, cluster: SimulatedCluster): void {
   scheduler.after(lastsMs, () => {
     if (!world.isCalm) network.heal();
   });
+}
+
+/** Random faults seldom hit that node while the rest of the cluster works. @param asked any node */
+function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: Slot): void {
+  const state = cluster.nodes.get(asked.node)?.machine.state;
+  const disks = state === undefined ? [] : describeDisks(state).filter((disk) => disk.state === "Online");
+  if (disks.length === 0) return;
+  const { ownerNode } = world.random.pick(disks);
+  const owner = world.slots.find(({ node }) => `n${node}` === ownerNode);
+  if (owner === undefined || owner.process === null) return;
+  world.crash(owner);
+  world.scheduler.after(world.random.integer(1_000, 4_000), () => world.start(owner));
 }
 
 /** @returns whether there is anybody to ask */

@@ -36,6 +36,8 @@ export function hasClaim(context: StepContext, group: GroupRecord, resource: Res
   const holder = openClaim(context.state, id);
   const wanted = claimFor(context, resource);
   if (holder !== null && isSame(holder, wanted)) return true;
+  // Its role is pending from now on, not offline.
+  if (context.resource(resource.id).waitsFor !== "copy") context.setResource(resource.id, { waitsFor: "copy" });
   // On the holder's own node, the exclusive open of the device proves that it is free.
   if (holder !== null && holder.node !== wanted.node && !hasStopped(context, holder)) {
     sayWaiting(context, group, resource);
@@ -151,7 +153,7 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | 
 function sayWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
   const wait = diskWaitOf(context.state, group);
   if (wait === null || context.resource(resource.id).reason.text === wait.text) return;
-  context.setResource(resource.id, { waitsFor: "copy", reason: context.reason("waits", wait.text, wait.command) });
+  context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });
   const { owner, cause } = context.group(group.id);
   const text = `${titleOf(context.state, group)} waits. ${wait.text}`;
   context.event("GroupWaiting", { node: owner, group: group.name, text, next: wait.command, cause });
