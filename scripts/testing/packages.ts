@@ -29,6 +29,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "mariadb-install-db": "mariadb-server-core",
   mariadbd: "mariadb-server",
   "mkfs.ext4": "e2fsprogs",
+  "mkfs.xfs": "xfsprogs",
   modprobe: "kmod",
   named: "bind9",
   nft: "nftables",

@@ -63,7 +63,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "sabotage",
       "shutdown",
     ],
-    needs: [...MACHINES, "systemctl", "dbus-daemon", "pg_createcluster", "python3"],
+    needs: [...MACHINES, "systemctl", "dbus-daemon", "mkfs.xfs", "pg_createcluster", "python3"],
   },
 };
 

@@ -45,6 +45,7 @@ const LAB_PROGRAMS = [
   "systemctl",
   "dbus-daemon",
   "pg_createcluster",
+  "mkfs.xfs",
   "mariadb",
   "mariadb-install-db",
   "nginx",

@@ -36,8 +36,7 @@ async function addDisks(site: Site): Promise<void> {
   const available = await cluster.muster("n1", "disk", "list", "--available");
   assert.match(available, new RegExp(`${data.id} +320 ?M\\S* +nothing +plain +n1:.*n2:.*n3:`));
   assert.match((await cluster.refused("n1", "disk", "add", "used", used.id)).message, /unknown kind.*--force/);
-  await cluster.muster("n1", "disk", "add", "data", data.deviceOn("n2"), "--file-system", "ext4");
-  assert.equal((await cluster.refused("n1", "disk", "grow", "data")).code, "MUSTER_DISK_NOT_GROWN");
+  await cluster.muster("n1", "disk", "add", "data", data.deviceOn("n2"));
   const [view] = await cluster.json<DiskView[]>("n1", "disk", "list");
   assert.deepEqual([view!.name, view!.state, view!.role], ["data", "Offline", "Available Storage"]);
   assert.match(execFileSync("/usr/sbin/blkid", ["-p", data.file], { encoding: "utf8" }), /TYPE="ext4"/);
@@ -61,19 +60,25 @@ async function moveWhileBusy(site: Site): Promise<void> {
   assert.equal(await sh(cluster.host("n1"), "systemctl is-active shell container || :"), "inactive\nactive");
 }
 
+/** With XFS: growing ext4 needs a capability that containers may lack, so test/storage does that in its own kernel. */
 async function fillAndGrow(site: Site): Promise<void> {
   const { cluster } = site;
-  const owner = cluster.host("n2");
+  const [disk, place] = [site.disk("files"), "/var/lib/files"];
   const isReported = async (): Promise<boolean> =>
-    /98 % full.*disk grow data/.test(await cluster.muster("n1", "status"));
-  await cluster.muster("n1", "resource", "set", "data", "IsAlivePollInterval=500ms");
-  await sh(owner, `fallocate -l $(df -B1 --output=avail ${PLACE} | tail -1) ${PLACE}/filler`);
+    /98 % full.*disk grow files/.test(await cluster.muster("n1", "status"));
+  for (const host of cluster.lab.hosts) await disk.attach(host);
+  await cluster.muster("n1", "disk", "add", "files", disk.id, "--file-system", "xfs");
+  assert.equal((await cluster.refused("n1", "disk", "grow", "files")).code, "MUSTER_DISK_NOT_GROWN");
+  await cluster.muster("n1", "resource", "set", "files", "IsAlivePollInterval=500ms");
+  await cluster.muster("n1", "role", "create", "share", "--disk", `files:${place}`, "--preferred-owners", "n2");
+  await sh(cluster.host("n2"), `fallocate -l $(($(df -B1 --output=avail ${place} | tail -1) - 1000000)) ${place}/big`);
   await cluster.until("status reports the full disk", isReported);
-  truncateSync(site.disk("data").file, 2 * statSync(site.disk("data").file).size);
-  assert.match(await cluster.muster("n3", "disk", "grow", "data"), /fills 640M/);
+  truncateSync(disk.file, 2 * statSync(disk.file).size);
+  assert.match(await cluster.muster("n3", "disk", "grow", "files"), /fills 640M/);
   await cluster.until("status no longer reports it", async () => !(await isReported()));
+  await cluster.muster("n1", "role", "move", "share", "--to", "n1");
   assert.deepEqual(await site.events("n1", "ResourceFailed"), []);
-  await sh(owner, `rm ${PLACE}/filler`);
+  await cluster.muster("n1", "role", "stop", "share");
 }
 
 async function mountByHand(site: Site): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Member } from "../../src/model/identifiers.ts";
-import { compareOrdinalIds } from "../../src/model/identifiers.ts";
+import { compareOrdinalIds, generationOfEffect } from "../../src/model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
@@ -22,6 +22,7 @@ interface End {
 interface Copy {
   readonly resource: ResourceRecord;
   readonly generation: number;
+  readonly startGeneration: number;
   owner: Member;
   /** It runs on without a quorum, because the cluster is on hold. */
   readonly isOnHold: () => boolean;
@@ -272,6 +273,7 @@ export class SimulatedMonitor {
       const copy: Copy = {
         resource,
         generation,
+        startGeneration: generationOfEffect(effect),
         owner: this.#member,
         isOnHold: () => this.#isOnHold,
         slot: this.#slot,

@@ -16,7 +16,8 @@ const LATE_WRITES_MAX_MS = 10_000;
 /** A started resource, as far as disks are concerned. */
 export interface Started {
   readonly resource: ResourceRecord;
-  readonly generation: number;
+  /** Of the order that started it. */
+  readonly startGeneration: number;
   readonly owner: Member;
 }
 
@@ -67,7 +68,7 @@ export class SharedDisks {
 
   #preempt(started: Started): string | null {
     const holder = this.#reservations.get(idOf(started));
-    if (holder !== undefined && holder.generation > started.generation && !this.#isForced)
+    if (holder !== undefined && holder.startGeneration > started.startGeneration && !this.#isForced)
       return "a newer owner has reserved it";
     if (holder !== undefined && holder.owner.node !== started.owner.node) this.#world.coverage.count("disk: preempted");
     this.#reservations.set(idOf(started), started);

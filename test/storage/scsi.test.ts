@@ -5,4 +5,4 @@ import { runInKernel } from "./run-in-kernel.ts";
 const SAMPLE = /repeated|takeover|older gen|ext4 is taken|comes between|fence returns|is fenced while|cache|multipathd/;
 
 test("the drivers scsi and plain, with LIO, open-iscsi and dm-multipath", () =>
-  runInKernel("scsi.ts", { disks: [320 * 1_048_576] }, SAMPLE));
+  runInKernel("scsi.ts", { disks: [320 * 1_048_576, 64 * 1_048_576] }, SAMPLE));

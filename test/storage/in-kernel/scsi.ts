@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statfsSync } from "node:fs";
 import { basename } from "node:path";
 import { afterEach, describe, test } from "node:test";
 import { initiatorScript, wwidOf } from "../../../src/lab/kernel/iscsi.ts";
@@ -10,6 +10,7 @@ import { discoverDisks } from "../../../src/storage/discovery.ts";
 import { scsiDriver } from "../../../src/storage/drivers/scsi/driver.ts";
 import { keyOf, printKey } from "../../../src/storage/drivers/scsi/keys.ts";
 import { readRegistrations } from "../../../src/storage/drivers/scsi/persist.ts";
+import { growFileSystem, rescanDisk } from "../../../src/storage/grow.ts";
 import { releaseVolume, takeVolume, unblockVolume } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { take, testDriver } from "./every-driver.ts";
@@ -216,5 +217,19 @@ describe("scsi: as administrators set it up", () => {
     await until("a path", async () => (await scsiDriver.whyUnreachable(node.disk)) === null);
     await takeVolume(volumeOf(node, "ext4"), nextClaimant(node), work);
     assert.ok(await isQueueing());
+  });
+
+  test("with multipathd the mounted file system grows with its disk, and an unmounted one is left alone", async () => {
+    const { mountPoint } = volumeOf(node, "ext4");
+    const order = { id, mountPoint, fileSystem: "ext4" } as const;
+    const [first, second] = [await sh("blockdev --getsz /dev/ubdb"), await sh("blockdev --getsz /dev/ubdc")];
+    await sh(`
+      printf '0 ${first} linear /dev/ubdb 0\\n${first} ${second} linear /dev/ubdc 0\\n' | dmsetup reload ${BACKING}
+      dmsetup --noudevsync resume ${BACKING}`);
+    const before = statfsSync(mountPoint).blocks;
+    assert.equal(await rescanDisk(id), (Number(first) + Number(second)) * 512);
+    assert.match((await growFileSystem({ ...order, mountPoint: "/srv" })) ?? "", /not mounted/);
+    assert.equal(await growFileSystem(order), null);
+    assert.ok(statfsSync(mountPoint).blocks > before * 1.1);
   });
 });
