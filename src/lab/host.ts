@@ -35,6 +35,13 @@ export interface SpawnOptions {
   readonly detached?: boolean;
 }
 
+export interface HostProcess {
+  readonly processId: number;
+  /** The letter of proc(5). */
+  readonly state: string;
+  readonly commandLine: string;
+}
+
 const RUN_LIMIT_MS = 30_000;
 const SIGNAL_LIMIT_MS = 5_000;
 const OFF_LIMIT_MS = 15_000;
@@ -159,6 +166,15 @@ export class LabHost {
     return init === null ? [] : processesBeside(init.processId);
   }
 
+  /** The same processes with their command lines. */
+  processTable(): readonly HostProcess[] {
+    return this.processes().map((processId) => ({
+      processId,
+      state: processState(processId) ?? "X",
+      commandLine: commandLine(processId),
+    }));
+  }
+
   /**
    * The host's process with the lowest number whose command line contains the text or matches. @returns null when there
    * is none
@@ -181,15 +197,18 @@ export class LabHost {
         { name: this.name },
       );
     }
-    for (const processId of found) sendSignal(processId, signal);
+    this.signal(found, signal);
     return found;
   }
 
+  protected signal(processIds: readonly number[], signal: NodeJS.Signals): void {
+    for (const processId of processIds) sendSignal(processId, signal);
+  }
+
   #matching(pattern: string | RegExp): readonly number[] {
-    return this.processes().filter((processId) => {
-      const line = commandLine(processId);
-      return line !== "" && (typeof pattern === "string" ? line.includes(pattern) : pattern.test(line));
-    });
+    const matches = (line: string): boolean =>
+      line !== "" && (typeof pattern === "string" ? line.includes(pattern) : pattern.test(line));
+    return this.processTable().flatMap((found) => (matches(found.commandLine) ? [found.processId] : []));
   }
 
   /**
@@ -201,6 +220,10 @@ export class LabHost {
   async pause(): Promise<void> {
     this.#needInit();
     writeFileSync(labPaths.paused(this.record.name, this.name), "");
+    await this.freeze();
+  }
+
+  protected async freeze(): Promise<void> {
     await this.#signalAll("STOP");
     // One that waits for a disk takes its signal when the disk has answered.
     await until(
@@ -213,7 +236,11 @@ export class LabHost {
   async resume(): Promise<void> {
     this.#needInit();
     rmSync(labPaths.paused(this.record.name, this.name), { force: true });
-    await this.#signalAll("CONT");
+    await this.thaw();
+  }
+
+  protected thaw(): Promise<void> {
+    return this.#signalAll("CONT");
   }
 
   /** kill(2) with -1, sent from inside: every process of the host but its first one and the sender. */
@@ -234,7 +261,10 @@ export class LabHost {
     if (switchProcess === null) throw switchIsGone(this.record.name);
     const init = await startHost(this.record, this.plan, switchProcess.processId);
     writeJson(labPaths.init(this.record.name, this.name), init);
-    await this.boot();
+    await this.boot().catch(async (error: unknown) => {
+      await this.end();
+      throw error;
+    });
     const cables = Object.entries(readCables(this.record.name, this.name)).filter(
       ([, state]) => state.delayMs !== null || state.rateBitsPerSecond !== null,
     );

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalid } from "../model/errors.ts";
@@ -8,24 +8,26 @@ import type { CutOptions, Drop } from "./cuts.ts";
 import { labExists, switchIsGone } from "./errors.ts";
 import { LabHost } from "./host.ts";
 import { KernelHost } from "./kernel/host.ts";
-import { prepareKit } from "./kernel/kit.ts";
-import type { KitOptions } from "./kernel/kit.ts";
+import { checkKernelOptions, createDisks, prepareKernel } from "./kernel/options.ts";
+import type { KernelOptions } from "./kernel/options.ts";
+import { InitiatorHost, StorageHost } from "./kernel/storage.ts";
 import {
   CLIENT_NAME,
   DEFAULT_NETWORK_COUNT,
+  STORAGE_NAME,
   checkLabName,
   checkNetworks,
   findAddresses,
   findHost,
   planHosts,
+  planStorage,
   standardNetworks,
 } from "./plan.ts";
-import type { HostAddress, NetworkOptions } from "./plan.ts";
+import type { HostAddress, HostPlan, NetworkOptions } from "./plan.ts";
 import { isAlive, processesOfLab, sendSignal } from "./processes.ts";
 import {
   WHOLE_CABLE,
   createRecord,
-  diskFiles,
   labPaths,
   readCables,
   readProcess,
@@ -34,7 +36,7 @@ import {
   removeRecord,
   writeJson,
 } from "./record.ts";
-import type { CableState, KernelRecord, LabRecord } from "./record.ts";
+import type { CableState, DiskFault, LabRecord } from "./record.ts";
 import { checkRequirements } from "./requirements.ts";
 import { startSwitch } from "./start.ts";
 import { Switch, checkCable, checkCanDelay } from "./switch.ts";
@@ -58,13 +60,6 @@ export interface LabOptions {
   readonly hasSystemd?: boolean;
   /** Each host but the client boots its own kernel. Not together with `hasSystemd`. */
   readonly kernel?: KernelOptions;
-}
-
-export interface KernelOptions extends KitOptions {
-  /** Of each host. */
-  readonly memoryMb?: number;
-  /** Disks that all hosts share, in bytes: /dev/ubdb, /dev/ubdc and so on. */
-  readonly disks?: readonly number[];
 }
 
 export interface DelayOptions {
@@ -91,22 +86,22 @@ const STATE_BYTES_MIN = 64 * 1024;
 export class Lab {
   readonly name: string;
   readonly networks: readonly NetworkOptions[];
-  /** In order, without the client. */
+  /** In order, without the client and the storage host. */
   readonly hosts: readonly LabHost[];
   readonly client: LabHost;
+  readonly storage: StorageHost | null;
+  /** The hosts, the storage host and the client. */
+  readonly everyHost: readonly LabHost[];
   readonly #record: LabRecord;
 
   private constructor(record: LabRecord) {
     this.#record = record;
     this.name = record.name;
     this.networks = record.networks;
-    const all = record.hosts.map((plan) =>
-      record.kernel === undefined || plan.name === CLIENT_NAME
-        ? new LabHost(record, plan)
-        : new KernelHost(record, plan),
-    );
-    this.hosts = all.filter((host) => host.name !== CLIENT_NAME);
-    this.client = all.find((host) => host.name === CLIENT_NAME)!;
+    this.everyHost = record.hosts.map((plan) => hostOf(record, plan));
+    this.client = this.everyHost.at(-1)!;
+    this.storage = this.everyHost.find((host) => host instanceof StorageHost) ?? null;
+    this.hosts = this.everyHost.filter((host) => host !== this.client && host !== this.storage);
   }
 
   /**
@@ -126,7 +121,9 @@ export class Lab {
     } = options;
     checkLabName(name);
     checkNetworks(networks);
-    const plans = planHosts(hosts, networks);
+    const plans = [...planHosts(hosts, networks)];
+    if (options.kernel !== undefined) checkKernelOptions(options.kernel, hasSystemd, stateBytesMax);
+    if (options.kernel?.storage !== undefined) plans.splice(-1, 0, planStorage(plans, networks));
     if (stateBytesMax !== null && !(Number.isInteger(stateBytesMax) && stateBytesMax >= STATE_BYTES_MIN))
       throw invalid("--state-size", `it must be at least ${STATE_BYTES_MIN} bytes`);
     checkRequirements();
@@ -151,12 +148,10 @@ export class Lab {
     const lab = new Lab(record);
     try {
       for (const host of plans) mkdirSync(join(stateRoot, host.name), { recursive: true, mode: 0o700 });
-      for (const [position, file] of diskFiles(record).entries()) {
-        writeFileSync(file, "");
-        truncateSync(file, kernel!.disks[position]);
-      }
+      createDisks(record);
       writeJson(labPaths.switchProcess(name), await startSwitch(record));
-      await lab.#all((host) => host.start());
+      options.kernel?.progress?.("Booting the hosts ...");
+      await lab.powerOnAll();
       return lab;
     } catch (error) {
       await lab.down();
@@ -186,6 +181,10 @@ export class Lab {
     return this.#record.stateBytesMax;
   }
 
+  get hasKernels(): boolean {
+    return this.#record.kernel !== undefined;
+  }
+
   get hasSystemd(): boolean {
     return this.#record.hasSystemd === true;
   }
@@ -198,7 +197,7 @@ export class Lab {
   /** A host by its name, the client included. @throws LabError when there is none */
   host(name: string): LabHost {
     const plan = findHost(this.#record.hosts, name);
-    return [...this.hosts, this.client].find((host) => host.name === plan.name)!;
+    return this.everyHost.find((host) => host.name === plan.name)!;
   }
 
   /** Lets the switch drop what goes to or from a host. Cuts add up until they are healed, and outlast a power-off. */
@@ -213,13 +212,14 @@ export class Lab {
   }
 
   /**
-   * Ends cuts. Without a name all of them, and delays, loss and cables that are out as well; with a host alone,
-   * everything that keeps it apart; with `from` or `direction`, only the cuts that were made with the same words.
+   * Ends cuts. Without a name all of them, and delays, loss, unplugged cables and disk faults; with a host
+   * alone, everything that isolates it; with `from` or `direction`, only the cuts that were made with those options.
    */
   async heal(name?: string, options: CutOptions = {}): Promise<void> {
     if (name !== undefined) findHost(this.#record.hosts, name);
     await this.#switch().heal(name ?? null, options);
     if (options.from !== undefined || options.direction !== undefined) return;
+    if (options.network === undefined && (name === undefined || name === STORAGE_NAME)) await this.storage?.healDisks();
     const names = name === undefined ? this.#record.hosts.map((host) => host.name) : [name];
     for (const host of names) {
       const networks = Object.keys(readCables(this.name, host)).filter(
@@ -260,6 +260,7 @@ export class Lab {
         Object.fromEntries([...others, ...(isWhole ? [] : [[address.network, state]])]),
       );
     }
+    if (host instanceof KernelHost) await host.followCables();
   }
 
   async #applyCable(host: LabHost, address: HostAddress, state: CableState): Promise<void> {
@@ -287,6 +288,13 @@ export class Lab {
     return { cuts: rules.filter((rule) => rule.kind === "cut").map((rule) => rule.drop), cables };
   }
 
+  /** Makes a disk of the storage host fail until `heal`. @throws MusterError when there is no such disk */
+  async breakDisk(disk: string, fault: DiskFault): Promise<void> {
+    if (this.storage === null)
+      throw invalid("disk", "this lab has no disks. Create one that has: muster lab up --kernel --storage iscsi");
+    await this.storage.setFault(disk, fault);
+  }
+
   async pause(name: string): Promise<void> {
     await this.host(name).pause();
   }
@@ -307,7 +315,7 @@ export class Lab {
 
   /** Every host at once, the client too: as when the whole site is without current. */
   async powerOffAll(): Promise<void> {
-    await this.#powerOff([...this.hosts, this.client]);
+    await this.#powerOff(this.everyHost);
   }
 
   async #powerOff(hosts: readonly LabHost[]): Promise<void> {
@@ -318,16 +326,21 @@ export class Lab {
 
   /** The same host with the same addresses and what it had written to its state. @throws LabError when it is on */
   async powerOn(name: string): Promise<void> {
-    await this.host(name).start();
+    await this.#powerOn([this.host(name)]);
   }
 
   /** Switches on what is off. */
   async powerOnAll(): Promise<void> {
-    await this.#all((host) => (host.isOn ? Promise.resolve() : host.start()));
+    await this.#powerOn(this.everyHost.filter((host) => !host.isOn));
   }
 
-  #all(action: (host: LabHost) => Promise<void>): Promise<void> {
-    return settleAll([...this.hosts, this.client].map(action));
+  /** Also waits for the disks, unless a fault may keep a host from them. */
+  async #powerOn(hosts: readonly LabHost[]): Promise<void> {
+    await settleAll(hosts.map((host) => host.start()));
+    if (this.storage?.isHealthy !== true) return;
+    const { cuts, cables } = await this.damage();
+    if (cuts.length + cables.length > 0) return;
+    await settleAll(hosts.filter((host) => host instanceof InitiatorHost).map((host) => host.untilDisks()));
   }
 
   /**
@@ -367,8 +380,10 @@ export class Lab {
   }
 }
 
-async function prepareKernel({ memoryMb = 1024, disks = [], ...kit }: KernelOptions): Promise<KernelRecord> {
-  return { kit: await prepareKit(kit), memoryMb, disks };
+function hostOf(record: LabRecord, plan: HostPlan): LabHost {
+  if (record.kernel === undefined || plan.name === CLIENT_NAME) return new LabHost(record, plan);
+  if (record.kernel.storage === null) return new KernelHost(record, plan);
+  return plan.name === STORAGE_NAME ? new StorageHost(record, plan) : new InitiatorHost(record, plan);
 }
 
 function readId(name: string): string | null {

@@ -44,6 +44,10 @@ export function standardNetworks(count: number): readonly NetworkOptions[] {
 
 export const CLIENT_NAME = "client";
 const CLIENT_NUMBER = 250;
+export const STORAGE_NAME = "storage";
+const STORAGE_NUMBER = 251;
+/** Each path to the storage host is one of the first networks. */
+const STORAGE_PATHS = 2;
 /** Beyond that the switch's broadcasts would be what is measured. */
 const HOSTS_MAX = 100;
 export const NETWORKS_MAX = 8;
@@ -94,6 +98,14 @@ export function planHosts(hosts: number | readonly string[], networks: readonly 
   if (new Set(names).size < names.length) throw invalid("hosts", "two hosts have the same name");
   const nodes = names.map((name, position) => planHost(name, position + 1, networks, () => true));
   return [...nodes, planHost(CLIENT_NAME, CLIENT_NUMBER, networks, (network) => network.clients)];
+}
+
+/** The storage host for these hosts. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function planStorage(hosts: readonly HostPlan[], networks: readonly NetworkOptions[]): HostPlan {
+  if (networks.length < STORAGE_PATHS) throw invalid("--networks", `the storage needs ${STORAGE_PATHS} networks`);
+  if (hosts.some(({ name }) => name === STORAGE_NAME))
+    throw invalid("--names", `'${STORAGE_NAME}' is the name of the storage host`);
+  return planHost(STORAGE_NAME, STORAGE_NUMBER, networks.slice(0, STORAGE_PATHS), () => true);
 }
 
 function planHost(

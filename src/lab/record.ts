@@ -46,11 +46,21 @@ export interface KernelRecord {
   readonly memoryMb: number;
   /** The size of each shared disk in bytes. */
   readonly disks: readonly number[];
+  /** The storage host has the disks and exports them; null = every host has them as its own devices. */
+  readonly storage: "iscsi" | null;
+}
+
+/** `error`: every read and write fails. `hang`: none completes. */
+export type DiskFault = "error" | "hang";
+
+/** disk1, disk2 and so on. */
+export function diskNames({ kernel }: LabRecord): readonly string[] {
+  return (kernel?.disks ?? []).map((_, position) => `disk${position + 1}`);
 }
 
 /** The files that hold the shared disks of a lab. */
-export function diskFiles({ stateRoot, kernel }: LabRecord): readonly string[] {
-  return (kernel?.disks ?? []).map((_, position) => join(stateRoot, `disk${position + 1}.img`));
+export function diskFiles(record: LabRecord): readonly string[] {
+  return diskNames(record).map((name) => join(record.stateRoot, `${name}.img`));
 }
 
 /** What was done to a host's cables; it is done again when the host is switched on. */
@@ -72,6 +82,7 @@ export const labPaths = {
   scratch: (name: string): string => join(ROOT, name, "scratch"),
   state: (name: string): string => join(ROOT, name, "state"),
   switchProcess: (name: string): string => join(ROOT, name, "switch.json"),
+  diskFaults: (name: string): string => join(ROOT, name, "disk-faults.json"),
   host: (name: string, host: string): string => join(ROOT, name, "hosts", host),
   init: (name: string, host: string): string => join(ROOT, name, "hosts", host, "init.json"),
   cables: (name: string, host: string): string => join(ROOT, name, "hosts", host, "cables.json"),
@@ -130,6 +141,11 @@ export function readProcess(path: string): ProcessIdentity | null {
 
 export function readCables(name: string, host: string): Readonly<Record<string, CableState>> {
   return readJson<Record<string, CableState>>(labPaths.cables(name, host)) ?? {};
+}
+
+/** By the name of the disk. */
+export function readDiskFaults(name: string): Readonly<Record<string, DiskFault>> {
+  return readJson<Record<string, DiskFault>>(labPaths.diskFaults(name)) ?? {};
 }
 
 /** Replaces the file as a whole: a reader sees the old or the new one. */

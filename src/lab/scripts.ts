@@ -118,3 +118,13 @@ echo "ready $number" >&3
 exec 3>&- >/dev/null 2>&1
 exec env --ignore-signal=CHLD sleep infinity
 `;
+
+/** The first process around a kernel (kernel/boot.ts). It gets SIGTERM when the kernel exits. */
+export const CHASSIS_INIT_SCRIPT = `
+${INIT_PRELUDE}
+trap 'exit 0' TERM
+echo "ready $number" >&3
+exec 3>&- >/dev/null 2>&1
+sleep infinity &
+wait
+`;

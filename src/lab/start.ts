@@ -2,14 +2,14 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
 import { LabError } from "./errors.ts";
-import { hostsFile } from "./plan.ts";
+import { CLIENT_NAME, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { LAB_VARIABLE, identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
 import { labPaths, readCables } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
-import { HOST_SCRIPT, INIT_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
+import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
 import { SYSTEMD_BOOT_SCRIPT, SYSTEMD_SCRIPT, groupOf } from "./systemd.ts";
 
 /** Starts the processes that keep the namespaces of a lab. */
@@ -70,6 +70,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       `address add ${ipv6}/64 dev ${device} nodad`,
     ]),
   ];
+  const hasKernel = record.kernel !== undefined && host.name !== CLIENT_NAME;
   const namespaces = ["unshare", "--mount", "--net", "--uts", "--ipc", "--propagation", "private"];
   return start(
     record,
@@ -99,7 +100,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       ].join("\n"),
       PORTS: ports.join("\n"),
       DEVICES: devices.join("\n"),
-      INIT: record.hasSystemd === true ? SYSTEMD_SCRIPT : INIT_SCRIPT,
+      INIT: record.hasSystemd === true ? SYSTEMD_SCRIPT : hasKernel ? CHASSIS_INIT_SCRIPT : INIT_SCRIPT,
       SYSTEMD: SYSTEMD_BOOT_SCRIPT,
       GROUP: groupOf(record.name, host.name),
     },

@@ -13,7 +13,7 @@ export function cutText({ survivedMs, endedMs }: CutView): string {
 }
 
 /** The profiles a cluster is created with; the token in ms. */
-export const PROFILES = { standard: 500, fast: 200 } as const;
+export const PROFILES = { standard: 500, fast: 200, slow: 2_500 } as const;
 export type Profile = keyof typeof PROFILES;
 
 /** Below, the timers of libknet and of a busy kernel are as long as the token itself. */

@@ -197,6 +197,7 @@ function createMonitor(options: IncarnationOptions, incarnation: Beginning): Mon
     incarnation: incarnation.member.incarnation,
     workingDirectory,
     resourceTypeDirectory: clusterPaths.resourceTypes(directory),
+    limits: engines.limits,
     ...(engines.releaseOf === undefined ? {} : { release: engines.releaseOf(incarnation.member) }),
     ...(engines.createLease === undefined ? {} : { addresses: addressesOf(incarnation) }),
   });

@@ -17,8 +17,7 @@ export function withKernel<Value>(
   options: WithKernelOptions,
   body: (host: KernelHost) => Promise<Value>,
 ): Promise<Value> {
-  const progress = (text: string): void => void process.stderr.write(`${text}\n`);
-  return withLab({ hosts: 1, kernel: { ...options, progress } }, async (lab) => {
+  return withLab({ hosts: 1, kernel: options }, async (lab) => {
     const host = lab.hosts[0] as KernelHost;
     await host.run(["sh", "-c", host.addresses.map(({ device }) => `ip link delete ${device}`).join("\n")]);
     try {

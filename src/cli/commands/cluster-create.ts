@@ -52,7 +52,7 @@ export function clusterCreateCommand(cluster: Program): void {
       "PrimaryKey of the witness is the first line of this file; - is the standard input",
     )
     .addOption(
-      new Option("--profile <profile>", "standard detects a lost node within about 1.2 s, fast within about 0.6 s")
+      new Option("--profile <profile>", "how soon a lost node is detected: standard 1.2 s, fast 0.6 s, slow 5.6 s")
         .choices(Object.keys(PROFILES))
         .default("standard"),
     )

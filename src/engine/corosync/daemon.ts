@@ -4,6 +4,8 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { timeLimits } from "../../model/time-limits.ts";
+import type { TimeLimits } from "../../model/time-limits.ts";
 import { programPath } from "../../platform/programs.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { readCorosyncConfiguration } from "./configuration.ts";
@@ -26,6 +28,8 @@ export interface CorosyncDaemonOptions {
    */
   readonly mode: "supervise" | "attach";
   readonly program?: string;
+  /** Default: those of the standard profile. */
+  readonly limits?: () => TimeLimits;
   readonly onState: (state: CorosyncState) => void;
   readonly onNotice?: (text: string) => void;
 }
@@ -49,8 +53,6 @@ const KEY_BYTES_MIN = 128;
 const KEY_BYTES_MAX = 4_096;
 const POLL_MS = 50;
 const ATTACHED_POLL_MS = 500;
-/** corosync takes connections 0.4 s after its start, later on a busy machine. */
-const READY_MS = 20_000;
 /** knet binds its ports before corosync takes connections, but logs in a thread of its own. */
 const SETTLE_MS = 500;
 const PORTS_MS = 10_000;
@@ -335,10 +337,11 @@ export class CorosyncDaemon {
   /** @returns null when it takes connections and has all its ports, or why not */
   async #awaitReady(): Promise<string | null> {
     const child = this.#child;
-    const isReady = await this.#until(() => this.#child !== child || isListening(), READY_MS);
+    const { engineStartMs } = this.#options.limits?.() ?? timeLimits();
+    const isReady = await this.#until(() => this.#child !== child || isListening(), engineStartMs);
     if (this.#child !== child) return this.#describeEnd(await this.#exited);
     if (this.#isStopping) return "";
-    if (!isReady) return `It accepted no connections for ${READY_MS / 1_000} s.`;
+    if (!isReady) return `It accepted no connections for ${engineStartMs / 1_000} s.`;
     await this.#until(() => this.#child !== child || this.#log.isPortHeld, SETTLE_MS);
     if (this.#child !== child) return this.#describeEnd(await this.#exited);
     return this.#log.isPortHeld ? "It is isolated: another program used one of its UDP ports when it started." : null;

@@ -1,6 +1,7 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { Member, NodeId, Recipients } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import { timeLimits } from "../../model/time-limits.ts";
 import type { Engine, EngineListener } from "../contract.ts";
 import { MESSAGE_BYTES_MAX } from "../contract.ts";
 import type { LinkName, LinkState } from "./cmap.ts";
@@ -54,7 +55,6 @@ export interface Refusal {
 
 /** Who was refused tries again every few seconds; who has not for so long has given up. */
 const REFUSAL_MS = 60_000;
-const HANG_MS = 3_000;
 const LINK_INTERVAL_MS = 2_000;
 /** Most bytes that wait for this process alone, while there is no corosync. */
 const OWN_BYTES_MAX = 8 * 1024 * 1024;
@@ -199,7 +199,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   }
 
   #begin(): CorosyncThread {
-    const { clusterId, purpose, hangTimeoutMs = HANG_MS, linkIntervalMs = LINK_INTERVAL_MS } = this.#options;
+    const { clusterId, purpose, hangTimeoutMs = timeLimits().hangMs, linkIntervalMs = LINK_INTERVAL_MS } = this.#options;
     return new CorosyncThread({
       worker: {
         self: this.self,

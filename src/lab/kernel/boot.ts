@@ -3,6 +3,7 @@ import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
+import { quote } from "./shell.ts";
 import { AGENT, RELAY_ADDRESS } from "./wire.ts";
 
 /**
@@ -13,7 +14,6 @@ import { AGENT, RELAY_ADDRESS } from "./wire.ts";
 /** In the chassis. */
 export const CHASSIS = {
   init: "/run/muster-lab/init",
-  console: "/run/muster-lab/console",
   processId: "/run/muster-lab/kernel",
 } as const;
 
@@ -22,13 +22,14 @@ export const WIRING = "muster-lab";
 
 const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
 
-export function quote(word: string): string {
-  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
-}
-
 /** The name of a shared disk in the kernel. ubda is the system disk. */
 export function diskName(position: number): string {
   return `ubd${String.fromCodePoint("b".codePointAt(0)! + position)}`;
+}
+
+/** The file that gets the messages of a host's kernel. It stays when the host is off. */
+export function consoleFile({ stateRoot }: LabRecord, host: string): string {
+  return `${stateRoot}/${host}/console.log`;
 }
 
 /**
@@ -76,6 +77,7 @@ set -eu
 mkdir -p /run/muster-lab
 cat > ${CHASSIS.init}
 chmod +x ${CHASSIS.init}
+: > ${quote(consoleFile(record, host.name))}
 if [ ! -e ${quote(system)} ]; then
   truncate --size ${SYSTEM_DISK_BYTES} ${quote(`${system}.new`)}
   mkfs.ext4 -q -J size=16 -E lazy_itable_init=1,lazy_journal_init=1 ${quote(`${system}.new`)}
@@ -90,11 +92,13 @@ END
 processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
   awk -F- '{ for (p = $1; p <= $NF; p++) print p }' | sed -n ${processor + 1}p)
 (
-  TMPDIR=/dev/shm setsid taskset -c "$processor" ${words.map(quote).join(" ")} &
+  # A kernel reboots by executing its own name. That fails with this name, so a reset switches the host off.
+  TMPDIR=/dev/shm setsid taskset -c "$processor" bash -c 'exec -a muster-lab-kernel "$@"' - \\
+    ${words.map(quote).join(" ")} &
   echo $! > ${CHASSIS.processId}
   wait || :
-  echo "muster-lab: the kernel has exited"
-) < /dev/null > ${CHASSIS.console} 2>&1 &
+  kill -TERM 1
+) < /dev/null >> ${quote(consoleFile(record, host.name))} 2>&1 &
 `;
 }
 

@@ -1,21 +1,27 @@
+import { spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { programPath } from "../../platform/programs.ts";
-import { until } from "../commands.ts";
+import { checkResult, until } from "../commands.ts";
 import { LabError } from "../errors.ts";
 import { LabHost } from "../host.ts";
-import type { SpawnOptions } from "../host.ts";
-import { diskFiles } from "../record.ts";
-import { CHASSIS, chassisScript, initScript } from "./boot.ts";
+import type { HostProcess, SpawnOptions } from "../host.ts";
+import { diskFiles, readCables } from "../record.ts";
+import { CHASSIS, WIRING, chassisScript, consoleFile, initScript, plugOf } from "./boot.ts";
 import type { Request } from "./wire.ts";
 
 const BOOT_LIMIT_MS = 120_000;
+const SCRIPT_LIMIT_MS = 180_000;
+const QUESTION_LIMIT_MS = 15_000;
+const READY = "muster-lab: ready";
+/** Without the threads of the kernel and the first process. */
+const LIST_PROCESSES = ["ps", "--deselect", "--pid", "1,2", "--ppid", "2", "-ww", "-o", "pid=,state=,args="];
 
-/** A host that runs user-mode Linux (`boot.ts`). */
+/** A host that runs user-mode Linux (`boot.ts`). Process numbers are those of its own kernel. */
 export class KernelHost extends LabHost {
-  /** What the kernel has printed since the host was switched on. @throws LabError when the host is off */
+  /** What the kernel has printed since the host was last switched on. */
   get console(): string {
-    return readFileSync(`/proc/${this.initProcessId}/root${CHASSIS.console}`, "utf8");
+    return readFileSync(consoleFile(this.record, this.name), "utf8");
   }
 
   /**
@@ -23,28 +29,95 @@ export class KernelHost extends LabHost {
    * program's process group. On a paused host the program starts when the host is resumed.
    */
   override spawn(argv: readonly string[], options: SpawnOptions = {}): ChildProcess {
+    return this.enter(this.#relay(argv, options), { stdio: options.stdio, detached: options.detached });
+  }
+
+  #relay(argv: readonly string[], options: SpawnOptions): readonly string[] {
     const { words, environment } = this.commandOf(argv, options);
     const request: Request = { argv: words, environment };
-    return this.enter([process.execPath, programPath("labRelay"), JSON.stringify(request)], {
-      stdio: options.stdio,
-      detached: options.detached,
+    return [process.execPath, programPath("labRelay"), JSON.stringify(request)];
+  }
+
+  /** Runs a shell script in the host. @throws LabError when it fails */
+  protected async runScript(what: string, script: string): Promise<void> {
+    checkResult(`On '${this.name}', ${what}`, await this.run(["sh", "-c", script], { timeoutMs: SCRIPT_LIMIT_MS }));
+  }
+
+  /** @returns the output; empty when the host is off or paused, or does not answer */
+  #ask(argv: readonly string[]): string {
+    if (!this.isOn || this.isPaused) return "";
+    const { stdout } = spawnSync("nsenter", [`--net=/proc/${this.initProcessId}/ns/net`, ...this.#relay(argv, {})], {
+      encoding: "utf8",
+      timeout: QUESTION_LIMIT_MS,
+      killSignal: "SIGKILL",
     });
+    return stdout;
+  }
+
+  override processes(): readonly number[] {
+    return this.processTable().map(({ processId }) => processId);
+  }
+
+  /** Empty while the host is paused: its kernel does not answer. */
+  override processTable(): readonly HostProcess[] {
+    return [...this.#ask(LIST_PROCESSES).matchAll(/^ *(\d+) (\S) (.*)$/gm)]
+      .map(([, processId, state, line]) => ({ processId: Number(processId), state: state!, commandLine: line! }))
+      .filter(({ commandLine }) => commandLine !== LIST_PROCESSES.join(" ") && !/kernel\/agent-main/.test(commandLine));
+  }
+
+  protected override signal(processIds: readonly number[], signal: NodeJS.Signals): void {
+    this.#ask(["kill", "-s", signal, ...processIds.map(String)]);
+  }
+
+  /** Stops the kernel, as a hypervisor suspends a machine. It traces its other processes: those must get no signal. */
+  protected override freeze(): Promise<void> {
+    return this.runInChassis(`kill -STOP "$(cat ${CHASSIS.processId})"`);
+  }
+
+  protected override async thaw(): Promise<void> {
+    await this.runInChassis(`kill -CONT "$(cat ${CHASSIS.processId})"`);
+    await this.afterChange();
+  }
+
+  /** Applies the faults that were recorded while the host was off or paused. */
+  protected afterChange(): Promise<void> {
+    return this.followCables();
+  }
+
+  /** Takes the carrier from the interfaces whose cable is unplugged, and gives it to the others. */
+  async followCables(): Promise<void> {
+    if (!this.isOn || this.isPaused) return;
+    const cables = readCables(this.record.name, this.name);
+    const commands = this.addresses.map(
+      ({ network, device }) => `link set ${plugOf(device)} ${cables[network]?.unplugged === true ? "down" : "up"}`,
+    );
+    await this.runScript("plugging the cables", `ip -netns ${WIRING} -batch - <<END\n${commands.join("\n")}\nEND`);
+  }
+
+  /** The files of the shared disks that this kernel has as its own devices. */
+  protected get ownDisks(): readonly string[] {
+    return diskFiles(this.record);
+  }
+
+  /** What the host starts once its kernel runs. */
+  protected startServices(): Promise<void> {
+    return Promise.resolve();
   }
 
   protected override async boot(): Promise<void> {
-    await this.runInChassis(
-      chassisScript(this.record, this.plan, diskFiles(this.record)),
-      initScript(this.record, this.plan),
-    );
-    await until(() => /^muster-lab: |Kernel panic/m.test(this.console), BOOT_LIMIT_MS).catch(() => {});
-    const printed = this.console;
-    if (printed.includes("muster-lab: ready")) return;
-    await this.end();
-    const problem = printed.split("Kernel panic")[0]!.trim().split("\n").slice(-12).join("\n");
-    throw new LabError(
+    await this.runInChassis(chassisScript(this.record, this.plan, this.ownDisks), initScript(this.record, this.plan));
+    await until(() => !this.isOn || this.console.includes(READY), BOOT_LIMIT_MS).catch(() => {});
+    if (!this.console.includes(READY)) throw this.#didNotBoot();
+    await this.startServices();
+    await this.afterChange();
+  }
+
+  #didNotBoot(): LabError {
+    const problem = this.console.split("Kernel panic")[0]!.trim().split("\n").slice(-12).join("\n");
+    return new LabError(
       "MUSTER_INTERNAL",
       `The kernel of the host '${this.name}' did not boot. Its last messages:\n${problem}`,
-      "User-mode Linux needs ptrace and an executable /dev/shm, and does not run on processors with AMX. " +
+      "User-mode Linux needs ptrace and /dev/net/tun, and this version fails on processors with AMX. " +
         "Without --kernel, the hosts share the kernel of the machine.",
       { problem },
     );

@@ -1,4 +1,4 @@
-import { quote } from "./boot.ts";
+import { quote } from "./shell.ts";
 
 /** Shell scripts for hosts with their own kernel: an iSCSI target (LIO, through configfs) and an initiator. */
 
@@ -72,10 +72,63 @@ export interface InitiatorOptions {
 }
 
 /** Logs in on every portal and waits for the devices. Prints a line for each: portal, LUN, device. */
-export function initiatorScript({ name, portals, luns = 1, hasMultipath = false }: InitiatorOptions): string {
-  const initiator = `iqn.2026-01.lab.muster:${name}`;
+export function initiatorScript(options: InitiatorOptions): string {
+  return `${loginScript(options)}\n${devicesScript(options)}`;
+}
+
+/** Starts to log in on every portal, and keeps trying in the background while a portal cannot be reached. */
+export function loginScript({ name, portals, hasMultipath = false }: InitiatorOptions): string {
+  return `${PRELUDE}
+daemon() { pidof "\${1##*/}" > /dev/null || setsid --fork "$@" < /dev/null >> "/var/log/\${1##*/}.log" 2>&1; }
+modprobe -a iscsi_tcp sd_mod sg
+mkdir -p /etc/iscsi /run/lock/iscsi
+pidof iscsid > /dev/null || echo InitiatorName=${initiatorName(name)} > /etc/iscsi/initiatorname.iscsi
+daemon iscsid --foreground
+${hasMultipath ? MULTIPATH_SCRIPT : ""}
+{
+  iscsiadm -m iface -I ${name} > /dev/null 2>&1 || iscsiadm -m iface -I ${name} -o new
+  iscsiadm -m iface -I ${name} -o update -n iface.initiatorname -v ${initiatorName(name)}
+} > /dev/null
+group=0
+for portal in ${portals.join(" ")}; do
+  node="iscsiadm -m node -T ${TARGET_NAME} -p $portal:3260,$((group += 1)) -I ${name}"
+  $node > /dev/null 2>&1 || $node -o new > /dev/null
+  # 15: the session exists.
+  setsid --fork sh -c "until $node --login || [ \\$? = 15 ]; do sleep 1; done" < /dev/null >> /var/log/iscsid.log 2>&1
+done
+`;
+}
+
+/** Waits for the devices of {@link loginScript}, a minute or more for each. Prints portal, LUN and device. */
+export function devicesScript({ name, portals, luns = 1, hasMultipath = false }: InitiatorOptions): string {
   const all = Array.from({ length: luns }, (_, lun) => lun);
-  return `
+  return `${PRELUDE}
+find_device() {
+  for session in /sys/class/iscsi_session/*; do
+    read -r initiator < $session/initiatorname && read -r tag < $session/tpgt || continue
+    [ "$initiator $tag" = "${initiatorName(name)} $group" ] || continue
+    for block in $session/device/target*/*:$lun/block/*; do device=/dev/\${block##*/}; done
+    [ ! -b "$device" ] || return 0
+  done
+  return 1
+}
+group=0
+for portal in ${portals.join(" ")}; do
+  group=$((group + 1))
+  for lun in ${all.join(" ")}; do
+    await find_device "for LUN $lun on $portal"
+    echo $portal $lun $device
+  done
+done
+${hasMultipath ? all.map((lun) => untilPaths(wwidOf(lun), portals.length)).join("\n") : ""}
+`;
+}
+
+function initiatorName(name: string): string {
+  return `iqn.2026-01.lab.muster:${name}`;
+}
+
+const PRELUDE = `
 set -eu
 await() {
   tries=0
@@ -83,33 +136,7 @@ await() {
     [ $((tries += 1)) -lt ${LOGIN_TRIES} ] || { echo "timed out: $*" >&2; exit 1; }
     sleep 0.2
   done
-}
-daemon() { pidof "\${1##*/}" > /dev/null || setsid --fork "$@" < /dev/null >> "/var/log/\${1##*/}.log" 2>&1; }
-modprobe -a iscsi_tcp sd_mod sg
-mkdir -p /etc/iscsi /run/lock/iscsi
-pidof iscsid > /dev/null || echo InitiatorName=${initiator} > /etc/iscsi/initiatorname.iscsi
-daemon iscsid --foreground
-${hasMultipath ? MULTIPATH_SCRIPT : ""}
-{
-  iscsiadm -m iface -I ${name} > /dev/null 2>&1 || iscsiadm -m iface -I ${name} -o new
-  iscsiadm -m iface -I ${name} -o update -n iface.initiatorname -v ${initiator}
-} > /dev/null
-group=0
-for portal in ${portals.join(" ")}; do
-  node="iscsiadm -m node -T ${TARGET_NAME} -p $portal:3260,$((group += 1)) -I ${name}"
-  $node -o new > /dev/null
-  await $node --login
-  for session in /sys/class/iscsi_session/*; do
-    [ "$(cat $session/initiatorname) $(cat $session/tpgt)" = "${initiator} $group" ] || continue
-    for lun in ${all.join(" ")}; do
-      await sh -c "test -b /dev/\\$(ls $session/device/target*/*:$lun/block)"
-      echo $portal $lun /dev/$(ls $session/device/target*/*:$lun/block)
-    done
-  done
-done
-${hasMultipath ? all.map((lun) => untilPaths(wwidOf(lun), portals.length)).join("\n") : ""}
-`;
-}
+}`;
 
 const MULTIPATH_SCRIPT = `
 modprobe -a dm-multipath dm-service-time dm-round-robin

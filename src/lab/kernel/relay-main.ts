@@ -1,12 +1,23 @@
 import { connect } from "node:net";
+import { quote } from "./shell.ts";
 import { AGENT, forward, receive, send } from "./wire.ts";
+import type { Request } from "./wire.ts";
 
 /** Stands outside for one program in a host with its own kernel (`wire.ts`). Its argument is the request. */
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 
+/** The program gets a terminal in the host if the relay has one. */
+function withTerminal(request: Request): Request {
+  if (!process.stdin.isTTY || !process.stdout.isTTY) return request;
+  process.stdin.setRawMode(true);
+  const { rows, columns } = process.stdout;
+  const script = `stty rows ${rows} columns ${columns}; exec ${request.argv.map(quote).join(" ")}`;
+  return { ...request, argv: ["script", "--quiet", "--return", "--command", script, "/dev/null"] };
+}
+
 const socket = connect({ ...AGENT, noDelay: true });
-send(socket, "request", process.argv[2]!);
+send(socket, "request", JSON.stringify(withTerminal(JSON.parse(process.argv[2]!) as Request)));
 forward(process.stdin, socket, "input");
 process.stdin.on("end", () => send(socket, "input", ""));
 for (const signal of SIGNALS) process.on(signal, () => send(socket, "signal", signal));
@@ -21,6 +32,7 @@ receive(socket, (kind, content) => {
 socket.on("close", () => {
   process.stdout.write("", () => {
     if (!exit.startsWith("SIG")) process.exit(Number(exit));
+    if (process.stdin.isTTY) process.stdin.setRawMode(false);
     process.removeAllListeners(exit);
     process.kill(process.pid, exit);
     // Node ignores a few signals, such as SIGPIPE.

@@ -15,7 +15,6 @@ import { watchdogSeconds } from "./watchdog.ts";
  */
 export class LeaseWorker {
   readonly #self: Member;
-  readonly #parameters: LeaseParameters;
   readonly #lengths: LeaseLengths;
   readonly #pace = new TickPace();
   #terms: LeaseTerms | null = null;
@@ -50,7 +49,6 @@ export class LeaseWorker {
   /** @param parameters for weights that carry no token */
   constructor(self: Member, parameters: LeaseParameters) {
     this.#self = self;
-    this.#parameters = parameters;
     this.#lengths = new LeaseLengths(parameters);
   }
 
@@ -118,7 +116,7 @@ export class LeaseWorker {
   /** Ends everything if the main loop stands still. */
   *#goesOn(nowMs: number): LeaseProgram<boolean> {
     const aliveMs = yield { do: "load", cell: "mainAlive", node: OWN };
-    if (nowMs - aliveMs <= this.#parameters.mainLoopLimitMs) return true;
+    if (nowMs - aliveMs <= this.#lengths.acting(this.#terms?.weights ?? []).mainLoopLimitMs) return true;
     yield* this.end("the main loop of the service has stopped responding");
     return false;
   }

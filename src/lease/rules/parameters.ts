@@ -1,5 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { CutView } from "../../model/heartbeat.ts";
+import { timeLimits } from "../../model/time-limits.ts";
 
 /**
  * The lengths of time that safety rests on (docs/safety.md, "The lease"). Whole milliseconds and per mille,
@@ -41,7 +42,6 @@ export interface LeaseSettings {
 
 /** Slots of the gate: tick k arms slot k mod 8, and the ticks of one lease fill them once. */
 export const GATE_SLOTS = 8;
-export const MAIN_LOOP_LIMIT_MS = 3_000;
 export const DEFAULT_DRIFT_PER_MILLE = 100;
 /** Of kernel timers at HZ 250. At HZ 100 it is 70 ms. */
 export const GRANULARITY_HZ_250_MS = 30;
@@ -96,7 +96,7 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
     granularityMs,
     permitMs,
     permitWaitMs: takeoverWaitFor(permitMs, driftPerMille, granularityMs) + killBudgetMs,
-    mainLoopLimitMs: MAIN_LOOP_LIMIT_MS,
+    mainLoopLimitMs: timeLimits(tokenMs).hangMs,
     bounds: { driftPerMille, granularityMs, permitMs: settings.permitMs ?? DEFAULT_PERMIT_MS, killBudgetMs },
   };
 }

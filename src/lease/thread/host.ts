@@ -3,6 +3,8 @@ import { MusterError } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import type { TakeoverWait, Weights } from "../../model/votes.ts";
+import { timeLimits } from "../../model/time-limits.ts";
+import type { TimeLimits } from "../../model/time-limits.ts";
 import { programUrl } from "../../platform/programs.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
 import { LateRenewals } from "../rules/late-renewals.ts";
@@ -26,6 +28,8 @@ export interface LeaseHostOptions {
   readonly clusterId: string;
   /** For weights that carry no token of their own. */
   readonly parameters: LeaseParameters;
+  /** Default: those of the standard profile. */
+  readonly limits?: () => TimeLimits;
   /** Name of the gate's tables: `gateTable` of the cluster's name. */
   readonly table: string;
   /**
@@ -74,9 +78,6 @@ interface Waiting {
   readonly timer: NodeJS.Timeout;
 }
 
-const START_LIMIT_MS = 15_000;
-/** The worker answers within a tick unless the kernel itself stands still. */
-const ANSWER_LIMIT_MS = 5_000;
 const ORDERS_MAX = 1_024;
 
 /**
@@ -134,12 +135,13 @@ export class LeaseHost {
     });
     this.#worker = worker;
     const started = Promise.withResolvers<void>();
+    const { startMs } = this.#options.limits?.() ?? timeLimits();
     const timer = setTimeout(
       () =>
         started.reject(
-          new MusterError("MUSTER_INTERNAL", { problem: `the lease worker was not ready within ${START_LIMIT_MS} ms` }),
+          new MusterError("MUSTER_INTERNAL", { problem: `the lease worker was not ready within ${startMs} ms` }),
         ),
-      START_LIMIT_MS,
+      startMs,
     );
     worker.on("message", (message: FromWorker) => {
       if (message.type === "notStarted") started.reject(MusterError.fromBody(message.error));
@@ -339,10 +341,11 @@ export class LeaseHost {
       if (this.#waiting.size >= ORDERS_MAX)
         return reject(new MusterError("MUSTER_BUSY", { what: "The lease worker's queue", limit: ORDERS_MAX }));
       const order = ++this.#order;
+      const { answerMs } = this.#options.limits?.() ?? timeLimits();
       const timer = setTimeout(() => {
         this.#waiting.delete(order);
-        reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: ANSWER_LIMIT_MS }));
-      }, ANSWER_LIMIT_MS);
+        reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: answerMs }));
+      }, answerMs);
       this.#waiting.set(order, { resolve, reject, timer });
       this.#post(message(order));
     });

@@ -5,6 +5,8 @@ import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { EffectId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
 import { READINESS_INTERVAL_MS } from "../../model/readiness.ts";
+import { timeLimits } from "../../model/time-limits.ts";
+import type { TimeLimits } from "../../model/time-limits.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";
 import { sumOf } from "../call-figures.ts";
 import type { LastCalls } from "../call-journal.ts";
@@ -36,7 +38,9 @@ export interface MonitorHostOptions {
   readonly addresses?: AddressOwner;
   /** How the others are told that nothing is left when the service dies; handed on as it is. */
   readonly release?: unknown;
-  /** A monitor that does not answer for this long is ended; default 3000. */
+  /** Default: those of the standard profile. */
+  readonly limits?: () => TimeLimits;
+  /** A monitor that does not answer for this long is killed; default: `hangMs` of the limits. */
   readonly hangTimeoutMs?: number;
   /** A monitor beside the common one is ended when it was found without resources twice, this far apart. */
   readonly idleMs?: number;
@@ -221,7 +225,10 @@ export class ProcessMonitorHost implements MonitorHost {
     const nameNow = (): MonitorName => [...this.#monitors].find(([, one]) => one === monitor)?.[0] ?? GONE;
     const monitor: MonitorProcess = new MonitorProcess({
       next: () => this.#optionsOf(name, monitor),
-      hangTimeoutMs: this.#options.hangTimeoutMs,
+      limits: () => {
+        const limits = this.#options.limits?.() ?? timeLimits();
+        return { ...limits, hangMs: this.#options.hangTimeoutMs ?? limits.hangMs };
+      },
       diesWithParent: this.#options.diesWithParent === true,
       permitMs: () => this.#permitMs,
       onReport: (report) => this.#onReport(nameNow(), monitor, report),

@@ -1,5 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";
+import type { TimeLimits } from "../../model/time-limits.ts";
 import { Chore } from "../../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
 import { MONITOR_NODE_OPTIONS } from "../../platform/lean-process.ts";
@@ -14,7 +15,7 @@ import { MONITOR_VARIABLE } from "../processes/token.ts";
 export interface MonitorProcessOptions {
   /** What the next process is started with. Its token is its own. */
   readonly next: () => Omit<MonitorOptions, "hasJournal">;
-  readonly hangTimeoutMs: number | undefined;
+  readonly limits: () => TimeLimits;
   readonly diesWithParent: boolean;
   /** Until when it may run something; null = nobody has said it yet. */
   readonly permitMs: () => number | null;
@@ -28,10 +29,7 @@ export interface MonitorProcessOptions {
   readonly complain: (problem: string) => void;
 }
 
-const HANG_TIMEOUT_MS = 3_000;
 const PING_MS = 500;
-/** A monitor must say "ready" within this time; loading users' modules is in it. */
-const READY_LIMIT_MS = 15_000;
 /** Failed starts in a row after which `start` gives up. After a first success there is no such limit. */
 const FIRST_STARTS_MAX = 3;
 const BACKOFF_FIRST_MS = 50;
@@ -187,10 +185,12 @@ export class MonitorProcess {
     });
     const exited = exitOf(monitor).then((text) => `the monitor ${text}`);
     monitor.on("error", () => undefined);
+    // Loading the modules of users is part of the start.
+    const { startMs } = this.#options.limits();
     const problem = await withinMs(
       Promise.race([ready, exited]),
-      READY_LIMIT_MS,
-      `the monitor was not ready within ${READY_LIMIT_MS} ms`,
+      startMs,
+      `the monitor was not ready within ${startMs} ms`,
     );
     if (problem !== null) {
       monitor.kill("SIGKILL");
@@ -241,7 +241,7 @@ export class MonitorProcess {
     // Only time in which this process itself was running counts: after a stop it must not blame the monitor.
     this.#silentMs += Math.min(nowMs - this.#pingedMs, 2 * PING_MS);
     this.#pingedMs = nowMs;
-    if (this.#silentMs > (this.#options.hangTimeoutMs ?? HANG_TIMEOUT_MS))
+    if (this.#silentMs > this.#options.limits().hangMs)
       this.#end(monitor, `hung: no answer for ${Math.round(this.#silentMs)} ms`);
     else if (!this.#wasAsked) this.#ask();
     this.#wasAsked = false;

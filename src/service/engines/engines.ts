@@ -7,6 +7,7 @@ import type { LogOptions, LogStatus } from "../../log/types.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
+import type { TimeLimits } from "../../model/time-limits.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import type { Witness } from "../../quorum/witness.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
@@ -20,6 +21,8 @@ export interface EngineSource {
   readonly times: LogTimes;
   /** How often the log is told of the time. */
   readonly loopMs: number;
+  /** By the heartbeat in force; absent = those of the standard profile. */
+  readonly limits?: () => TimeLimits;
   /** Before the first incarnation. @throws MusterError when there can be no engine as this machine is set up */
   start(): Promise<void>;
   create(self: Member): Engine;

@@ -23,6 +23,8 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
+import { timeLimits } from "../../model/time-limits.ts";
+import type { TimeLimits } from "../../model/time-limits.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import { gateTable } from "../../network/gate-rules.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -63,6 +65,7 @@ const REAL_TIME_PRIORITY = 10;
 export class HostEngines implements EngineSource {
   readonly times: LogTimes;
   readonly loopMs = LOOP_MS;
+  readonly limits = (): TimeLimits => timeLimits(this.#members.tokenMs);
   readonly ports: NonNullable<EngineSource["ports"]>;
   readonly connectWitness: (record: WitnessRecord) => Witness | null;
   /** By the token of the profile: for weights that carry none. */
@@ -207,6 +210,7 @@ export class HostEngines implements EngineSource {
       configuration: this.#text(),
       key: Buffer.from(this.#keys.current.engineKey, "base64"),
       mode: "supervise",
+      limits: this.limits,
       onState: ({ state, reason }) => this.#log(`corosync is ${state}: ${reason}`),
       onNotice: this.#log,
     });
@@ -242,6 +246,7 @@ export class HostEngines implements EngineSource {
       clusterId: this.#configuration.clusterId,
       self,
       protocolVersion: PROTOCOL_VERSION,
+      hangTimeoutMs: this.limits().hangMs,
       transfer: {
         ...this.#keys.identity,
         authority: this.#keys.current.authority,
@@ -306,6 +311,7 @@ export class HostEngines implements EngineSource {
   createLease(self: Member, listener: LeaseListener): LeaseHost {
     const lease = new LeaseHost({
       parameters: this.#lease,
+      limits: this.limits,
       ...this.#addresses.initial(),
       ...this.releaseOf(self),
       channel: this.#leaseWays.channelOf(self),

@@ -2,7 +2,7 @@ import { cpSync, globSync, mkdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Lab } from "../../../src/lab/lab.ts";
 import type { LabHost, LabOptions } from "../../../src/lab/lab.ts";
-import { commandLine, processState } from "../../../src/lab/processes.ts";
+import { processState } from "../../../src/lab/processes.ts";
 import { whenInterrupted } from "../../support/interrupted.ts";
 
 export interface WithLabOptions extends Omit<LabOptions, "name"> {
@@ -62,11 +62,11 @@ async function removeOrphans(): Promise<void> {
 
 async function describe(lab: Lab, logs: readonly string[], lines: number): Promise<string> {
   const damage = await lab.damage().then(JSON.stringify, String);
-  const hosts = [...lab.hosts, lab.client].flatMap((host) => {
+  const hosts = lab.everyHost.flatMap((host) => {
     const state = host.isPaused ? "paused" : host.isOn ? "on" : "off";
     const processes = host
-      .processes()
-      .map((processId) => `  ${processId} ${processState(processId) ?? "-"} ${commandLine(processId).slice(0, 160)}`);
+      .processTable()
+      .map((found) => `  ${found.processId} ${found.state} ${found.commandLine.slice(0, 160)}`);
     return [`host ${host.name}: ${state}`, ...processes, ...logs.flatMap((pattern) => tail(host, pattern, lines))];
   });
   return [`--- the lab '${lab.name}' when the test failed ---`, `cuts and cables: ${damage}`, ...hosts, "---"].join(

@@ -268,6 +268,17 @@ test("the owned set is untimed, passes what the gate passes, and is answered for
   assert.equal(bench.gate.passes("10.0.0.7", bench.nowMs), false, "planned move: out of the owned set first");
 });
 
+test("with a longer token, the main loop may stand still for longer", () => {
+  const bench = new Bench();
+  bench.under(terms({ weights: [{ ...weights(1, [1]), tokenMs: 2_500 }] }));
+  bench.nowMs += 15_000;
+  bench.run(bench.worker.timer());
+  assert.equal(bench.worker.ended, false);
+  bench.nowMs += 1;
+  bench.run(bench.worker.timer());
+  assert.equal(bench.worker.ended, true);
+});
+
 test("a main loop that stands still for 3 s: the worker closes the gate and exits", () => {
   const bench = new Bench();
   bench.under(terms({ weights: [weights(1, [1])] }));

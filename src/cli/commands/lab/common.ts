@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import type { LabDisk } from "../../../lab/kernel/storage.ts";
 import type { Lab, LabHost } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { json, table, talk } from "../../output.ts";
@@ -14,6 +15,8 @@ export interface StatusView {
   readonly name: string;
   readonly whole: boolean;
   readonly hasSystemd: boolean;
+  readonly hasKernels: boolean;
+  readonly disks: readonly LabDisk[];
   readonly hosts: readonly {
     readonly name: string;
     readonly state: "on" | "off" | "paused";
@@ -47,15 +50,16 @@ export async function change(
 }
 
 export async function viewOf(lab: Lab): Promise<StatusView> {
-  const { name, isWhole, hasSystemd } = lab;
-  const hosts = [...lab.hosts, lab.client].map((host) => ({
+  const { name, isWhole, hasSystemd, hasKernels } = lab;
+  const hosts = lab.everyHost.map((host) => ({
     name: host.name,
     state: host.isPaused ? ("paused" as const) : host.isOn ? ("on" as const) : ("off" as const),
     processes: host.processes().length,
     addresses: host.addresses,
     stateDirectory: isWhole ? host.stateDirectory : null,
   }));
-  return { name, whole: isWhole, hasSystemd, hosts, ...(isWhole ? await lab.damage() : { cuts: [], cables: [] }) };
+  const damage = isWhole ? await lab.damage() : { cuts: [], cables: [] };
+  return { name, whole: isWhole, hasSystemd, hasKernels, hosts, disks: lab.storage?.disks ?? [], ...damage };
 }
 
 export function statusText(view: StatusView): string {
@@ -70,6 +74,13 @@ export function statusText(view: StatusView): string {
       ]),
     ),
   ];
+  if (view.disks.length > 0)
+    parts.push(
+      table(
+        ["DISK", "SIZE", "DEVICE", "FAULT"],
+        view.disks.map((disk) => [disk.name, `${Math.floor(disk.bytes / SIZE_STEP ** 2)}M`, disk.device, disk.fault ?? "-"]),
+      ),
+    );
   if (!view.whole)
     parts.push(`The switch of this lab is gone. Take down what is left: muster lab down --name ${view.name}`);
   if (view.cuts.length > 0)
@@ -111,7 +122,7 @@ const RATE_STEP = 1_000;
 const SIZE_STEP = 1_024;
 
 /** A number with k, m or g behind it: thousands for rates, 1024s for sizes. */
-export function scaled(field: "--rate" | "--state-size", text: string, form: RegExp): number {
+export function scaled(field: "--rate" | "--state-size" | "--disks", text: string, form: RegExp): number {
   const found = form.exec(text.toLowerCase());
   if (found === null)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {

@@ -44,7 +44,7 @@ export function cableCommands(lab: Program): void {
     lab
       .command("heal")
       .argument("[host]", "this host's only")
-      .description("end cuts, delays and losses; plug in what was out"),
+      .description("end cuts, delays, losses and disk faults; plug in what was out"),
   )
     .option("--network <name>", "on this network only")
     .option("--from <host>", "only cuts that were made with the same --from")
@@ -73,6 +73,19 @@ export function cableCommands(lab: Program): void {
             lossPercent: numberOf("--loss", loss),
           }),
         `The cables of '${host}' are worse now; 'muster lab heal ${host}' ends it.`,
+      ),
+    );
+}
+
+export function diskCommands(lab: Program): void {
+  common(lab.command("break-disk").argument("<disk>", "disk1, disk2, …").description("make a disk fail for all hosts"))
+    .option("--hang", "reads and writes never complete, instead of failing")
+    .action((disk: string, options: LabCommandOptions & { readonly hang?: boolean }) =>
+      change(
+        options,
+        (found) => found.breakDisk(disk, options.hang === true ? "hang" : "error"),
+        `'${disk}' ${options.hang === true ? "hangs" : "returns errors"}. ` +
+          `To repair it: muster lab heal storage --name ${options.name}`,
       ),
     );
 }
@@ -137,7 +150,7 @@ function each(
         throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "hosts", problem: "name hosts, or say --all" });
       const found = await open(options);
       const wanted = options.all
-        ? [...found.hosts, found.client].filter((host) => host.isOn !== (verb === "power-on")).map((host) => host.name)
+        ? found.everyHost.filter((host) => host.isOn !== (verb === "power-on")).map((host) => host.name)
         : hosts;
       for (const host of wanted) found.host(host);
       await change(

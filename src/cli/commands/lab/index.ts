@@ -1,12 +1,15 @@
 import { constants } from "node:os";
 import { Option } from "commander";
 import type { Command as Program } from "commander";
+import type { KernelOptions } from "../../../lab/kernel/options.ts";
 import type { LabHost } from "../../../lab/lab.ts";
+import { invalid } from "../../../model/errors.ts";
+import { PROFILES } from "../../../model/heartbeat.ts";
 import { formCluster } from "../../lab-cluster.ts";
 import { data, json, table, talk } from "../../output.ts";
 import { common, open, scaled, statusText, viewOf, whole } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
-import { cableCommands, powerCommands } from "./faults.ts";
+import { cableCommands, diskCommands, powerCommands } from "./faults.ts";
 import { labNlbCommand } from "./nlb.ts";
 
 interface UpOptions extends LabCommandOptions {
@@ -17,11 +20,15 @@ interface UpOptions extends LabCommandOptions {
   readonly networks: string;
   readonly stateSize?: string;
   readonly directory?: string;
-  readonly profile: string;
+  readonly profile?: string;
+  readonly kernel?: boolean;
+  readonly storage?: "iscsi";
+  readonly disks?: string;
   readonly cluster: boolean;
   readonly systemd: boolean;
 }
 
+const SIZE = /^(\d+)(|[kmg])b?$/;
 const NETWORKS_MAX = 8;
 const SIGNAL_EXIT_BASE = 128;
 
@@ -51,6 +58,7 @@ export function labCommands(program: Program): void {
   );
 
   cableCommands(lab);
+  diskCommands(lab);
   powerCommands(lab);
 
   lab
@@ -81,7 +89,16 @@ function upCommand(lab: Program): void {
     .option("--networks <count>", "how many networks: net0, for clients as well, net1, …", "2")
     .option("--state-size <size>", "limit of each host's state, as 64M; default: the disk's")
     .option("--directory <dir>", "keep the hosts' state there while the lab lives; default: in /run")
-    .option("--profile <profile>", "of the cluster: standard or fast", "standard")
+    .addOption(
+      new Option("--profile <profile>", "of the cluster; default: standard, or slow with --kernel").choices(Object.keys(PROFILES)),
+    )
+    .option("--kernel", "each host boots its own kernel (user-mode Linux), without systemd")
+    .addOption(
+      new Option("--storage <kind>", "add a storage host that every host reaches over two paths; implies --kernel")
+        .choices(["iscsi"])
+        .implies({ kernel: true }),
+    )
+    .option("--disks <sizes>", "the disks of the storage host, as 1G,512M; default: 1G")
     .option("--no-cluster", "hosts alone: they form no cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
@@ -122,20 +139,23 @@ async function up(options: UpOptions): Promise<void> {
   const { Lab } = await import("../../../lab/lab.ts");
   const { standardNetworks } = await import("../../../lab/plan.ts");
   const { whyNoSystemd } = await import("../../../lab/systemd.ts");
-  const obstacle = options.systemd ? whyNoSystemd() : null;
+  const kernel = kernelOf(options);
+  const wantsSystemd = options.systemd && kernel === undefined;
+  const obstacle = wantsSystemd ? whyNoSystemd() : null;
   const names = options.names ?? options.hosts;
   const made = await Lab.up({
     name: options.name,
     hosts: names === undefined ? whole("--nodes", options.nodes) : names.split(",").map((name) => name.trim()),
     networks: standardNetworks(Math.min(whole("--networks", options.networks), NETWORKS_MAX + 1)),
     stateBytesMax:
-      options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, /^(\d+)(|[kmg])b?$/),
+      options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, SIZE),
     directory: options.directory ?? null,
-    hasSystemd: options.systemd && obstacle === null,
+    hasSystemd: wantsSystemd && obstacle === null,
+    kernel,
   });
   if (obstacle !== null) talk(`The hosts run without systemd, so roles cannot use --unit: ${obstacle}.`);
   try {
-    if (options.cluster) await formCluster(made, options.profile);
+    if (options.cluster) await formCluster(made, options.profile ?? (kernel === undefined ? "standard" : "slow"));
   } catch (error) {
     await made.down();
     throw error;
@@ -151,6 +171,13 @@ async function up(options: UpOptions): Promise<void> {
     `\nTry:\n  muster lab shell ${made.hosts[0]!.name}${name}\n  muster lab cut ${made.hosts[0]!.name}${name}\n  ` +
       `muster lab down${name}`,
   );
+}
+
+function kernelOf({ kernel, storage, disks }: UpOptions): KernelOptions | undefined {
+  if (disks !== undefined && storage === undefined) throw invalid("--disks", "it needs --storage iscsi");
+  if (kernel !== true) return undefined;
+  const sizes = storage === undefined ? [] : (disks ?? "1G").split(",");
+  return { storage, disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)), needsGate: true, progress: talk };
 }
 
 /** Runs with this terminal until the program ends; its exit code becomes this command's. */

@@ -1,0 +1,52 @@
+import { truncateSync, writeFileSync } from "node:fs";
+import { invalid } from "../../model/errors.ts";
+import { diskFiles } from "../record.ts";
+import type { KernelRecord, LabRecord } from "../record.ts";
+import { prepareKit } from "./kit.ts";
+import type { KitOptions } from "./kit.ts";
+
+/** What a lab whose hosts have their own kernel is created with. */
+
+export interface KernelOptions extends KitOptions {
+  /** Of each host. */
+  readonly memoryMb?: number;
+  /** Disks that all hosts share, in bytes. Without `storage` they are /dev/ubdb, /dev/ubdc and so on. */
+  readonly disks?: readonly number[];
+  /** Adds a storage host that exports the disks. Every host logs in over two paths, with dm-multipath. */
+  readonly storage?: "iscsi";
+}
+
+const MEMORY_MB = 1_024;
+/** The kernel has 16 devices, and the first is the system disk. */
+const DISKS_MAX = 15;
+const SECTOR_BYTES = 512;
+const DISK_BYTES_MIN = 1024 ** 2;
+const DISK_BYTES_MAX = 1024 ** 4;
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function checkKernelOptions(
+  { disks = [], storage }: KernelOptions,
+  hasSystemd: boolean,
+  stateBytesMax: number | null,
+): void {
+  if (hasSystemd) throw invalid("--kernel", "hosts with their own kernel run without systemd");
+  if (stateBytesMax !== null) throw invalid("--state-size", "it cannot be combined with --kernel");
+  if (disks.length > DISKS_MAX || (storage !== undefined && disks.length === 0))
+    throw invalid("--disks", `there must be 1 to ${DISKS_MAX} disks`);
+  if (!disks.every((bytes) => bytes >= DISK_BYTES_MIN && bytes <= DISK_BYTES_MAX && bytes % SECTOR_BYTES === 0))
+    throw invalid("--disks", `each size must be from 1M to 1024G, and a multiple of ${SECTOR_BYTES} bytes`);
+}
+
+/** @throws what {@link prepareKit} throws */
+export async function prepareKernel(options: KernelOptions): Promise<KernelRecord> {
+  const { memoryMb = MEMORY_MB, disks = [], storage = null } = options;
+  return { kit: await prepareKit(options), memoryMb, disks, storage };
+}
+
+/** Creates the shared disks as sparse files. */
+export function createDisks(record: LabRecord): void {
+  for (const [position, file] of diskFiles(record).entries()) {
+    writeFileSync(file, "");
+    truncateSync(file, record.kernel!.disks[position]);
+  }
+}

@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { Lab } from "../../src/lab/lab.ts";
+import type { LabHost } from "../../src/lab/lab.ts";
+import { sleepMs } from "../../src/platform/clock.ts";
+import { PATIENCE_MS } from "../support/patience.ts";
+import { withLab } from "./support/with-lab.ts";
+
+/** The commands and faults of a lab whose hosts have their own kernel. No cluster runs here. */
+
+async function sh(host: LabHost, script: string): Promise<string> {
+  const { code, stdout, stderr } = await host.run(["sh", "-c", script], { timeoutMs: PATIENCE_MS });
+  assert.equal(code, 0, `${script}: ${stderr}`);
+  return stdout.trim();
+}
+
+async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadlineMs = Date.now() + PATIENCE_MS;
+  while (!(await holds())) {
+    assert.ok(Date.now() < deadlineMs, what);
+    await sleepMs(200);
+  }
+}
+
+async function answers(lab: Lab, host: string): Promise<boolean> {
+  return (await lab.client.run(["ping", "-c1", "-W2", host])).code === 0;
+}
+
+function readDisk(lab: Lab): string {
+  return `dd if=${lab.storage!.disks[0]!.device} iflag=direct bs=512 count=1 status=none`;
+}
+
+async function programs(lab: Lab): Promise<void> {
+  const n1 = lab.host("n1");
+  const options = { input: "in ", environment: { WORD: "w" }, workingDirectory: "/var" };
+  const result = await n1.run(["sh", "-c", "cat; echo $WORD $PWD $(hostname); echo bad >&2; exit 3"], options);
+  assert.deepEqual(result, { code: 3, signal: null, stdout: "in w /var n1\n", stderr: "bad\n" });
+  assert.equal((await n1.run(["no-such-program"])).code, 127);
+  assert.equal((await sh(n1, "head -c 3000000 /dev/zero")).length, 3_000_000);
+  assert.notEqual(await sh(n1, "uname -r"), await sh(lab.client, "uname -r"));
+  const exit = once(n1.spawn(["sleep", "1234"], { stdio: "ignore" }), "exit");
+  await eventually("it runs", () => n1.processId(/^sleep 1234/) !== null);
+  await lab.kill("n1", "sleep 1234", "SIGTERM");
+  assert.deepEqual(await exit, [null, "SIGTERM"]);
+  await assert.rejects(n1.run(["sleep", "4321"], { timeoutMs: 3_000 }), { code: "MUSTER_TIMEOUT" });
+  await eventually("it is killed at its time limit", () => n1.processId("sleep 4321") === null);
+}
+
+async function network(lab: Lab): Promise<void> {
+  const n1 = lab.host("n1");
+  await lab.cut("n1", { from: "client" });
+  assert.equal(await answers(lab, "n1"), false);
+  await lab.cut("n1", { network: "net1", unplug: true });
+  assert.equal(await sh(n1, "cat /sys/class/net/eth0/carrier /sys/class/net/eth1/carrier"), "1\n0");
+  await lab.heal();
+  assert.equal(await sh(n1, "cat /sys/class/net/eth1/carrier"), "1");
+  await eventually("it answers after the cut", () => answers(lab, "n1"));
+  await lab.pause("n1");
+  assert.equal(await answers(lab, "n1"), false);
+  await lab.resume("n1");
+  await eventually("it answers after the pause", () => answers(lab, "n1"));
+}
+
+async function disks(lab: Lab): Promise<void> {
+  const n1 = lab.host("n1");
+  await sh(n1, `echo hello | dd of=${lab.storage!.disks[0]!.device} oflag=direct conv=sync bs=512`);
+  await lab.breakDisk("disk1", "hang");
+  const held = sh(n1, readDisk(lab));
+  assert.equal(await Promise.race([held, sleepMs(3_000)]), undefined);
+  await lab.heal();
+  assert.match(await held, /^hello/);
+  await lab.breakDisk("disk1", "error");
+  assert.match((await n1.run(["sh", "-c", readDisk(lab)], { timeoutMs: PATIENCE_MS })).stderr, /Input.output error/);
+  await lab.heal("storage");
+  await assert.rejects(lab.breakDisk("disk2", "error"), /no disk 'disk2'/);
+  await lab.cut("n1", { from: "storage", network: "net0" });
+  await eventually("one path fails", async () => /failed[^]*active ready/.test(await sh(n1, "multipath -ll")));
+  assert.match(await sh(n1, readDisk(lab)), /^hello/);
+  await lab.heal();
+}
+
+async function power(lab: Lab): Promise<void> {
+  const n1 = lab.host("n1");
+  await sh(n1, "echo 1 > /srv/synced; sync; echo 2 > /srv/cached");
+  await lab.powerOff("n1");
+  await lab.powerOn("n1");
+  assert.equal(await sh(n1, "cat /srv/synced /srv/cached || :"), "1");
+  assert.match(await sh(n1, readDisk(lab)), /^hello/);
+  n1.spawn(["sh", "-c", "echo b > /proc/sysrq-trigger"], { stdio: "ignore" });
+  await eventually("a reset switches it off", () => !n1.isOn);
+}
+
+test("hosts with their own kernel", (t) =>
+  withLab({ hosts: 1, kernel: { storage: "iscsi", disks: [64 * 1024 ** 2] } }, async (lab) => {
+    await t.test("run programs", () => programs(lab));
+    await t.test("are cut, unplugged and paused", () => network(lab));
+    await t.test("have a disk that hangs, fails and loses a path", () => disks(lab));
+    await t.test("lose their page cache with the power", () => power(lab));
+  }));
+
+test("wrong options are refused before anything is fetched", async () => {
+  const kernel = { storage: "iscsi", disks: [1024 ** 2] } as const;
+  await assert.rejects(Lab.up({ hosts: 1, kernel: { ...kernel, disks: [1_000] } }), /--disks/);
+  await assert.rejects(Lab.up({ hosts: ["storage"], kernel }), /name of the storage host/);
+  await assert.rejects(Lab.up({ hosts: 1, kernel, stateBytesMax: 1024 ** 2 }), /--state-size/);
+});
