@@ -1,6 +1,7 @@
+import { fileURLToPath } from "node:url";
 import type { Lab } from "../lab/lab.ts";
 import { MusterError } from "../model/errors.ts";
-import { programPath } from "../platform/programs.ts";
+import { packageUrl } from "../platform/programs.ts";
 import { talk } from "./output.ts";
 
 /** The cluster in a lab: made on its hosts as an administrator makes it on machines, with the command. */
@@ -36,7 +37,7 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
 }
 
 async function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
-  const main = programPath("command");
+  const main = fileURLToPath(packageUrl("bin/muster.js"));
   const { code, stdout, stderr } = await lab
     .host(host)
     .run([process.execPath, "--disable-warning=ExperimentalWarning", main, ...words], { timeoutMs: COMMAND_LIMIT_MS });

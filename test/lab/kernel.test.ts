@@ -28,7 +28,7 @@ async function answers(lab: Lab, host: string): Promise<boolean> {
 }
 
 function readDisk(lab: Lab): string {
-  return `dd if=${lab.storage!.disks[0]!.device} iflag=direct bs=512 count=1 status=none`;
+  return `dd if=${lab.storage!.disks[0]!.device} iflag=direct bs=4096 count=1 status=none`;
 }
 
 async function programs(lab: Lab): Promise<void> {
@@ -64,14 +64,14 @@ async function network(lab: Lab): Promise<void> {
 
 async function disks(lab: Lab): Promise<void> {
   const n1 = lab.host("n1");
-  await sh(n1, `echo hello | dd of=${lab.storage!.disks[0]!.device} oflag=direct conv=sync bs=512`);
+  await sh(n1, `echo hello | dd of=${lab.storage!.disks[0]!.device} oflag=direct conv=sync bs=4096`);
   await lab.breakDisk("disk1", "hang");
   const held = sh(n1, readDisk(lab));
   assert.equal(await Promise.race([held, sleepMs(3_000)]), undefined);
   await lab.heal();
   assert.match(await held, /^hello/);
   await lab.breakDisk("disk1", "error");
-  assert.match((await n1.run(["sh", "-c", readDisk(lab)], { timeoutMs: PATIENCE_MS })).stderr, /Input.output error/);
+  assert.match((await n1.run(["sh", "-c", readDisk(lab)], { timeoutMs: PATIENCE_MS })).stderr, /Remote I.O error/);
   await lab.heal("storage");
   await assert.rejects(lab.breakDisk("disk2", "error"), /no disk 'disk2'/);
   await lab.cut("n1", { from: "storage", network: "net0" });

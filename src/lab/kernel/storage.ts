@@ -81,8 +81,12 @@ export class StorageHost extends KernelHost {
   }
 }
 
+/**
+ * LIO reports an error of its device as a failed path, and dm-multipath retries that for ever. It refuses a request
+ * beyond the end of the device with an error that reaches the program. So a disk with errors has a single sector.
+ */
 function tableOf({ bytes }: LabDisk, lun: number, fault: "error" | null): string {
-  return `0 ${bytes / SECTOR_BYTES} ${fault ?? `linear /dev/${diskName(lun)} 0`}`;
+  return fault === null ? `0 ${bytes / SECTOR_BYTES} linear /dev/${diskName(lun)} 0` : "0 1 error";
 }
 
 /** A host that gets the disks from the storage host. */
