@@ -1,12 +1,20 @@
 import { fileURLToPath } from "node:url";
+import type { CommandResult } from "../lab/commands.ts";
 import type { Lab } from "../lab/lab.ts";
-import { MusterError } from "../model/errors.ts";
+import { ErrorCatalogue, MusterError } from "../model/errors.ts";
+import { sleepMs } from "../platform/clock.ts";
 import { packageUrl } from "../platform/programs.ts";
 import { talk } from "./output.ts";
 
 /** The cluster in a lab: made on its hosts as an administrator makes it on machines, with the command. */
 
 const COMMAND_LIMIT_MS = 120_000;
+const ATTEMPTS_MAX = 4;
+const RETRY_MS = 3_000;
+const NO_VIEW: readonly (number | null)[] = [
+  ErrorCatalogue.MUSTER_NOT_REACHABLE.exitCode,
+  ErrorCatalogue.MUSTER_NO_QUORUM.exitCode,
+];
 const CLUSTER_NAME = "lab";
 const ADDRESS_LAST = 200;
 
@@ -38,9 +46,16 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
 
 async function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
   const main = fileURLToPath(packageUrl("bin/muster.js"));
-  const { code, stdout, stderr } = await lab
+  const run = (): Promise<CommandResult> => lab
     .host(host)
     .run([process.execPath, "--disable-warning=ExperimentalWarning", main, ...words], { timeoutMs: COMMAND_LIMIT_MS });
+  let result = await run();
+  // On slow hosts, the view may still be forming after the previous join.
+  for (let attempt = 1; attempt < ATTEMPTS_MAX && NO_VIEW.includes(result.code); attempt++) {
+    await sleepMs(RETRY_MS);
+    result = await run();
+  }
+  const { code, stdout, stderr } = result;
   if (code !== 0)
     throw new MusterError("MUSTER_INTERNAL", {
       problem: `on ${host}, muster ${words.slice(0, 2).join(" ")} failed: ${stderr.trim()}`,

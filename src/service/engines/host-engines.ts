@@ -41,8 +41,6 @@ import { GatedAddresses } from "./gated-addresses.ts";
 import { leasePortOf, LeaseWays } from "./lease-channels.ts";
 import { witnessConnections } from "./witnesses.ts";
 
-/** docs/safety.md, rule 3: members silent for T are left out. */
-const SILENCE_MS = 250;
 const LOOP_MS = 50;
 /** corosync tells of a link seconds after it uses it: until then who is a member is heard, on whatever link. */
 const LINKS_SETTLE_MS = 10_000;
@@ -125,7 +123,7 @@ export class HostEngines implements EngineSource {
     const lengths = new LeaseLengths(this.#lease);
     this.times = {
       ...COMMON_TIMES,
-      silenceMs: SILENCE_MS,
+      silenceMs: this.limits().silenceMs,
       profileTokenMs: host.tokenMs,
       ...tokenTimes(lengths, []),
       timesUnder: (weights) => tokenTimes(lengths, weights),

@@ -5,11 +5,11 @@ import { timeLimits } from "../../../src/model/time-limits.ts";
 
 test("a short heartbeat does not shorten the limits", () => {
   for (const tokenMs of [undefined, TOKEN_MS_MIN, PROFILES.fast, PROFILES.standard])
-    assert.deepEqual(timeLimits(tokenMs), { hangMs: 3_000, answerMs: 5_000, startMs: 15_000, engineStartMs: 20_000 });
+    assert.deepEqual(timeLimits(tokenMs), { silenceMs: 250, hangMs: 3_000, answerMs: 5_000, startMs: 15_000, engineStartMs: 20_000 });
 });
 
 test("the limits grow with the heartbeat", () => {
-  const slow = { hangMs: 15_000, answerMs: 25_000, startMs: 75_000, engineStartMs: 100_000 };
+  const slow = { silenceMs: 1_250, hangMs: 15_000, answerMs: 25_000, startMs: 75_000, engineStartMs: 100_000 };
   assert.deepEqual(timeLimits(PROFILES.slow), slow);
 });
 
