@@ -46,9 +46,10 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
 
 async function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
   const main = fileURLToPath(packageUrl("bin/muster.js"));
-  const run = (): Promise<CommandResult> => lab
-    .host(host)
-    .run([process.execPath, "--disable-warning=ExperimentalWarning", main, ...words], { timeoutMs: COMMAND_LIMIT_MS });
+  const run = (): Promise<CommandResult> =>
+    lab.host(host).run([process.execPath, "--disable-warning=ExperimentalWarning", main, ...words], {
+      timeoutMs: COMMAND_LIMIT_MS,
+    });
   let result = await run();
   // On slow hosts, the view may still be forming after the previous join.
   for (let attempt = 1; attempt < ATTEMPTS_MAX && NO_VIEW.includes(result.code); attempt++) {

@@ -1,8 +1,8 @@
 import { PROFILES } from "./heartbeat.ts";
 
 /**
- * How long a node waits for its own parts and its peers, in milliseconds. A long heartbeat means that the machines are slow or stall,
- * so these limits grow with it. Safety does not depend on them: it depends on the lease.
+ * How long a node waits for its own parts and its peers, in milliseconds. A long heartbeat means that the machines are
+ * slow or stall, so these limits grow with it. Safety does not depend on them: it depends on the lease.
  */
 export interface TimeLimits {
   /** A member does not answer while a view forms: T of docs/safety.md, rule 3. Read when the service starts. */
@@ -24,5 +24,11 @@ const FACTOR_MAX = 8;
 export function timeLimits(tokenMs: number = PROFILES.standard): TimeLimits {
   const factor = Math.min(FACTOR_MAX, Math.max(1, tokenMs / PROFILES.standard));
   const scaled = (standardMs: number): number => Math.ceil(standardMs * factor);
-  return { silenceMs: scaled(250), hangMs: scaled(3_000), answerMs: scaled(5_000), startMs: scaled(15_000), engineStartMs: scaled(20_000) };
+  return {
+    silenceMs: scaled(250),
+    hangMs: scaled(3_000),
+    answerMs: scaled(5_000),
+    startMs: scaled(15_000),
+    engineStartMs: scaled(20_000),
+  };
 }

@@ -199,7 +199,12 @@ class CorosyncGroupEngine implements CorosyncEngine {
   }
 
   #begin(): CorosyncThread {
-    const { clusterId, purpose, hangTimeoutMs = timeLimits().hangMs, linkIntervalMs = LINK_INTERVAL_MS } = this.#options;
+    const {
+      clusterId,
+      purpose,
+      hangTimeoutMs = timeLimits().hangMs,
+      linkIntervalMs = LINK_INTERVAL_MS,
+    } = this.#options;
     return new CorosyncThread({
       worker: {
         self: this.self,

@@ -77,7 +77,10 @@ export class StorageHost extends KernelHost {
     const tables = this.disks.map((disk, lun) => `dmsetup create ${disk.name} --table '${tableOf(disk, lun, null)}'`);
     const devices = this.disks.map(({ name }) => `/dev/mapper/${name}`);
     const target = targetScript({ devices, portals: portalsOf(this.record) });
-    return this.runScript("starting the iSCSI target", [DEVICE_MAPPER, "modprobe dm-mod", ...tables, target].join("\n"));
+    return this.runScript(
+      "starting the iSCSI target",
+      [DEVICE_MAPPER, "modprobe dm-mod", ...tables, target].join("\n"),
+    );
   }
 }
 

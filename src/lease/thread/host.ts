@@ -1,10 +1,10 @@
 import { Worker } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import type { WatchdogView } from "../../model/views.ts";
-import type { TakeoverWait, Weights } from "../../model/votes.ts";
 import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
+import type { WatchdogView } from "../../model/views.ts";
+import type { TakeoverWait, Weights } from "../../model/votes.ts";
 import { programUrl } from "../../platform/programs.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
 import { LateRenewals } from "../rules/late-renewals.ts";

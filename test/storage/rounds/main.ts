@@ -64,7 +64,8 @@ async function sh(host: LabHost, script: string): Promise<string> {
 
 /** Waits until all nodes are up and the role is online. @returns its owner */
 async function settledOwner(cluster: LabCluster, through: string): Promise<string> {
-  const ask = <View>(...words: string[]): Promise<View | null> => cluster.json<View>(through, ...words).catch(() => null);
+  const ask = <View>(...words: string[]): Promise<View | null> =>
+    cluster.json<View>(through, ...words).catch(() => null);
   const areUp = async (): Promise<boolean> => (await ask<ClusterView>("cluster", "show"))?.nodesUp === HOSTS.length;
   await until("all nodes are up", areUp, ASK_MS);
   let role: GroupView | null | undefined;

@@ -41,8 +41,8 @@ export class Committer {
 }
 
 /**
- * A writer that Muster does not know and cannot kill, like a kernel that writes back its cache. It writes a new value to
- * the host's sector on each path in turn. It uses the generic SCSI devices, so it does not keep the disk open.
+ * A writer that Muster does not know and cannot kill, like a kernel that writes back its cache. It writes a new value
+ * to the host's sector on each path in turn. It uses the generic SCSI devices, so it does not keep the disk open.
  */
 export class StrayWriter {
   /** How often it has tried all paths. */
@@ -70,7 +70,9 @@ export class StrayWriter {
 
   /** The last value that has reached the disk. */
   get onDisk(): string {
-    return read(this.#file, this.#sector * SECTOR_BYTES, SECTOR_BYTES).toString().trim();
+    return read(this.#file, this.#sector * SECTOR_BYTES, SECTOR_BYTES)
+      .toString()
+      .trim();
   }
 
   stop(): void {

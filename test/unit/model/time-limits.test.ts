@@ -5,7 +5,13 @@ import { timeLimits } from "../../../src/model/time-limits.ts";
 
 test("a short heartbeat does not shorten the limits", () => {
   for (const tokenMs of [undefined, TOKEN_MS_MIN, PROFILES.fast, PROFILES.standard])
-    assert.deepEqual(timeLimits(tokenMs), { silenceMs: 250, hangMs: 3_000, answerMs: 5_000, startMs: 15_000, engineStartMs: 20_000 });
+    assert.deepEqual(timeLimits(tokenMs), {
+      silenceMs: 250,
+      hangMs: 3_000,
+      answerMs: 5_000,
+      startMs: 15_000,
+      engineStartMs: 20_000,
+    });
 });
 
 test("the limits grow with the heartbeat", () => {

@@ -78,7 +78,12 @@ export function statusText(view: StatusView): string {
     parts.push(
       table(
         ["DISK", "SIZE", "DEVICE", "FAULT"],
-        view.disks.map((disk) => [disk.name, `${Math.floor(disk.bytes / SIZE_STEP ** 2)}M`, disk.device, disk.fault ?? "-"]),
+        view.disks.map((disk) => [
+          disk.name,
+          `${Math.floor(disk.bytes / SIZE_STEP ** 2)}M`,
+          disk.device,
+          disk.fault ?? "-",
+        ]),
       ),
     );
   if (!view.whole)

@@ -90,7 +90,9 @@ function upCommand(lab: Program): void {
     .option("--state-size <size>", "limit of each host's state, as 64M; default: the disk's")
     .option("--directory <dir>", "keep the hosts' state there while the lab lives; default: in /run")
     .addOption(
-      new Option("--profile <profile>", "of the cluster; default: standard, or slow with --kernel").choices(Object.keys(PROFILES)),
+      new Option("--profile <profile>", "of the cluster; default: standard, or slow with --kernel").choices(
+        Object.keys(PROFILES),
+      ),
     )
     .option("--kernel", "each host boots its own kernel (user-mode Linux), without systemd")
     .addOption(
@@ -147,8 +149,7 @@ async function up(options: UpOptions): Promise<void> {
     name: options.name,
     hosts: names === undefined ? whole("--nodes", options.nodes) : names.split(",").map((name) => name.trim()),
     networks: standardNetworks(Math.min(whole("--networks", options.networks), NETWORKS_MAX + 1)),
-    stateBytesMax:
-      options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, SIZE),
+    stateBytesMax: options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, SIZE),
     directory: options.directory ?? null,
     hasSystemd: wantsSystemd && obstacle === null,
     kernel,
