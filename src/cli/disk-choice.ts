@@ -77,7 +77,9 @@ export function commandToAdd(nodes: readonly DisksOfNode[], wish: DiskWish): Com
 function findShared(all: readonly SharedDisk[], wanted: string): SharedDisk {
   const byId = all.filter(({ id }) => id === wanted);
   const found =
-    byId.length > 0 ? byId : all.filter(({ sightings }) => sightings.some(({ device }) => device === wanted));
+    byId.length > 0
+      ? byId
+      : all.filter(({ sightings }) => sightings.some(({ device, links = [] }) => [device, ...links].includes(wanted)));
   if (found.length === 1) return found[0]!;
   if (found.length === 0) throw invalid("disk", `no node has a disk ${wanted}. See: muster disk list --available`);
   throw invalid(

@@ -91,6 +91,8 @@ export interface DiskHolder {
 export interface SeenDisk {
   readonly id: string;
   readonly device: string;
+  /** Its other names, in /dev/mapper and /dev/disk; absent = it has none. */
+  readonly links?: readonly string[];
   readonly sizeBytes: number;
   /** The drivers that could use it, the safest first. */
   readonly drivers: readonly DiskDriverName[];

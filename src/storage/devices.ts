@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
 
 /** The block devices of this machine, and what identifies each on every node. Reads sysfs, which needs no I/O. */
@@ -81,6 +81,18 @@ export function blockDevices(): BlockDevice[] {
       };
     })
     .filter(({ sizeBytes }) => sizeBytes > 0);
+}
+
+/** The symbolic links that udev has made for devices, by the path of the device. */
+export function deviceLinks(): Map<string, string[]> {
+  const links = globSync(["/dev/mapper/*", "/dev/disk/by-id/*", "/dev/disk/by-path/*"]).sort();
+  return Map.groupBy(links, (link) => {
+    try {
+      return realpathSync(link);
+    } catch {
+      return "";
+    }
+  });
 }
 
 /** @param id of a device, or for one without an id its path */

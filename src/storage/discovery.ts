@@ -1,6 +1,6 @@
 import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
 import { contentOf } from "./content.ts";
-import { blockDevices, findWritableDevice, problemOf } from "./devices.ts";
+import { blockDevices, deviceLinks, findWritableDevice, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
 import { supportsReservations } from "./drivers/scsi/driver.ts";
 import { initiatorsOf } from "./drivers/scsi/paths.ts";
@@ -18,7 +18,8 @@ export async function discoverDisks(): Promise<SeenDisk[]> {
     .slice(0, DEVICES_MAX);
   const seen: SeenDisk[] = [];
   while (waiting.length > 0) seen.push(...(await Promise.all(waiting.splice(0, AT_ONCE).map(inspect))));
-  return seen;
+  const links = deviceLinks();
+  return seen.map((disk) => ({ ...disk, ...(links.has(disk.device) && { links: links.get(disk.device) }) }));
 }
 
 async function inspect(device: BlockDevice): Promise<SeenDisk> {

@@ -38,6 +38,9 @@ export const DisksOfNodeSchema = Type.Object({
         device: Type.String(),
         sizeBytes: Type.Number(),
         drivers: Type.Array(choice(DISK_DRIVER_NAMES), { description: "Those that could use it, the safest first." }),
+        links: Type.Optional(
+          Type.Array(Type.String(), { description: "Its other names, in /dev/mapper and /dev/disk." }),
+        ),
         initiators: Type.Optional(Type.Array(Type.String(), { description: "The iSCSI names of the node for it." })),
         content: ContentSchema,
         problem: orNull(text("Why this node could not use it now.")),

@@ -56,3 +56,10 @@ test("disk add refuses a disk that the nodes do not agree on, even with --force"
   assert.throws(() => commandToAdd(seenBy(one, two, one), wish), /n1 and n3 have the same iSCSI initiator name/);
   assert.equal(commandToAdd(seenBy(one, two), wish).id, "naa.1");
 });
+
+test("a disk is also found by its name in /dev/mapper or /dev/disk", () => {
+  const wish = { name: "data", disk: "/dev/sdb" };
+  const nodes = seenBy({ links: ["/dev/mapper/mpatha"] });
+  assert.equal(commandToAdd(nodes, { ...wish, disk: "/dev/mapper/mpatha" }).id, commandToAdd(nodes, wish).id);
+  assert.throws(() => commandToAdd(nodes, { ...wish, disk: "/dev/mapper/mpathb" }), /no node has a disk/);
+});
