@@ -99,3 +99,12 @@ rules: {}
   assert.equal(wrong.exitCode, 2);
   assert.match(wrong.stderr, /colour/);
 });
+
+test("a resource that no node can run is applied only with --force, as the refusal advises", async () => {
+  const file = join(sandbox.directory, "later.yaml");
+  const role = "later: { resources: { later: { type: Generic Application, properties: { CommandLine: /srv/later } } } }";
+  writeFileSync(file, (await launcher.muster("cluster", "export")).stdout.replace(/^roles:.*\n/m, `$&  ${role}\n`));
+  assert.match((await launcher.muster("cluster", "apply", file)).stderr, /No node can run[^]*--force/);
+  const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--force");
+  assert.equal(exitCode, 0, stderr);
+});

@@ -27,6 +27,7 @@ export const ChangesQuerySchema = Type.Object({
 
 const DiffQuerySchema = Type.Object({
   ...ChangesQuerySchema.properties,
+  force: Type.Optional(Type.Literal("true", { description: "Also for resources that no node can run yet." })),
   check: Type.Optional(
     Type.Union([Type.Literal("true"), Type.Literal("false")], {
       description: "For administrators: fail if one of the commands would be refused.",
@@ -60,7 +61,11 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       // The comparison reveals whether a guessed secret is right.
       const isKept = (command: Command): boolean =>
         isAdministrator(request) && setsWhatIsKept(state, facade.secrets, command);
-      const needed = await run(flatMapSliced(commands, (command) => (isKept(command) ? [] : [command])));
+      const forced = (command: Command): Command =>
+        query.force === "true" && (command.verb === "resource.create" || command.verb === "resource.set")
+          ? { ...command, force: true }
+          : command;
+      const needed = await run(flatMapSliced(commands, (command) => (isKept(command) ? [] : [forced(command)])));
       if (query.check === "true" && isAdministrator(request))
         await facade.whatIf(
           needed.map((command) => ({ what: "command", command })),

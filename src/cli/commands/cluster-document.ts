@@ -30,6 +30,7 @@ export function documentCommands(cluster: Program): void {
     .description("make the cluster what a file says")
     .option("--delete", "also delete what the file does not name, and end what runs of it")
     .option("--restart", "then restart the resources of the file's roles that still run with former values")
+    .option("--force", "also create or change resources that no node can run yet")
     .action(apply);
 }
 
@@ -47,7 +48,7 @@ export interface DeleteOptions {
   readonly delete?: boolean;
 }
 
-type DiffOptions = CommonOptions & DeleteOptions;
+type DiffOptions = CommonOptions & DeleteOptions & { readonly force?: boolean };
 
 /** @param checkMs fail if a command would be refused, and wait so long for that check */
 function changesOf(
@@ -62,6 +63,7 @@ function changesOf(
       query: {
         delete: options.delete === true ? "true" : undefined,
         check: checkMs === undefined ? undefined : "true",
+        force: options.force === true ? "true" : undefined,
       },
       ...(checkMs === undefined ? {} : { timeoutMs: checkMs }),
     })

@@ -10,8 +10,8 @@ import { commandsIn, problemOf } from "../../support/next-lines.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
-/** A label for a key, and commands in which a computed word is not a name. */
-const NOT_ADVICE = ["muster nlb api", "--access ${", "muster resource set ${quoteCommandLine"];
+/** A label for a key, the prefix of a message, and commands in which a computed word is not a name. */
+const NOT_ADVICE = ["muster nlb api", "muster lab: ", "--access ${", "muster resource set ${quoteCommandLine"];
 
 function textsOf(...patterns: string[]): (readonly [place: string, text: string])[] {
   return globSync(patterns, { cwd: ROOT }).map((file) => [file, readFileSync(ROOT + file, "utf8")]);
