@@ -102,7 +102,8 @@ rules: {}
 
 test("a resource that no node can run is applied only with --force, as the refusal advises", async () => {
   const file = join(sandbox.directory, "later.yaml");
-  const role = "later: { resources: { later: { type: Generic Application, properties: { CommandLine: /srv/later } } } }";
+  const role =
+    "later: { resources: { later: { type: Generic Application, properties: { CommandLine: /srv/later } } } }";
   writeFileSync(file, (await launcher.muster("cluster", "export")).stdout.replace(/^roles:.*\n/m, `$&  ${role}\n`));
   assert.match((await launcher.muster("cluster", "apply", file)).stderr, /No node can run[^]*--force/);
   const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--force");

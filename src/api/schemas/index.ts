@@ -2,6 +2,7 @@ import { SessionSchema } from "../../browser/session-routes.ts";
 import { AlertSchema } from "./alerts.ts";
 import { ClusterAnswerSchema, HealthSchema, HeartbeatSchema, HoldSchema } from "./cluster.ts";
 import { KnownSchema, ReasonSchema } from "./common.ts";
+import { DiskSchema } from "./disks.ts";
 import { ClusterDocumentSchema } from "./document.ts";
 import { EventSchema } from "./events.ts";
 import {
@@ -16,7 +17,7 @@ import { FailoverSchema } from "./failovers.ts";
 import { GroupSetSchema } from "./group-sets.ts";
 import { LeaseSchema } from "./lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "./networks.ts";
-import { NodeAnswerSchema } from "./nodes.ts";
+import { NodeAnswerSchema, ReadinessSchema } from "./nodes.ts";
 import { OverviewSchema } from "./overview.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
@@ -43,6 +44,8 @@ export const components = [
   AlertSchema,
   ClusterDocumentSchema,
   NetworkSchema,
+  DiskSchema,
+  ReadinessSchema,
   NetworkInterfaceSchema,
   QuorumSchema,
   QuorumExplanationSchema,
