@@ -71,7 +71,7 @@ export interface DiskDriver {
   unblock?(disk: DiskSpec, claimant: Claimant): Promise<void>;
   /**
    * Gives the disk up after its file system is unmounted. May be repeated, and called when `acquire` has failed or the
-   * disk was lost: it must not touch what another owner holds.
+   * disk was lost: it must not touch what another owner holds. Nodes that were fenced must stay fenced.
    */
   release(disk: DiskSpec, claimant: Claimant): Promise<void>;
 }

@@ -90,6 +90,13 @@ function testFence({ driver: name, a, b }: Rig): void {
     assert.ok(await writeWord(winner.device, "again"));
   });
 
+  test("after a takeover the former owner cannot write even when the new one has released the disk", async () => {
+    const loser = await take(a);
+    await (await take(b)).release();
+    const isAcknowledged = await writeWord(loser.device, "loser");
+    checkSafety("two owners", () => assert.equal(isAcknowledged, false));
+  });
+
   test("an older generation does not take the disk from a newer one", async () => {
     const stale = nextClaimant(a);
     const owner = await take(b);

@@ -67,8 +67,8 @@ export const scsiDriver: DiskDriver = {
     const { connected } = await pathsOf(device);
     if (connected.length === 0) throw new Error(noPath(device));
     const own = keyOf(claimant);
-    // This also removes the key from paths that are down. Each command is refused unless the path has this key.
-    for (const path of connected) if (await preempt(path, own, own).catch(() => false)) break;
+    // Without a reservation everybody may write, also a node that was fenced and still has the disk mounted.
+    if ((await firstHolder(connected)).holder?.key === own) return;
     await Promise.all(connected.map((path) => changeKey(path, own, 0n)));
   },
 };
