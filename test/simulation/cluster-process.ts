@@ -86,6 +86,7 @@ export class SimulatedCluster {
     this.#coverage.onStep(state, input, result);
     this.checks.onStep(entry, state, input, result);
     if (input.kind === "view" && input.forced === true) this.machine.disks.onForcedStart();
+    if (input.kind === "released") this.#world.onReleased(input.released);
     this.#watchStarts(entry, state, input, result);
   }
 

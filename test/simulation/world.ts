@@ -138,7 +138,8 @@ export class World {
   readonly #votes = new Map<number, Weights>();
   /** The newest forced start. */
   lineage = 0;
-  #lastHolds = { epoch: 0, atMs: 0, leaseMs: 0, permitMs: 0 };
+  /** The last view, with the takeover waits that no fence agent has ended. null = all nodes are in it. */
+  #lastHolds: { readonly epoch: number; readonly atMs: number; readonly view: ViewInput } | null = null;
   readonly #lineages = new Map<number, number>();
   #incarnations = 0;
   /** Until then a partition stays as it is. */
@@ -332,8 +333,9 @@ export class World {
    * passed.
    */
   onStartOfOther(entry: LogEntry, resource: string, which: "leaseMs" | "permitMs"): void {
-    const { epoch, atMs } = this.#lastHolds;
-    const longestMs = this.#lastHolds[which];
+    if (this.#lastHolds === null) return;
+    const { epoch, atMs, view } = this.#lastHolds;
+    const longestMs = longest(view, which);
     if (entry.epoch !== epoch || longestMs === 0) return;
     if (entry.clusterTimeMs < atMs + longestMs)
       throw new BrokenInvariant(
@@ -341,6 +343,14 @@ export class World {
           `${atMs + longestMs}`,
       );
     this.coverage.count("start after the holds");
+  }
+
+  /** The log says that this incarnation's machine was off, so nothing waits for it or an earlier one. */
+  onReleased({ node, incarnation }: Member): void {
+    if (this.#lastHolds === null) return;
+    const { view } = this.#lastHolds;
+    const holds = (view.holds ?? []).filter((one) => one.node !== node || (one.incarnation ?? Infinity) > incarnation);
+    this.#lastHolds = { ...this.#lastHolds, view: { ...view, holds } };
   }
 
   #claim(slot: Slot, witness: WitnessVote, request: ClaimRequest, done: (outcome: ClaimOutcome) => void): void {
@@ -403,14 +413,7 @@ export class World {
       if (view.holds !== undefined) this.coverage.count("holds in ACTIVE");
       if (view.holdAbsentMs !== undefined) this.coverage.count("holds of everybody who is not there");
       const isFull = view.members.length === this.slots.length;
-      this.#lastHolds = isFull
-        ? { epoch: entry.epoch, atMs: 0, leaseMs: 0, permitMs: 0 }
-        : {
-            epoch: entry.epoch,
-            atMs: entry.clusterTimeMs,
-            leaseMs: longest(view, "leaseMs"),
-            permitMs: longest(view, "permitMs"),
-          };
+      this.#lastHolds = isFull ? null : { epoch: entry.epoch, atMs: entry.clusterTimeMs, view };
     }
   }
 
