@@ -67,7 +67,7 @@ function address(type: string, name: string, Address: string, length: number): S
   };
 }
 
-const mountByHand: Action = (site, host) => sh(host, `mount ${site.disk("disk").deviceOn(host.name)} /run/disk`);
+const mountByHand: Action = (site, host) => sh(host, `mount ${site.disk("disk").deviceOn(host.name)} /var/lib/disk`);
 
 function updateName(change: string): Action {
   const commands = `server ${NAME_SERVER}\\nzone lab.test\\nupdate ${change}\\nsend\\n`;
@@ -139,10 +139,10 @@ export const SUBJECTS: readonly Subject[] = [
       DiskId: site.disk("disk").id,
       DiskDriver: "plain",
       FileSystemUuid: DISK_UUID,
-      MountPoint: "/run/disk",
+      MountPoint: "/var/lib/disk",
     }),
-    sickness: { begin: (_site, host) => sh(host, "umount /run/disk"), end: mountByHand },
-    copy: { start: mountByHand, stop: (_site, host) => sh(host, "umount /run/disk") },
+    sickness: { begin: (_site, host) => sh(host, "umount /var/lib/disk"), end: mountByHand },
+    copy: { start: mountByHand, stop: (_site, host) => sh(host, "umount /var/lib/disk") },
   },
   {
     name: "name",
