@@ -109,7 +109,7 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
     assert.equal(plan(...create("--name", "shop", "--no-start"))["steps"].length, 1);
     assert.equal(plan(...create("shop", "--witness", "none"))["witness"], null);
     assert.match(run(...create("--name", "shop")).out, /^What would be done:\n {2}The cluster shop would be made in /);
-    refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "shop", "--profile", "slow"));
+    refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "shop", "--profile", "quick"));
     refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "no/name"));
     refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "shop", "--address", "192.0.2.50"));
     refused(/MUSTER_ADDRESS_IN_USE.*lo/s, ...create("--name", "shop", "--address", "127.0.0.1/8"));

@@ -205,7 +205,7 @@ const WRONG: [string, Partial<ConfigurationInput>, string][] = [
     },
     "nodes[1].addresses[0]",
   ],
-  ["an unknown profile", { profile: "slow" as "fast" }, "profile"],
+  ["an unknown profile", { profile: "quick" as "fast" }, "profile"],
   ["an inherited name as profile", { profile: "toString" as "fast" }, "profile"],
   ["a token that is too short", { tokenMs: 99 }, "tokenMs"],
   ["a token that is no number", { tokenMs: Number.NaN }, "tokenMs"],
