@@ -29,7 +29,7 @@ const REFUSED_OPTIONS = /(^|,)(ro|noload|norecovery|bind|remount)(,|$)/;
 interface Disk {
   readonly volume: Volume;
   readonly claimant: Claimant;
-  /** Whether this start has begun to take the disk. If not, whoever has it open is left alone. */
+  /** Whether this start has begun to take the disk. If not, a stop unmounts nothing. */
   isTaken: boolean;
   mounted: Mounted | null;
   defender: NodeJS.Timeout | null;
@@ -141,7 +141,7 @@ function workOf(context: ResourceContext): VolumeWork {
     async run(program, words) {
       const environment = { PATH: TOOL_PATH, LC_ALL: "C" };
       const child = context.spawn(program, words, { environment, isBare: true, capture: true, main: false });
-      // The check of a large file system takes long, and killing it helps nobody.
+      // The check of a large file system takes long, and would start again from the beginning if it were killed.
       const timer = program === "mount" ? undefined : setInterval(() => context.progress(), PROGRESS_MS);
       const { code } = await child.exited.finally(() => clearInterval(timer));
       return { code, output: await child.output() };

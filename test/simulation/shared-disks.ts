@@ -95,7 +95,7 @@ export class SharedDisks {
     this.#mounts = this.#mounts.filter(({ started }) => started.owner.node !== node);
   }
 
-  /** Whoever forces a start vouches for the absent nodes, and takes disks over by hand (docs/safety.md). */
+  /** A forced start can lose a claim, so disks are not checked after one (docs/safety.md). */
   onForcedStart(): void {
     this.#isForced = true;
   }

@@ -3,11 +3,10 @@
  * only with evidence and ends L later, however rare ticks are. It is about being open all the time, and about what that
  * costs.
  *
- * While all is healthy there is a tick every two P. Whoever hears one answers at once, so that its evidence is as old
- * when the next tick comes as it was when echoes waited for a timer of P; and as most of the answers are ticks that
- * were due anyway, all nodes speak in the same moment, which wakes everybody once. A node that owns addresses and has
- * no answer after P ticks again, and so does everybody for one L after the terms have changed, or when evidence gets
- * old.
+ * In a healthy cluster there is a tick every two P. A node answers a tick at once, so its evidence is as old at the
+ * next tick as it was when echoes waited for a timer of P. Most answers are ticks that were due anyway, so all nodes
+ * send at the same moment, and each wakes up once. A node that owns addresses and has no answer after P ticks again.
+ * So does every node for one L after the terms have changed, or when evidence gets old.
  */
 export class TickPace {
   #armedAtMs = Number.NEGATIVE_INFINITY;

@@ -73,7 +73,7 @@ export function readBag(table: PropertyTable, bag: PropertyBag): PropertyBag {
   return Object.fromEntries(read) as PropertyBag;
 }
 
-/** Whether a number would have to be read in a unit that nobody wrote. */
+/** Whether a number lacks the unit that it needs. */
 export function lacksUnit(value: number, definition: PropertyDefinition): boolean {
   return unitMsOf(definition) !== null && value > 0 && value !== UNSET;
 }

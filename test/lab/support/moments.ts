@@ -151,7 +151,7 @@ export const MOMENTS: readonly Moment[] = [
   },
   {
     name: "stopped-service",
-    is: "Somebody stopped the service of a node",
+    is: "An administrator stopped the service of a node",
     why: "n3",
     begin: faults.stoppedInGoodOrder,
   },

@@ -55,7 +55,7 @@ class Peers {
   }
 }
 
-test("all is healthy: nobody finds anything, from the first moment on", () => {
+test("a healthy cluster has no findings, from the first moment on", () => {
   const peers = new Peers([0, 1_500, -1_500]);
   for (let minute = 0; minute < 20; minute++) {
     peers.pass(5_000);

@@ -67,7 +67,7 @@ export const scsiDriver: DiskDriver = {
     const { connected } = await pathsOf(device);
     if (connected.length === 0) throw new Error(noPath(device));
     const own = keyOf(claimant);
-    // Without a reservation everybody may write, also a node that was fenced and still has the disk mounted.
+    // Without a reservation every node may write, also one that was fenced and still has the disk mounted.
     if ((await firstHolder(connected)).holder?.key === own) return;
     await Promise.all(connected.map((path) => changeKey(path, own, 0n)));
   },
