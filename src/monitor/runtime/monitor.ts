@@ -199,7 +199,8 @@ export class Monitor {
       addresses,
       notes: calls.of(order.resource),
       isOnHold: () => this.#held === "all" || this.#held.has(order.resource.id),
-      refusal: (hasBegun) => this.#refusal(hasBegun ? Number.POSITIVE_INFINITY : order.startBeforeMs),
+      refusal: (hasBegun) =>
+        this.#refusal(hasBegun ? Number.POSITIVE_INFINITY : order.startBeforeMs) ?? this.#whyNoProvider(order),
       onDeadlock: (entry, limitMs) => {
         const call = { resource: order.resource.id, what: `${entry} of '${order.resource.name}'` };
         calls.blame(call);
@@ -215,6 +216,13 @@ export class Monitor {
     if (nowMs > startBeforeMs) return `not started: the order was ${Math.round(nowMs - startBeforeMs)} ms too old`;
     if (this.#permitUntilMs !== null && nowMs > this.#permitUntilMs) return "not started: the node has no valid permit";
     return null;
+  }
+
+  /** A program must not start on an empty mount point because the core still takes its disk for online. */
+  #whyNoProvider({ resource }: OnlineOrder): string | null {
+    const isLost = (clause: readonly ResourceId[]): boolean =>
+      clause.every((id) => this.#runners.get(id)?.isStopped === true);
+    return resource.dependencies.some(isLost) ? "not started: a resource that it depends on has stopped" : null;
   }
 
   #permit(untilMs: number): void {

@@ -75,6 +75,11 @@ export class ResourceRunner {
     return this.#life === null && this.#state === "offline";
   }
 
+  /** True from the moment its stop begins. The core learns of a failure only when the stop is complete. */
+  get isStopped(): boolean {
+    return this.#life === null || this.#outcome !== null;
+  }
+
   /** True when a later order for this resource has been carried out; remembers the order otherwise. */
   isOvertaken(effect: EffectId): boolean {
     if (this.#newestOrder !== null && compareOrdinalIds(effect, this.#newestOrder) < 0) return true;

@@ -139,6 +139,17 @@ describe("the gentlest remedy", () => {
     }
   });
 
+  test("nothing starts on a provider that is being stopped, unless another one stands in for it", async () => {
+    for (const id of ["going", "staying"]) await node.bringOnline(bench.online(program(id)));
+    // The core does not know of this until the provider is gone.
+    node.host.send({ kind: "terminate", effect: bench.effect(), generation: 1, resource: "going", reason: "lost" });
+    node.host.send(bench.online({ ...program("needs"), dependencies: [["going"], ["staying"]] }));
+    const ended = await until("the start", () => reportsOf("needs").find(({ state }) => state !== "onlinePending"));
+    assert.match(ended.reason, /depends on has stopped/);
+    assert.ok(!existsSync(bench.path("needs.up")));
+    await node.bringOnline(bench.online({ ...program("either"), dependencies: [["going", "staying"]] }));
+  });
+
   test("on hold, an exit is still reported, and an expired permit still kills", async () => {
     const { processId } = await node.bringOnline(bench.online(program("exits")));
     await node.bringOnline(bench.online(program("expires")));
