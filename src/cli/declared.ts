@@ -297,7 +297,7 @@ async function finish(
 }
 
 /** Old and new values of a `set`, and which of them wait for a restart. */
-export async function reportChanges(client: ClusterClient, command: Command, done: Done, said: string): Promise<void> {
+async function reportChanges(client: ClusterClient, command: Command, done: Done, said: string): Promise<void> {
   const { changes = [], note } = done;
   talk(changes.length === 0 ? "Nothing was changed: it has these values already." : said);
   for (const change of changes) talk(`  ${changeText(change)}`);

@@ -142,7 +142,7 @@ Repair-ClusterNameAccount | - | There is no Active Directory.
 Repair-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Reset-ClusterVMMonitoredState | - | ${MACHINES}
 Resume-ClusterNode | node resume NODE --failback now
-Resume-ClusterResource | - | ${STORAGE}
+Resume-ClusterResource | disk resume DISK
 Set-AccelNetManagement | - | ${WINDOWS}
 Set-AccelNetVM | - | ${WINDOWS}
 Set-ClusterAffinityRule | rule set RULE --type same-node; rule set RULE --disable
@@ -167,7 +167,7 @@ Stop-ClusterGroup | role stop ROLE
 Stop-ClusterNode | node stop
 Stop-ClusterResource | resource stop RESOURCE
 Suspend-ClusterNode | node drain NODE; node pause NODE | The first one moves its roles away.
-Suspend-ClusterResource | - | ${STORAGE}
+Suspend-ClusterResource | disk maintenance DISK
 Test-Cluster | status | A validation of its own comes with a later release.
 Test-ClusterResourceFailure | resource fail RESOURCE
 Test-WorkgroupCluster | status | A validation of its own comes with a later release.

@@ -172,9 +172,11 @@ export function clusterStopOutcome({ stop }: Pick<ClusterView, "stop">): Outcome
 }
 
 export function clusterStartOutcome(roles: readonly GroupView[]): Outcome {
-  const missing = roles.filter(
-    ({ wantedState, state, reason }) => wantedState === "Online" && state !== "Online" && reason.rule !== "by hand",
-  );
+  const missing = roles
+    .filter(
+      ({ wantedState, state, reason }) => wantedState === "Online" && state !== "Online" && reason.rule !== "by hand",
+    )
+    .filter(({ state, reason }) => state !== "PartialOnline" || reason.rule !== "partial");
   const coming = missing.filter(({ state, reason }) => state === "Pending" || reason.rule === "start delay");
   if (coming.length > 0) return pending(`Not online yet: ${list(missing.map(({ name }) => name))}`);
   const waiting = missing.filter(({ reason }) => reason.rule === "start order");

@@ -271,7 +271,7 @@ export interface DueInput {
 
 /**
  * A command that the state itself gives rise to; the service of the orderer sends it. Asked again in every view until
- * it is done.
+ * it is done. The release of a claim on a disk is not: the claim then stays in the log, which is the safe side.
  */
 export type CoreRequest = CommandOf<"core.record"> | CommandOf<"cluster.release"> | CommandOf<"disk.record">;
 

@@ -40,15 +40,15 @@ export class Probe {
   }
 
   async whyNoFile(path: string): Promise<string | null> {
-    return (await this.file(path)) !== null || this.follows(path) ? null : `there is no file ${path}`;
+    return this.follows(path) || (await this.file(path)) !== null ? null : `there is no file ${path}`;
   }
 
   async whyNoDirectory(path: string): Promise<string | null> {
-    return (await this.file(path))?.kind === "directory" || this.follows(path) ? null : `there is no directory ${path}`;
+    return this.follows(path) || (await this.file(path))?.kind === "directory" ? null : `there is no directory ${path}`;
   }
 
   async whyNoSpace(directory: string): Promise<string | null> {
-    if (this.#following.includes("/")) return null;
+    if (this.#following.some((one) => isInside(directory, one))) return null;
     const free = await this.once(`space ${directory}`, () => probeFreeBytes(directory));
     return free === null || free >= FREE_MIN_BYTES ? null : `the file system of ${directory} is full`;
   }

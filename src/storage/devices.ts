@@ -95,17 +95,20 @@ export function deviceLinks(): Map<string, string[]> {
   });
 }
 
-/** @param id of a device, or for one without an id its path */
-export function devicesWithId(id: string): BlockDevice[] {
+/**
+ * @param id of a device, or for one without an id its path
+ * @param all for callers that look for many ids, so that sysfs is read once
+ */
+export function devicesWithId(id: string, all = blockDevices()): BlockDevice[] {
   const name = id.startsWith("/") && existsSync(id) ? basename(realpathSync(id)) : null;
-  return blockDevices().filter((device) => device.id === id || device.name === name);
+  return all.filter((device) => device.id === id || device.name === name);
 }
 
 /**
  * @throws Error, as a clause, unless exactly one device has it
  */
-export function findDevice(id: string): BlockDevice {
-  const found = devicesWithId(id);
+export function findDevice(id: string, all = blockDevices()): BlockDevice {
+  const found = devicesWithId(id, all);
   if (found.length === 0) throw new Error(`no disk with the id ${id} is attached. See: muster disk list --available`);
   if (found.length === 1) return found[0]!;
   throw new Error(
@@ -114,9 +117,15 @@ export function findDevice(id: string): BlockDevice {
   );
 }
 
-/** The same for a disk that is to be written. */
-export function findWritableDevice(id: string): BlockDevice {
-  const device = findDevice(id);
+/** The path of the device; null = not exactly one has this id. */
+export function pathOfDevice(id: string): string | null {
+  const found = devicesWithId(id);
+  return found.length === 1 ? found[0]!.path : null;
+}
+
+/** Like {@link findDevice}, for a disk that is to be written. */
+export function findWritableDevice(id: string, all = blockDevices()): BlockDevice {
+  const device = findDevice(id, all);
   if (device.isReadOnly) throw new Error(`${device.path} is read-only. Allow writes at the storage or the hypervisor`);
   return device;
 }

@@ -13,19 +13,19 @@ const NEVER = /^(ram|zram|sr|fd|drbd)\d/;
 
 /** The disks of this machine that could become cluster disks, and those that are. Reads each, and changes nothing. */
 export async function discoverDisks(): Promise<SeenDisk[]> {
-  const waiting = blockDevices()
-    .filter(({ name }) => !NEVER.test(name))
-    .slice(0, DEVICES_MAX);
+  const all = blockDevices();
+  const waiting = all.filter(({ name }) => !NEVER.test(name)).slice(0, DEVICES_MAX);
   const seen: SeenDisk[] = [];
-  while (waiting.length > 0) seen.push(...(await Promise.all(waiting.splice(0, AT_ONCE).map(inspect))));
+  while (waiting.length > 0)
+    seen.push(...(await Promise.all(waiting.splice(0, AT_ONCE).map((device) => inspect(device, all)))));
   const links = deviceLinks();
   return seen.map((disk) => ({ ...disk, ...(links.has(disk.device) && { links: links.get(disk.device) }) }));
 }
 
-async function inspect(device: BlockDevice): Promise<SeenDisk> {
+async function inspect(device: BlockDevice, all: BlockDevice[]): Promise<SeenDisk> {
   const { path, sizeBytes } = device;
   const id = device.id ?? path;
-  const problem = problemOf(() => findWritableDevice(id)) ?? ((await isInUse(path)) ? `${path} is in use` : null);
+  const problem = problemOf(() => findWritableDevice(id, all)) ?? ((await isInUse(path)) ? `${path} is in use` : null);
   const initiators = initiatorsOf(device);
   const seen = { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path) };
   return { ...seen, ...(initiators.length > 0 && { initiators }), problem };

@@ -22,7 +22,8 @@ export async function rescanDisk(id: string): Promise<number | null> {
   // A path that does not answer leaves the size as it was, which the caller sees.
   for (const file of [name, ...paths].map((one) => `/sys/block/${one}/device/rescan`).filter(existsSync))
     await withinMs(writeFile(file, "1"), LIMIT_MS, undefined).catch(() => undefined);
-  if (isMultipath(name)) await runTool("multipathd", ["resize", "map", attributeOf(name, "dm/name")], LIMIT_MS);
+  const resize = ["resize", "map", attributeOf(name, "dm/name")];
+  if (isMultipath(name)) await runTool("multipathd", resize, LIMIT_MS).catch(() => undefined);
   if (name.startsWith("loop")) await runTool("losetup", ["--set-capacity", path], LIMIT_MS);
   return findDevice(id).sizeBytes;
 }

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
+import { findExecutable } from "../platform/executables.ts";
 
 /** Runs the programs that storage needs. */
 
@@ -17,7 +17,7 @@ const ERRORS_MAX = 400;
 
 /** Whether {@link runTool} would find the program. */
 export function isInstalled(program: string): boolean {
-  return TOOL_PATH.split(":").some((directory) => existsSync(`${directory}/${program}`));
+  return findExecutable(program, "/", TOOL_PATH) !== null;
 }
 
 /**

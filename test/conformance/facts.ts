@@ -66,6 +66,8 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   61: /CommandLine|http\.server/,
   63: /cups[^]*kea-dhcp4-server/,
   66: /Scheduled Task/,
+  72: /drivers scsi/,
+  73: /"maintenance"[^]*DiskRunChkDsk/,
   79: /Online/,
   80: /controlCodes/,
   81: /followChanges/,

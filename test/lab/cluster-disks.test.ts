@@ -81,6 +81,23 @@ async function fillAndGrow(site: Site): Promise<void> {
   await cluster.muster("n1", "role", "stop", "share");
 }
 
+async function repair(site: Site): Promise<void> {
+  const { cluster } = site;
+  const [owner, device] = [cluster.host("n2"), site.disk("data").deviceOn("n2")];
+  const mountCount = async (): Promise<string> => sh(owner, `dumpe2fs -h ${device} | sed -n 's/^Mount count: *//p'`);
+  await cluster.muster("n1", "resource", "set", "data", "LooksAlivePollInterval=200ms");
+  await cluster.muster("n1", "disk", "maintenance", "data");
+  await sh(owner, `umount ${PLACE} && e2fsck -fp ${device} && sleep 2 && mount ${device} ${PLACE}`);
+  await cluster.muster("n1", "disk", "resume", "data");
+  // A whole check sets the count back.
+  await cluster.muster("n1", "role", "restart", "ledger");
+  assert.equal(await mountCount(), "2");
+  await cluster.muster("n1", "resource", "set", "data", "DiskRunChkDsk=always");
+  await cluster.muster("n1", "role", "restart", "ledger");
+  assert.equal(await mountCount(), "1");
+  assert.deepEqual(await site.events("n1", "ResourceFailed"), []);
+}
+
 async function mountByHand(site: Site): Promise<void> {
   const { cluster } = site;
   await cluster.muster("n1", "role", "stop", "ledger");
@@ -131,6 +148,7 @@ test("a shared disk without a fence", (t) =>
     await t.test("is formatted only if it is empty", () => addDisks(site));
     await t.test("follows its role past a busy mount and a container", () => moveWhileBusy(site));
     await t.test("is reported when it is full, and grows while its role runs", () => fillAndGrow(site));
+    await t.test("is repaired in maintenance, and checked at every start if that is set", () => repair(site));
     await t.test("is not mounted while it is mounted by hand on another node", () => mountByHand(site));
     await t.test("is not mounted if it has another file system", () => wrongFileSystem(site));
     await t.test("stays with a lost node until that is declared off", () => loseOwner(site));

@@ -5,8 +5,6 @@ export interface WithKernelOptions {
   /** Sizes in bytes of /dev/ubdb, /dev/ubdc and so on. */
   readonly disks?: readonly number[];
   readonly memoryMb?: number;
-  /** Debian packages in addition to the storage tools. */
-  readonly packages?: readonly string[];
 }
 
 /**

@@ -8,7 +8,7 @@ import type { DisksOfNode, DiskView, GrownDisk } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import { asking, changing, print, printPlan, timeoutMs, waiting } from "../common.ts";
+import { asking, changing, print, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
@@ -28,7 +28,7 @@ export function diskCommands(program: Program): void {
     .action((options: CommonOptions & { readonly available?: true }) =>
       options.available === true ? listAvailable(options) : listDisks(options),
     );
-  waiting(disk.command("add").argument("<name>").argument("<disk>", "its id, or its device on a node"))
+  changing(disk.command("add").argument("<name>").argument("<disk>", "its id, or its device on a node"))
     .description("Make a disk a cluster disk. An empty one is formatted; an ext4 or XFS file system is kept")
     .addOption(new Option("--driver <name>", "default: the safest that the disk supports").choices(DISK_DRIVER_NAMES))
     .addOption(new Option("--file-system <type>", "default: ext4").choices(FILE_SYSTEMS))

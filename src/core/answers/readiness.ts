@@ -8,6 +8,7 @@ import { quote } from "../context/words.ts";
 import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";
 import { startsAfter } from "../roles/start-order.ts";
+import { allProviders } from "../state/dependency.ts";
 import { roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { isReadinessChecked } from "../state/readiness-digest.ts";
@@ -107,13 +108,9 @@ const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
  */
 export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): string[] {
   const { groups, resources } = state.tables;
-  const providers = new Set(resource.dependencies.flat());
-  for (const id of providers) {
-    const provider = resources.get(id)!;
-    const isKnown = WITHOUT_FILES.test(provider.type) || ADDRESS_AGENT.test(provider.type) || diskOf(provider) !== null;
-    if (!isKnown) return ["/"];
-    for (const next of provider.dependencies.flat()) providers.add(next);
-  }
+  const isKnown = (one: ResourceRecord): boolean =>
+    WITHOUT_FILES.test(one.type) || ADDRESS_AGENT.test(one.type) || diskOf(one) !== null;
+  if (!allProviders(state, resource).every(isKnown)) return ["/"];
   const group = groups.get(resource.group)!;
   const isTied = peersOf(state, group).some(({ type, hard }) => hard && type === "SameNode");
   if (isTied && startsAfter(state, group).length > 0) return ["/"];

@@ -157,6 +157,7 @@ export class Rehearsal {
   #commandAndChecks(command: Command): ErrorBody | null {
     const before = this.#failingOnHold();
     const error = this.#command(command);
+    if (before.length === 0) return error;
     const still = this.#failingOnHold();
     for (const resource of before.filter((id) => !still.includes(id))) {
       const name = this.#state.tables.resources.get(resource)?.name;

@@ -16,7 +16,7 @@ import { titleOf } from "../state/instances.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { compareText } from "../state/order.ts";
 import { initialResourceRow } from "../state/records.ts";
-import { reviewClaims } from "../storage/claims.ts";
+import { noteDiskOnline, reviewClaims } from "../storage/claims.ts";
 import { noteHoldOver } from "./on-hold.ts";
 import { failBackWhenChecked } from "./readiness.ts";
 import { cleanInventory, seenRunning } from "./released.ts";
@@ -50,7 +50,10 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
     if (belongs(context, item, node)) {
       adopt(context, item, node);
       noteItemStatus(context, item, node);
-      if (item.state === "online") seenRunning(context, context.state.tables.resources.get(item.resource)!);
+      if (item.state !== "online") continue;
+      const resource = context.state.tables.resources.get(item.resource)!;
+      seenRunning(context, resource);
+      noteDiskOnline(context, resource);
     } else if (item.state !== "failed") endStray(context, item.resource, item.generation, node);
   }
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node))) {
@@ -151,7 +154,7 @@ function adopt(context: StepContext, item: InventoryItem, node: NodeId): void {
     case "onlinePending":
     case "offlinePending": {
       const state = item.state === "onlinePending" ? "OnlinePending" : "OfflinePending";
-      const pendingAction = state === "OnlinePending" ? "online" : row.state === state ? row.pendingAction : "offline";
+      const pendingAction = state === "OnlinePending" ? "online" : "offline";
       const reason =
         row.state === state
           ? row.reason

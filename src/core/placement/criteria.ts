@@ -31,7 +31,7 @@ import type { Criterion, Member } from "./wishes.ts";
  * difference: without sites, rules and lists three or fewer remain.
  *
  * The order is the reference's (2.10 "Sites"): storage stands above the group's site, that above the
- * cluster's. There is no storage yet; its affinity will be a criterion at the top of this list.
+ * cluster's. Storage affinity is not implemented; it would be a criterion at the top of this list.
  * The role's own PreferredSite stands above its list: both were said of the role, and a site that
  * gave way to every list would be good for nothing.
  */

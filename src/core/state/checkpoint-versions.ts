@@ -29,7 +29,11 @@ export function withNewVersion(
   const newest = others.slice(0, CHECKPOINT_VERSIONS.newest);
   // If the cluster's space for earlier versions runs out, those that worked are kept first.
   let freeBytes = CHECKPOINTS_BYTES_MAX - earlierBytesOfOthers(state, resource);
-  const kept = [...new Set([...worked, ...newest])].filter(({ bytes }) => (freeBytes -= bytes) >= 0);
+  const kept = [...new Set([...worked, ...newest])].filter(({ bytes }) => {
+    if (bytes > freeBytes) return false;
+    freeBytes -= bytes;
+    return true;
+  });
   return {
     saved: { ...files, version: current === undefined ? 1 : versionOf(current) + 1, ...(hasWorked && { hasWorked }) },
     earlier: others.filter((one) => kept.includes(one)),

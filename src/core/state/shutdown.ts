@@ -1,5 +1,5 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import { isRunning } from "./group-state.ts";
+import { hasRunning } from "./group-state.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -17,12 +17,7 @@ export function nodeStops(state: ClusterState, node: NodeId | null): boolean {
 
 /** Groups that still run on the node. */
 export function runningOn(state: ClusterState, node: NodeId): GroupId[] {
-  return state.groupIdsOwnedBy(node).filter((group) =>
-    state.someResourceOf(group, (id) => {
-      const row = state.tables.resourceRuntime.get(id);
-      return row !== undefined && isRunning(row);
-    }),
-  );
+  return state.groupIdsOwnedBy(node).filter((group) => hasRunning(state, group));
 }
 
 /** Nodes whose roles must stop. */

@@ -1,9 +1,9 @@
 import { availableParallelism } from "node:os";
+import { quoteWord } from "../../model/quote.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
-import { quote } from "./shell.ts";
 import { AGENT, RELAY_ADDRESS } from "./wire.ts";
 
 /**
@@ -77,11 +77,11 @@ set -eu
 mkdir -p /run/muster-lab
 cat > ${CHASSIS.init}
 chmod +x ${CHASSIS.init}
-: > ${quote(consoleFile(record, host.name))}
-if [ ! -e ${quote(system)} ]; then
-  truncate --size ${SYSTEM_DISK_BYTES} ${quote(`${system}.new`)}
-  mkfs.ext4 -q -J size=16 -E lazy_itable_init=1,lazy_journal_init=1 ${quote(`${system}.new`)}
-  mv ${quote(`${system}.new`)} ${quote(system)}
+: > ${quoteWord(consoleFile(record, host.name))}
+if [ ! -e ${quoteWord(system)} ]; then
+  truncate --size ${SYSTEM_DISK_BYTES} ${quoteWord(`${system}.new`)}
+  mkfs.ext4 -q -J size=16 -E lazy_itable_init=1,lazy_journal_init=1 ${quoteWord(`${system}.new`)}
+  mv ${quoteWord(`${system}.new`)} ${quoteWord(system)}
 fi
 ip -batch - <<END
 tuntap add agent mode tap
@@ -94,17 +94,17 @@ processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
 (
   # A kernel reboots by executing its own name. That fails with this name, so a reset switches the host off.
   TMPDIR=/dev/shm setsid taskset -c "$processor" bash -c 'exec -a muster-lab-kernel "$@"' - \\
-    ${words.map(quote).join(" ")} &
+    ${words.map(quoteWord).join(" ")} &
   echo $! > ${CHASSIS.processId}
   wait || :
   kill -TERM 1
-) < /dev/null >> ${quote(consoleFile(record, host.name))} 2>&1 &
+) < /dev/null >> ${quoteWord(consoleFile(record, host.name))} 2>&1 &
 `;
 }
 
 /** The first process of the host. Its root is that of the chassis, with the tools and the system disk on top. */
 export function initScript(record: LabRecord, host: HostPlan): string {
-  const shared = ["/var/lib/muster", "/etc/muster", ...record.visible].map(quote);
+  const shared = ["/var/lib/muster", "/etc/muster", ...record.visible].map(quoteWord);
   return `#!/bin/sh
 set -e
 ${rootScript(record.kernel!)}
@@ -117,7 +117,7 @@ modprobe -a ipv6 veth bridge
 ip link set lo up
 ip netns add ${WIRING}
 ${networkScript(host)}
-nsenter --net=/run/netns/${WIRING} ${quote(process.execPath)} ${quote(programPath("labAgent"))} &
+nsenter --net=/run/netns/${WIRING} ${quoteWord(process.execPath)} ${quoteWord(programPath("labAgent"))} &
 exec env --ignore-signal=CHLD sleep infinity
 `;
 }
@@ -125,20 +125,20 @@ exec env --ignore-signal=CHLD sleep infinity
 function rootScript({ kit }: KernelRecord): string {
   // pivot_root, not chroot: programs that the kernel starts, such as modprobe, must see the new root.
   return `
-busybox() { ${quote(`${kit.tools}/usr/bin/busybox`)} "$@"; }
+busybox() { ${quoteWord(`${kit.tools}/usr/bin/busybox`)} "$@"; }
 busybox mount -t proc proc /proc
 busybox mount -t tmpfs stage /mnt
 cd /mnt
 busybox mkdir dev tools system root
 busybox mount -t devtmpfs dev dev
-busybox insmod ${quote(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko
-busybox mount -t hostfs -o ${quote(kit.tools)} machine tools
+busybox insmod ${quoteWord(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko
+busybox mount -t hostfs -o ${quoteWord(kit.tools)} machine tools
 busybox mount -t ext4 -o noinit_itable dev/ubda system
 busybox mkdir -p system/upper system/work
 busybox mount -t overlay -o lowerdir=/mnt/tools:/,upperdir=/mnt/system/upper,workdir=/mnt/system/work root root
 cd root
 busybox mkdir -p .chassis usr/lib/modules
-busybox mount -t hostfs -o ${quote(kit.modules)} machine usr/lib/modules
+busybox mount -t hostfs -o ${quoteWord(kit.modules)} machine usr/lib/modules
 busybox pivot_root . .chassis
 unset -f busybox
 export PATH=${SYSTEM_PATH}

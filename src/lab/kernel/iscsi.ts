@@ -1,4 +1,4 @@
-import { quote } from "./shell.ts";
+import { quoteWord } from "../../model/quote.ts";
 
 /** Shell scripts for hosts with their own kernel: an iSCSI target (LIO, through configfs) and an initiator. */
 
@@ -27,7 +27,7 @@ export function wwidOf(lun: number): string {
 export function targetScript({ devices, portals }: TargetOptions): string {
   const stores = devices.map(
     (device, lun) => `
-device=${quote(device)}
+device=${quoteWord(device)}
 if [ -b "$device" ]; then
   store${lun}=$root/core/iblock_0/disk${lun} control="udev_path=$device"
 else

@@ -2,7 +2,6 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { invalid } from "../../model/errors.ts";
 import { collect } from "../commands.ts";
 import { LabError } from "../errors.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
@@ -22,8 +21,6 @@ export interface Kit {
 }
 
 export interface KitOptions {
-  /** Debian packages in addition to {@link DEFAULT_PACKAGES}. */
-  readonly packages?: readonly string[];
   /** Also builds the modules of nftables that a Muster node needs and Debian's kernel lacks: one minute of CPU. */
   readonly needsGate?: boolean;
   /** Called with a line for each step that is not in the cache. */
@@ -31,14 +28,12 @@ export interface KitOptions {
 }
 
 /** LIO is configured through configfs and needs no package. */
-export const DEFAULT_PACKAGES: readonly string[] = [
+const PACKAGES: readonly string[] = [
   "busybox-static",
   "kmod",
   "udev",
   "dmsetup",
   "xfsprogs",
-  "nfs-kernel-server",
-  "drbd-utils",
   "open-iscsi",
   "multipath-tools",
   "sg3-utils",
@@ -46,7 +41,6 @@ export const DEFAULT_PACKAGES: readonly string[] = [
 
 const DEFAULT_CACHE = "/var/cache/muster-lab";
 const STEP_LIMIT_MS = 20 * 60_000;
-const PACKAGE_NAME = /^[a-z0-9][a-z0-9.+-]+$/;
 
 const KERNEL_SCRIPT = `
 apt-get -qq download user-mode-linux
@@ -99,18 +93,16 @@ ln -s "$TOOLS/usr/bin/kmod" depmod
  * Fetches and builds what is not in the cache: /var/cache/muster-lab, or the directory in MUSTER_LAB_CACHE. Several
  * processes may call it at once, and it may be interrupted.
  *
- * @throws LabError when a step fails; MusterError MUSTER_INVALID_ARGUMENT, MUSTER_TIMEOUT (20 minutes for a step)
+ * @throws LabError when a step fails; MusterError MUSTER_TIMEOUT (20 minutes for a step)
  */
-export async function prepareKit({ packages = [], needsGate = false, progress }: KitOptions = {}): Promise<Kit> {
-  const wrong = packages.find((name) => !PACKAGE_NAME.test(name));
-  if (wrong !== undefined) throw invalid("packages", `'${wrong}' is not the name of a Debian package`);
+export async function prepareKit({ needsGate = false, progress }: KitOptions = {}): Promise<Kit> {
   const unpack = (names: readonly string[], what: string): Promise<string> => {
     const list = [...new Set(names)].sort().join(" ");
     const name = `tools-${createHash("sha256").update(list).digest("hex").slice(0, 12)}`;
     return part({ name, what, script: TOOLS_SCRIPT, variables: { PACKAGES: list } }, progress);
   };
   const kernel = await part({ name: "kernel", what: "Downloading user-mode Linux", script: KERNEL_SCRIPT }, progress);
-  const tools = await unpack([...DEFAULT_PACKAGES, ...packages], "Downloading the storage tools");
+  const tools = await unpack(PACKAGES, "Downloading the storage tools");
   const kit = { kernel: join(kernel, "usr/bin/linux.uml"), modules: join(kernel, "usr/lib/uml/modules"), tools };
   if (!needsGate) return kit;
   const variables = { KERNEL: kernel, TOOLS: await unpack(["flex", "bison"], "Downloading the build tools") };

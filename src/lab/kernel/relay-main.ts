@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { quote } from "./shell.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { AGENT, forward, receive, send } from "./wire.ts";
 import type { Request } from "./wire.ts";
 
@@ -12,7 +12,7 @@ function withTerminal(request: Request): Request {
   if (!process.stdin.isTTY || !process.stdout.isTTY) return request;
   process.stdin.setRawMode(true);
   const { rows, columns } = process.stdout;
-  const script = `stty rows ${rows} columns ${columns}; exec ${request.argv.map(quote).join(" ")}`;
+  const script = `stty rows ${rows} columns ${columns}; exec ${request.argv.map(quoteWord).join(" ")}`;
   return { ...request, argv: ["script", "--quiet", "--return", "--command", script, "/dev/null"] };
 }
 

@@ -16,8 +16,8 @@ export { bagsOf, isPair, namedCommands, optionFields, optionOf, readField, subje
 export type { NamedCommand } from "./option-words.ts";
 
 /**
- * Commands as people write them: `role move web shop --to n2`, `role set web Priority=high`. What-if, the stories of
- * the tests and the history read and write the same words as the command line.
+ * Commands as people write them: `role move web shop --to n2`, `role set web Priority=high`. The console, the stories
+ * and the history read and write the same words as the command line.
  */
 
 /** Properties that only the cluster knows. */

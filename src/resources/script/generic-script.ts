@@ -56,8 +56,8 @@ export const genericScript = defineResourceType<Script>({
   async whyNotHere(values, place) {
     const path = text(values, "ScriptFilepath");
     const { probe } = place;
-    const file = await probe.file(path);
     if (probe.follows(path)) return whyNotHere(values, place);
+    const file = await probe.file(path);
     if (file?.kind !== "file") return `ScriptFilepath: there is no file ${path}`;
     if (!isModule(path) && !file.isExecutable)
       return `ScriptFilepath: ${path} is neither a module nor executable (chmod +x ${path})`;
@@ -78,8 +78,10 @@ export const genericScript = defineResourceType<Script>({
 
   async online(context, script) {
     const path = text(context.values, "ScriptFilepath");
-    const problem =
-      isModule(path) || !mayRun(path) ? null : await new Probe().whyNoProgram(path, "/", process.env["PATH"]);
+    // This only improves the message, so another file system that hangs must not fail the start.
+    const look = (): Promise<string | null> =>
+      new Probe().whyNoProgram(path, "/", process.env["PATH"]).catch(() => null);
+    const problem = isModule(path) || !mayRun(path) ? null : await look();
     if (problem !== null) throw new Error(problem);
     if (isModule(path)) await load(context, script);
     await mustSucceed(context, script, "Open");

@@ -5,6 +5,7 @@ import {
   describeResources,
   describeResourceTypes,
   keptProperties,
+  pathsThatFollow,
   valuesAfter,
   resourceOfDisk,
   whyNowhere,
@@ -117,7 +118,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
     ...typeOf(state, type),
     nodes: nodesOf(state, hasNewOwners ? command.possibleOwners : resource.possibleOwners),
     excluded: excludedBy(state, group, id),
-    ...mountPointsOf(state, group),
+    following: pathsThatFollow(state, state.tables.resources.get(id)!),
     ...scored,
     // With other nodes it is another question, whatever was so before.
     before: hasNewOwners ? null : kept,

@@ -1,6 +1,6 @@
 import { fenced } from "../contract.ts";
 import type { DiskDriver } from "../contract.ts";
-import { findDevice, findWritableDevice, problemOf } from "../devices.ts";
+import { findWritableDevice, pathOfDevice, problemOf } from "../devices.ts";
 
 /**
  * A device that several nodes see and that cannot refuse any of them: a disk of a hypervisor, for example. The proof is
@@ -8,7 +8,7 @@ import { findDevice, findWritableDevice, problemOf } from "../devices.ts";
  */
 export const plainDriver: DiskDriver = {
   whyUnreachable: async ({ id }) => problemOf(() => findWritableDevice(id)),
-  deviceOf: async ({ id }) => (problemOf(() => findDevice(id)) === null ? findDevice(id).path : null),
+  deviceOf: async ({ id }) => pathOfDevice(id),
   acquire: async ({ id }) => fenced(findWritableDevice(id).path),
   check: async () => null,
   release: async () => undefined,

@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { holdOutcome, nodeOutcome, resourceOutcome, roleOutcome } from "../../../src/cli/outcome.ts";
+import {
+  clusterStartOutcome,
+  holdOutcome,
+  nodeOutcome,
+  resourceOutcome,
+  roleOutcome,
+} from "../../../src/cli/outcome.ts";
 import type { Asked, Outcome } from "../../../src/cli/outcome.ts";
 import type { NodeAnswer } from "../../../src/client/queries.ts";
 import * as core from "../../../src/core/index.ts";
@@ -152,4 +158,10 @@ test("the cluster's hold", () => {
   const hold: HoldView = { sinceWallMs: 0, why: "", phase: "lasting", leftMs: null, unheard: [] };
   const kinds = [hold, { ...hold, phase: "beginning" as const }, null].map((one) => holdOutcome({ hold: one }).kind);
   assert.deepEqual(kinds, ["done", "pending", "instead"]);
+});
+
+test("cluster start is done when a role is online but for a resource that was stopped on purpose", () => {
+  const partial: GroupView = { ...web, state: "PartialOnline", reason: because("partial") };
+  assert.equal(clusterStartOutcome([partial]).kind, "done");
+  assert.equal(clusterStartOutcome([{ ...web, state: "Failed", reason: because("failed") }]).kind, "instead");
 });

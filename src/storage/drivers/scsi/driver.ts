@@ -1,6 +1,6 @@
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, DiskProblem, Work } from "../../contract.ts";
-import { devicesWithId, findDevice, findWritableDevice, isMultipath, problemOf } from "../../devices.ts";
+import { devicesWithId, findDevice, findWritableDevice, isMultipath, pathOfDevice } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
 import { isInstalled } from "../../tools.ts";
 import { intruders, keyOf, nextStep, printKey, whyLost } from "./keys.ts";
@@ -19,7 +19,7 @@ export const scsiDriver: DiskDriver = {
       (error: Error) => error.message,
     ),
 
-  deviceOf: async ({ id }) => (problemOf(() => findDevice(id)) === null ? findDevice(id).path : null),
+  deviceOf: async ({ id }) => pathOfDevice(id),
 
   async acquire({ id }, claimant, work) {
     const { device, connected } = await reach(id);
