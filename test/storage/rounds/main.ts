@@ -3,33 +3,28 @@ import { spawnSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { formCluster } from "../../../src/cli/lab-cluster.ts";
-import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import type { Lab } from "../../../src/lab/lab.ts";
 import { SYSTEM_PATH } from "../../../src/lab/requirements.ts";
-import type { DiskView } from "../../../src/model/disks.ts";
-import type { ClusterView, GroupView } from "../../../src/model/views.ts";
-import { sleepMs } from "../../../src/platform/clock.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { Committer, FILE_SYSTEM_BYTES, SECTOR_BYTES, StrayWriter, lastMount } from "./watchers.ts";
+import { ask, until } from "./commands.ts";
+import { ADDRESS, checkCommits, setUp, settledOwner } from "./database.ts";
+import { HOSTS } from "./rig.ts";
+import type { Rig, RigDisk } from "./rig.ts";
+import { RIGS } from "./rigs/index.ts";
+import { Committer } from "./watchers.ts";
 
 /**
  * `npm run rounds:storage`: a client commits to PostgreSQL on a cluster disk while the owner suffers one fault in each
- * round. The hosts have their own kernels, and the disk is an iSCSI LUN with two paths.
+ * round. The hosts have their own kernels. What differs between the drivers is in `rigs/`.
  */
 
-const HOSTS = ["n1", "n2", "n3"];
-const ADDRESS = "10.77.0.70";
-const DATA = "/srv/data/postgresql";
-const WAIT_LIMIT_MS = 300_000;
-const LOOK_MS = 20;
-/** Each question starts a command on a slow host. */
-const ASK_MS = 2_000;
 /** The first attempts after a takeover only collect unit attentions. */
 const STRAY_ATTEMPTS = 5;
 
 interface Fault {
+  /** @param others those that can own the disk come first */
   begin(cluster: LabCluster, owner: string, others: readonly string[]): Promise<unknown>;
   end(lab: Lab, owner: string): Promise<unknown>;
 }
@@ -41,66 +36,15 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     begin: ({ lab }, owner, others) => Promise.all(others.map((from) => lab.cut(owner, { from }))),
     end: (lab) => lab.heal(),
   },
-  freeze: { begin: ({ lab }, owner) => lab.pause(owner), end: (lab, owner) => lab.resume(owner) },
+  freeze: {
+    begin: ({ lab }, owner) => lab.pause(owner),
+    end: async (lab, owner) => lab.host(owner).isPaused && lab.resume(owner),
+  },
   move: {
     begin: (cluster, _owner, [to]) => cluster.muster(to!, "role", "move", "db", "--to", to!),
     end: () => Promise.resolve(),
   },
 };
-
-async function until(what: string, holds: () => boolean | Promise<boolean>, pauseMs = LOOK_MS): Promise<void> {
-  const deadlineMs = Date.now() + WAIT_LIMIT_MS;
-  while (!(await holds())) {
-    assert.ok(Date.now() < deadlineMs, `not within ${WAIT_LIMIT_MS / 1_000} s: ${what}`);
-    await sleepMs(pauseMs);
-  }
-}
-
-async function sh(host: LabHost, script: string): Promise<string> {
-  const { code, stdout, stderr } = await host.run(["sh", "-ec", script], { timeoutMs: WAIT_LIMIT_MS });
-  assert.equal(code, 0, `${host.name}$ ${script}\n${stderr}`);
-  return stdout;
-}
-
-/** Waits until all nodes are up and the role is online. @returns its owner */
-async function settledOwner(cluster: LabCluster, through: string): Promise<string> {
-  const ask = <View>(...words: string[]): Promise<View | null> =>
-    cluster.json<View>(through, ...words).catch(() => null);
-  const areUp = async (): Promise<boolean> => (await ask<ClusterView>("cluster", "show"))?.nodesUp === HOSTS.length;
-  await until("all nodes are up", areUp, ASK_MS);
-  let role: GroupView | null | undefined;
-  const isOnline = async (): Promise<boolean> =>
-    (role = (await ask<GroupView[]>("role", "list"))?.find(({ name }) => name === "db"))?.state === "Online";
-  await until("the role is online", isOnline, ASK_MS);
-  return role!.ownerNode!;
-}
-
-/** @returns the first owner */
-async function setUp(cluster: LabCluster, driver: string): Promise<string> {
-  const { lab } = cluster;
-  await formCluster(lab, "slow");
-  // The same node is lost again and again on purpose.
-  await cluster.muster("n1", "cluster", "set", "QuarantineThreshold=0");
-  await cluster.muster("n1", "disk", "add", "data", lab.storage!.disks[0]!.device);
-  assert.equal((await cluster.json<DiskView[]>("n1", "disk", "list"))[0]!.driver, driver);
-  const words = ["db", "--template", "postgresql", "--disk", "data", "--address", ADDRESS, "--no-wait"];
-  await cluster.muster("n1", "role", "create", ...words);
-  const owner = await settledOwner(cluster, "n1");
-  await sh(
-    lab.host(owner),
-    `sed -i '1i host all all ${lab.client.addresses[0]!.ipv4}/32 trust' ${DATA}/pg_hba.conf; sync -f ${DATA}
-     runuser -u postgres -- psql -h ${DATA} -c 'create table ledger (id int primary key)' -c 'select pg_reload_conf()'`,
-  );
-  return owner;
-}
-
-async function checkCommits(lab: Lab, { commits }: Committer): Promise<void> {
-  const acknowledged = commits.map(({ id }) => id);
-  const rows = await sh(lab.client, `psql -XAt -h ${ADDRESS} -U postgres -c 'select id from ledger'`);
-  const stored = new Set(rows.trim().split("\n").map(Number));
-  const lost = acknowledged.filter((id) => !stored.has(id));
-  checkSafety("lost write", () => assert.deepEqual(lost, [], `acknowledged rows are missing: ${lost.join(" ")}`));
-}
 
 interface Outcome {
   readonly winner: string;
@@ -109,40 +53,53 @@ interface Outcome {
   readonly commitMs: number;
 }
 
-async function round(cluster: LabCluster, committer: Committer, fault: Fault, owner: string): Promise<Outcome> {
-  const { lab } = cluster;
-  const { file } = lab.storage!.disks[0]!;
-  const others = HOSTS.filter((name) => name !== owner);
-  const startWriter = (): StrayWriter => new StrayWriter(lab.host(owner), HOSTS.indexOf(owner), file);
-  const commitAfter = (ms: number): number | undefined => committer.commits.find(({ atMs }) => atMs > ms)?.atMs;
-  let writer = startWriter();
-  const [old, mount, beginMs] = [writer.onDisk, lastMount(file), Date.now()];
-  await until("the stray writer of the owner reaches the disk", () => writer.onDisk !== old);
-  await until("the client commits", () => commitAfter(beginMs) !== undefined);
+interface Scene {
+  readonly cluster: LabCluster;
+  readonly rig: Rig;
+  readonly disk: RigDisk;
+  readonly committer: Committer;
+}
 
-  const faultMs = Date.now();
+async function round({ cluster, rig, disk, committer }: Scene, fault: Fault, owner: string): Promise<Outcome> {
+  const { lab } = cluster;
+  const host = lab.host(owner);
+  const others = [...new Set([...rig.owners, ...HOSTS])].filter((name) => name !== owner);
+  await disk.untilProtected?.();
+  let writer = disk.startWriter(owner);
+  const [old, mount, beginMs] = [await writer.onDisk(), await disk.lastMount(owner), Date.now()];
+  await until("the stray writer of the owner reaches the disk", async () => (await writer.onDisk()) !== old);
+  await until("the client commits", () => committer.firstAfter(beginMs) !== undefined);
+
+  const [faultMs, boot] = [Date.now(), host.initProcessId];
   const observe = async (): Promise<readonly [number, string]> => {
-    await until("the disk is mounted again", () => lastMount(file) !== mount);
-    return [Date.now(), writer.onDisk];
+    await until("the disk is mounted again", async () => (await disk.lastMount(owner)) !== mount);
+    return [Date.now(), await writer.onDisk()];
   };
   const [[mountedMs, atMount]] = await Promise.all([observe(), fault.begin(cluster, owner, others)]);
-  const checkFence = (): void =>
-    checkSafety("two owners", () => assert.equal(writer.onDisk, atMount, `${owner} wrote after the next mount`));
-  await until("the client commits again", () => commitAfter(mountedMs) !== undefined).finally(checkFence);
+  const checkFence = async (): Promise<void> => {
+    const now = await writer.onDisk();
+    checkSafety("two owners", () => assert.equal(now, atMount, `${owner} wrote after the next mount`));
+  };
+  await until("the client commits again", () => committer.firstAfter(mountedMs) !== undefined).finally(checkFence);
 
-  const wasOff = !lab.host(owner).isOn;
+  await disk.untilIdle?.();
   await fault.end(lab, owner);
-  if (wasOff) writer = startWriter();
-  const { attempts } = writer;
-  await until("the loser has tried to write", () => writer.attempts >= attempts + STRAY_ATTEMPTS).finally(checkFence);
+  const wasOff = host.initProcessId !== boot;
+  if (rig.refusesLoser) {
+    if (wasOff) writer = disk.startWriter(owner);
+    const { attempts } = writer;
+    await until("the loser has tried to write", () => writer.attempts >= attempts + STRAY_ATTEMPTS).finally(checkFence);
+  }
   // The hosts have no systemd that would start the service.
-  const started = await cluster.try(owner, "node", "start", "--json");
-  if (started.code === 0 && !wasOff) print(`  the service of ${owner} had exited, and was started again`);
-  const winner = await settledOwner(cluster, others[0]!).finally(checkFence);
+  if (wasOff || (await ask(host, "/v1/cluster")) === null) {
+    const started = await cluster.try(owner, "node", "start", "--json");
+    if (started.code === 0 && !wasOff) print(`  the service of ${owner} had exited, and was started again`);
+  }
+  const winner = await settledOwner(lab.host(others[0]!)).finally(checkFence);
   writer.stop();
   await checkCommits(lab, committer);
   assert.notEqual(winner, owner);
-  return { winner, mountMs: mountedMs - faultMs, commitMs: commitAfter(mountedMs)! - faultMs };
+  return { winner, mountMs: mountedMs - faultMs, commitMs: committer.firstAfter(mountedMs)! - faultMs };
 }
 
 function checkFileSystem(file: string): void {
@@ -166,19 +123,23 @@ function seconds(ms: number): string {
 
 async function play(lab: Lab, driver: string, faults: readonly string[]): Promise<void> {
   const cluster = new LabCluster(lab);
-  let owner = await setUp(cluster, driver);
+  const rig = RIGS[driver]!;
+  const { owner: first, disk } = await setUp(cluster, driver, rig);
+  print(`The role is online on ${first} after ${seconds(performance.now())}.`);
+  let owner = first;
   const committer = new Committer(lab.client, ADDRESS);
   for (const [position, name] of faults.entries()) {
-    const { winner, mountMs, commitMs } = await round(cluster, committer, FAULTS[name]!, owner);
+    const beginMs = Date.now();
+    const { winner, mountMs, commitMs } = await round({ cluster, rig, disk, committer }, FAULTS[name]!, owner);
     print(
       `round ${position + 1}: ${name} ${owner} -> ${winner}: mounted after ${seconds(mountMs)}, ` +
-        `next commit after ${seconds(commitMs)}`,
+        `next commit after ${seconds(commitMs)}, all nodes up after ${seconds(Date.now() - beginMs)}`,
     );
     owner = winner;
   }
   await checkCommits(lab, committer);
   await cluster.muster(owner, "role", "stop", "db");
-  checkFileSystem(lab.storage!.disks[0]!.file);
+  for (const image of await disk.images()) checkFileSystem(image);
   print(`${faults.length} rounds, ${committer.commits.length} commits: none lost, no late write, clean file system.`);
 }
 
@@ -190,17 +151,23 @@ const { values } = parseArgs({
   },
 });
 const kinds = values.faults.split(",");
-if (values.driver !== "scsi" || !/^[1-9]\d{0,3}$/.test(values.rounds) || !kinds.every((kind) => kind in FAULTS)) {
-  print(`Usage: npm run rounds:storage -- --driver scsi [--rounds 12] [--faults ${Object.keys(FAULTS).join(",")}]`);
+if (
+  !Object.hasOwn(RIGS, values.driver) ||
+  !/^[1-9]\d{0,3}$/.test(values.rounds) ||
+  !kinds.every((kind) => kind in FAULTS)
+) {
+  const drivers = Object.keys(RIGS).join("|");
+  print(
+    `Usage: npm run rounds:storage -- --driver ${drivers} [--rounds 12] [--faults ${Object.keys(FAULTS).join(",")}]`,
+  );
   process.exit(2);
 }
-const disks = [FILE_SYSTEM_BYTES + HOSTS.length * SECTOR_BYTES];
 const logsTo = join(tmpdir(), `muster-rounds-${process.pid}`);
 const faults = Array.from({ length: Number(values.rounds) }, (_, position) => kinds[position % kinds.length]!);
 await withLab(
   {
     hosts: HOSTS,
-    kernel: { storage: "iscsi", disks, needsGate: true, progress: print },
+    kernel: { ...RIGS[values.driver]!.kernel, needsGate: true, progress: print },
     logs: ["/var/lib/muster/nodes/*/*.log"],
     logsTo,
   },

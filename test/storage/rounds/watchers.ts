@@ -3,12 +3,17 @@ import { closeSync, openSync, readSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { LabHost } from "../../../src/lab/lab.ts";
+import { HOSTS } from "./rig.ts";
+import type { Writer } from "./rig.ts";
 
 /** What the rounds observe without asking Muster: the client's commits, and the bytes of the disk. */
 
 export const SECTOR_BYTES = 512;
 /** The file system ends here. Behind it is a sector for each host, which is too little for another block. */
 export const FILE_SYSTEM_BYTES = 1024 ** 3;
+export const DISK_BYTES = FILE_SYSTEM_BYTES + HOSTS.length * SECTOR_BYTES;
+/** In a host: the sector that its {@link StrayWriter} writes next. */
+export const STRAY_FILE = "/tmp/stray";
 /** s_mtime in the superblock of ext4. */
 const MOUNT_TIME_OFFSET = 1024 + 0x2c;
 
@@ -28,6 +33,18 @@ export function lastMount(file: string): number {
   return read(file, MOUNT_TIME_OFFSET, 4).readUInt32LE();
 }
 
+/** The number of the sector that belongs to a host. */
+export function sectorOf(host: string): number {
+  return FILE_SYSTEM_BYTES / SECTOR_BYTES + HOSTS.indexOf(host);
+}
+
+/** What the sector of a host contains. */
+export function readSector(file: string, host: string): string {
+  return read(file, sectorOf(host) * SECTOR_BYTES, SECTOR_BYTES)
+    .toString()
+    .trim();
+}
+
 export class Committer {
   readonly commits: { readonly id: number; readonly atMs: number }[] = [];
 
@@ -38,41 +55,31 @@ export class Committer {
       this.commits.push({ id: Number(id), atMs: Date.now() }),
     );
   }
+
+  /** When the first commit after a moment was acknowledged. */
+  firstAfter(ms: number): number | undefined {
+    return this.commits.find(({ atMs }) => atMs > ms)?.atMs;
+  }
 }
 
-/**
- * A writer that Muster does not know and cannot kill, like a kernel that writes back its cache. It writes a new value
- * to the host's sector on each path in turn. It uses the generic SCSI devices, so it does not keep the disk open.
- */
-export class StrayWriter {
-  /** How often it has tried all paths. */
+/** A writer that Muster does not know and cannot kill, like a kernel that writes back its cache. */
+export class StrayWriter implements Writer {
   attempts = 0;
+  readonly onDisk: Writer["onDisk"];
   readonly #child: ChildProcess;
-  readonly #file: string;
-  readonly #sector: number;
 
-  constructor(host: LabHost, position: number, file: string) {
-    this.#file = file;
-    this.#sector = FILE_SYSTEM_BYTES / SECTOR_BYTES + position;
-    const address = this.#sector.toString(16).padStart(8, "0").replaceAll(/../g, "$& ");
+  /** @param write a shell command that writes {@link STRAY_FILE} to the disk */
+  constructor(host: LabHost, write: string, onDisk: Writer["onDisk"]) {
+    this.onDisk = onDisk;
     const script = `
       while :; do
-        for path in /dev/sg*; do
-          printf %-${SECTOR_BYTES}s ${Date.now()}-$((count += 1)) > /tmp/stray
-          sg_raw --timeout=5 --send=${SECTOR_BYTES} --infile=/tmp/stray $path 2a 00 ${address} 00 00 01 00 >&2
-        done
+        printf %-${SECTOR_BYTES}s ${Date.now()}-$((count += 1)) > ${STRAY_FILE}
+        { ${write}; } >&2
         echo
         sleep 0.3
       done`;
     this.#child = host.spawn(["sh", "-c", script], { stdio: ["ignore", "pipe", "ignore"] });
     createInterface({ input: this.#child.stdout! }).on("line", () => this.attempts++);
-  }
-
-  /** The last value that has reached the disk. */
-  get onDisk(): string {
-    return read(this.#file, this.#sector * SECTOR_BYTES, SECTOR_BYTES)
-      .toString()
-      .trim();
   }
 
   stop(): void {

@@ -1,0 +1,6 @@
+import type { Rig } from "../rig.ts";
+import { plain } from "./plain.ts";
+import { scsi } from "./scsi.ts";
+
+/** By the name of the driver. */
+export const RIGS: Readonly<Record<string, Rig>> = { plain, scsi };
