@@ -51,6 +51,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "who may have a role, and who gets it: criteria, capacity, affinity, sites",
     isPure: true,
   },
+  "core/operations": {
+    uses: CORE_STATE,
+    about: "work that takes long: the next step of each kind of operation",
+    isPure: true,
+  },
   "core/storage": {
     uses: [...CORE_STATE, "core/context"],
     about: "which node may write to a disk",
@@ -73,12 +78,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/commands": {
-    uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs"],
+    uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs", "core/operations"],
     about: "what administrators ask for, one file per noun",
     isPure: true,
   },
   "core/answers": {
-    uses: [...CORE_ROLES, "core/roles", "core/votes", "core"],
+    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/operations", "core"],
     about: "what people are shown: describe, why, what-if",
     isPure: true,
   },
@@ -242,6 +247,10 @@ export const layers: Readonly<Record<string, Layer>> = {
       "service/admission",
     ],
     about: "what a node checks about itself and its peers",
+  },
+  "service/storage": {
+    uses: ["model", "platform", "core", "storage", "security", "node"],
+    about: "keeps this node's copies of replicated disks, and does its part of operations",
   },
   service: {
     uses: [

@@ -18,6 +18,7 @@ import { leaseCommands } from "./commands/lease.ts";
 import { networkCommands } from "./commands/networks.ts";
 import { nlbCommands } from "./commands/nlb/index.ts";
 import { nodeCommands } from "./commands/nodes.ts";
+import { operationCommands } from "./commands/operations.ts";
 import { placementCommands } from "./commands/placement.ts";
 import { quorumCommands } from "./commands/quorum.ts";
 import { resourceCommands, typeCommands } from "./commands/resources.ts";
@@ -35,7 +36,7 @@ import { data } from "./output.ts";
 
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
-  ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "audit", "history"]],
+  ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history"]],
   ["Keep roles running:", ["role", "resource", "disk", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
@@ -61,6 +62,7 @@ export function createProgram(): Program {
   roleCommands(program);
   resourceCommands(program);
   diskCommands(program);
+  operationCommands(program);
   typeCommands(program);
   placementCommands(program);
   const cluster = clusterCommands(program);

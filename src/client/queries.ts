@@ -3,6 +3,7 @@ import type { ResourceTypeAnswer } from "../model/calls.ts";
 import type { ClusterDocument } from "../model/cluster-document.ts";
 import type { DiskView } from "../model/disks.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
+import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { UserView } from "../model/users.ts";
 import type {
@@ -62,6 +63,8 @@ export const queries = {
   "resource show": query<ResourceView>("/resources/:resource", "One resource"),
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Why a resource is as it is"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
+  "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),
+  "operation show": query<OperationView>("/operations/:operation", "One operation, with its progress"),
   "type list": query<readonly ResourceTypeView[]>("/resource-types", "Resource types and their properties"),
   "type show": query<ResourceTypeAnswer>(
     "/resource-types/:type",

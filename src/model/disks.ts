@@ -1,3 +1,4 @@
+import type { DiskLedger } from "./disk-ledger.ts";
 import type { Generation, NodeId, ResourceId } from "./identifiers.ts";
 import type { ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
@@ -23,6 +24,8 @@ interface DriverTraits {
 export const diskDrivers = {
   /** SCSI-3 persistent reservations: iSCSI, Fibre Channel, SAS. */
   scsi: { fences: true },
+  /** Two copies on disks of two nodes, with the log as the arbiter. */
+  drbd: { fences: true },
   /** A device that all nodes see and that nothing protects. */
   plain: { fences: false },
 } as const satisfies Record<string, DriverTraits>;
@@ -57,6 +60,14 @@ export function diskOf({
   return type === PHYSICAL_DISK ? diskSpecOf(privateProperties) : null;
 }
 
+/** The copies of a replicated disk, each as `NODE:DEVICE-ID`; none for every other resource. */
+export function copiesOf({
+  type,
+  privateProperties,
+}: Pick<ResourceRecord, "type" | "privateProperties">): readonly string[] {
+  return type === PHYSICAL_DISK ? ((privateProperties["DiskCopies"] ?? []) as readonly string[]) : [];
+}
+
 /** The id of the resource's disk; null = it is no disk, or one with a fence. */
 export function unfencedDiskId(resource: Pick<ResourceRecord, "type" | "privateProperties">): string | null {
   const disk = diskOf(resource);
@@ -78,6 +89,8 @@ export interface DiskRecord {
   /** Of a disk without a fence: the last claim, unless that is released. Its node may be writing. */
   readonly holder: DiskHolder | null;
   readonly consent: DiskConsent;
+  /** Absent = no driver has recorded anything. */
+  readonly ledger?: DiskLedger;
 }
 
 export interface DiskHolder {
@@ -128,6 +141,8 @@ export interface DiskView {
   readonly mountPoint: string;
   /** The nodes that have checked within the last minute that they reach it. */
   readonly reachedBy: readonly string[];
+  /** Of a replicated disk; otherwise empty. */
+  readonly copies: readonly { readonly node: string; readonly device: string; readonly isComplete: boolean }[];
   readonly reason: string;
 }
 

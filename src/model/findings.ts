@@ -18,6 +18,7 @@ export const FINDING_CODES = [
   "alerts",
   "units",
   "mounts",
+  "diskCopies",
   "certificate",
   "history",
   "keys",

@@ -104,6 +104,7 @@ export const obstacleCodes = [
   "affinity",
   "room",
   "notReady",
+  "staleCopy",
 ] as const;
 export type ObstacleCode = (typeof obstacleCodes)[number];
 

@@ -1,4 +1,5 @@
 import type { CallFigures } from "../model/calls.ts";
+import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent } from "../model/disks.ts";
 import type { EffectId, Generation, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
@@ -80,6 +81,8 @@ export type MonitorOrder =
   | { readonly kind: "endAll"; readonly graceful: boolean; readonly reason: string }
   /** The gate is as report `number` of the owned addresses said; otherwise what went wrong. */
   | { readonly kind: "addressesOwned"; readonly number: number; readonly problem: string | null }
+  /** What came of the `ledger` report with this id; a text says why that is not known. */
+  | { readonly kind: "ledgerChanged"; readonly id: string; readonly answer: LedgerAnswer | string }
   /** Load the modules of users' resource types again; what runs keeps the type that it was started with. */
   | { readonly kind: "loadTypes" }
   /** Say whether a resource could run here; answered with `examined`. */
@@ -111,6 +114,8 @@ export type MonitorReport =
     }
   /** All addresses that resources of this monitor own now; answered with `addressesOwned`. */
   | { readonly kind: "addresses"; readonly number: number; readonly owned: readonly string[] }
+  /** The driver of a disk asks the cluster's log; answered with `ledgerChanged`. */
+  | { readonly kind: "ledger"; readonly id: string; readonly disk: string; readonly change: DriverChange }
   | { readonly kind: "examined"; readonly number: number; readonly problem: Examined }
   /** How often each entry point of each type was called since this monitor was started, and how that went. */
   | { readonly kind: "calls"; readonly figures: readonly CallFigures[] }

@@ -1,3 +1,4 @@
+import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent } from "../model/disks.ts";
 import type { ExceededLimit, ReportedStatus } from "../model/inputs.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
@@ -110,6 +111,8 @@ export interface ResourceContext {
   readonly startGeneration: number;
   /** For cluster disks: what an administrator has allowed for this start. */
   readonly diskConsent: DiskConsent;
+  /** For cluster disks: changes what the cluster's log keeps about the disk with this id. */
+  readonly changeDiskLedger: (disk: string, change: DriverChange) => Promise<LedgerAnswer>;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
   /** The directory Muster was started in. */

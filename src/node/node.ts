@@ -1,8 +1,9 @@
-import { clusterNumber, recordedFailure } from "../core/index.ts";
+import { clusterNumber, ledgerOf, recordedFailure } from "../core/index.ts";
 import type { DurableState } from "../database/contract.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../log/types.ts";
 import type { LogEntry, LogOptions, LogStatus } from "../log/types.ts";
 import type { Requester } from "../model/audit.ts";
+import type { LedgerAnswer, LedgerChange } from "../model/disk-ledger.ts";
 import { MusterError } from "../model/errors.ts";
 import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
@@ -285,9 +286,27 @@ export class ClusterNode {
     done?.(ok);
   }
 
+  /**
+   * Changes what the log keeps for the drivers of a disk. It waits for a view when there is none.
+   *
+   * @param done gets a text if the request could not be sent
+   */
+  changeDiskLedger(id: string, change: LedgerChange, done: (answer: LedgerAnswer | string) => void): void {
+    if (this.commandsWaiting >= REQUESTS_IN_FLIGHT_MAX) return done("too many commands are waiting");
+    const node = this.#machine.state.tables.nodes.get(String(this.#self.node))?.name ?? "";
+    this.command({ verb: "disk.ledger", id, node, lineage: this.#replica.lineage, change }, ({ error }) => {
+      const refusal = error === null ? null : String(error.details["problem"] ?? error.message);
+      done({ refusal, ledger: ledgerOf(this.#machine.state, id) });
+    });
+  }
+
   // ---- the monitor ---------------------------------------------------------
 
   onReport(report: MonitorReport): void {
+    if (report.kind === "ledger")
+      return this.changeDiskLedger(report.disk, report.change, (answer) =>
+        this.#environment.order({ kind: "ledgerChanged", id: report.id, answer }),
+      );
     if (report.kind !== "state") return;
     this.#levels.report(report);
     this.#replica.flush();

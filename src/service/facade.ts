@@ -6,6 +6,7 @@ import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
+import type { OperationProgress } from "../model/operations.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
@@ -95,6 +96,8 @@ export interface ServiceFacade {
   readinessAgeMs(): number | null;
   /** Has these nodes check their readiness now. Resolves when they have reported, or after `limitMs`. */
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
+  /** How far a node is with its operations, by their ids; null when it does not answer. */
+  progressOf(nodeName: string): Promise<Readonly<Record<number, OperationProgress>> | null>;
   /** Reads the block devices of a node; null when it does not answer. */
   disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */

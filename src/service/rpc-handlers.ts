@@ -58,6 +58,7 @@ export class RpcHandlers implements Rpc {
     this.#answers = {
       information: (incarnation) => informationOf(nodeName, configuration.clusterId, incarnation),
       calls: (incarnation) => incarnation.monitor.callFigures(),
+      progress: (incarnation) => incarnation.subsystems.operations.progress(),
       types: (incarnation) => {
         incarnation.monitor.send({ kind: "loadTypes" });
         return types().register(true);

@@ -328,6 +328,8 @@ export class ClusterService implements ServiceFacade {
     return incarnation.subsystems.losses.risks;
   }
 
+  readonly progressOf: ServiceFacade["progressOf"] = (nodeName) => this.#rpc.ask(nodeName, "progress");
+
   readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
 
   readonly growDisk: ServiceFacade["growDisk"] = (name, dryRun) => growDisk(this.state(), this.#rpc, name, dryRun);

@@ -31,6 +31,8 @@ import { Housekeeping } from "./housekeeping.ts";
 import { askNode, callNode } from "./peers/rpc.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
+import { OperationRunner } from "./storage/operation-runner.ts";
+import { Replicas } from "./storage/replicas.ts";
 
 /** A part of the service that lives as long as one incarnation. Times are monotonic milliseconds. */
 interface Subsystem {
@@ -92,6 +94,9 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const transfers = engines.ports && watchTransfers(options, incarnation, engines.ports.datagrams);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const certificate = new CertificateWatch();
+  const starting = (): string[] =>
+    incarnation.monitor.inventory().flatMap(({ resource, state }) => (state === "onlinePending" ? [resource] : []));
+  const operations = new OperationRunner({ nodeName: self.name, node, starting });
   const list: readonly (Subsystem | null)[] = [
     watchWitness(options, incarnation),
     disk,
@@ -100,6 +105,8 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
     readiness,
+    lease && new Replicas({ nodeName: self.name, node, secrets, log }),
+    operations,
     transfers ?? null,
     // All nodes have the same certificate, so only the orderer reports it.
     { findings: () => (node.replica.isOrderer ? certificate.findings(node.machine.state, secrets, Date.now()) : []) },
@@ -119,6 +126,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     units,
     readiness,
     separate,
+    operations,
     tick: (): void => list.forEach((one) => one?.tick?.(monotonicMs())),
     findings: (): readonly NodeFinding[] => list.flatMap((one) => one?.findings?.(monotonicMs()) ?? []),
     close: async (): Promise<void> => void (await Promise.all(list.map(async (one) => one?.close?.()))),

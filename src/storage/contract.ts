@@ -1,3 +1,4 @@
+import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent, DiskSpec } from "../model/disks.ts";
 
 /**
@@ -27,6 +28,12 @@ export interface Work {
   progress(how: string): void;
   /** A line for the log of the role. */
   log(text: string): void;
+  /**
+   * Changes what the cluster's log keeps about the disk. Resolves when a majority has committed the request.
+   *
+   * @throws Error if that is not known in time; the request may still take effect
+   */
+  ledger(change: DriverChange): Promise<LedgerAnswer>;
 }
 
 declare const proof: unique symbol;

@@ -1,10 +1,11 @@
-import { mkdirSync, realpathSync } from "node:fs";
+import { mkdirSync, realpathSync, rmSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { describeContent } from "../model/disks.ts";
 import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../model/disks.ts";
 import { quoteWord } from "../model/quote.ts";
 import { withinMs } from "../platform/clock.ts";
+import { prepareProgressFile } from "./check-progress.ts";
 import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Work } from "./contract.ts";
 import { drivers } from "./drivers/index.ts";
@@ -92,7 +93,11 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
   if (planFor(volume, await contentOf(device), consent) === "format") return format(device, volume, work);
   if (volume.fileSystem !== "ext4" || volume.check === "never") return;
   work.progress("its file system is being checked");
-  const { code, output } = await work.run("e2fsck", ["-p", ...(volume.check === "always" ? ["-f"] : []), device]);
+  const progress = prepareProgressFile(volume.disk.id);
+  const words = ["-p", "-C", "9", ...(volume.check === "always" ? ["-f"] : []), device];
+  const { code, output } = await work
+    .run("sh", ["-c", 'exec e2fsck "$@" 9> "$0"', progress, ...words])
+    .finally(() => rmSync(progress, { force: true }));
   if (code === null || !CHECKED.includes(code))
     throw new Error(
       `its file system needs a repair by hand (${lastLine(output)}). ` +

@@ -125,7 +125,7 @@ export function giveDisk(random: Random, role: string, driver: DiskDriverName): 
 
 /** One step of adding a disk, of handing it to another role, or of removing it. */
 export function aDiskCommand(random: Random, role: string): Command {
-  const driver = random.pick(DISK_DRIVER_NAMES);
+  const driver = random.pick(DISK_DRIVER_NAMES.filter((name) => name !== "drbd"));
   const resource = `${driver} disk`;
   return random.pick<Command>([
     ...giveDisk(random, role, driver),

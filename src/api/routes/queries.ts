@@ -21,6 +21,8 @@ import {
   describeNetworks,
   describeNode,
   describeNodes,
+  describeOperation,
+  describeOperations,
   describeQuorum,
   describeResourceTypes,
   describeRole,
@@ -53,12 +55,14 @@ import { GroupSetSchema } from "../schemas/group-sets.ts";
 import { LeaseSchema } from "../schemas/lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "../schemas/networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "../schemas/nodes.ts";
+import { OperationSchema } from "../schemas/operations.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "../schemas/placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "../schemas/quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "../schemas/roles.ts";
 import { UserSchema } from "../schemas/users.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
+import { withProgress } from "./operations.ts";
 import { readinessAnswer } from "./readiness.ts";
 
 interface Reading<Answer> {
@@ -109,6 +113,14 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource show": one(ResourceSchema, describeRoleResource),
   "resource why": one(ResourceExplanationSchema, explainResource),
   "disk list": all(DiskSchema, describeDisks),
+  "operation list": {
+    schema: Type.Array(ref(OperationSchema)),
+    answer: (facade) => withProgress(facade, describeOperations(facade.state())),
+  },
+  "operation show": {
+    schema: ref(OperationSchema),
+    answer: async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,
+  },
   "type list": all(ResourceTypeSchema, describeResourceTypes),
   "type show": {
     schema: ref(ResourceTypeAnswerSchema),

@@ -19,6 +19,9 @@ export const DiskSchema = component(
     fileSystem: Type.String(),
     mountPoint: Type.String(),
     reachedBy: Type.Array(text("A node that has checked within the last minute that it reaches the disk.")),
+    copies: Type.Array(Type.Object({ node: Type.String(), device: Type.String(), isComplete: Type.Boolean() }), {
+      description: "Of a replicated disk; otherwise empty.",
+    }),
     reason: Type.String(),
   }),
 );

@@ -18,6 +18,7 @@ import { GroupSetSchema } from "./group-sets.ts";
 import { LeaseSchema } from "./lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "./networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "./nodes.ts";
+import { OperationSchema } from "./operations.ts";
 import { OverviewSchema } from "./overview.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
@@ -45,6 +46,7 @@ export const components = [
   ClusterDocumentSchema,
   NetworkSchema,
   DiskSchema,
+  OperationSchema,
   ReadinessSchema,
   NetworkInterfaceSchema,
   QuorumSchema,

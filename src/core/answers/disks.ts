@@ -1,5 +1,9 @@
+import { copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
 import { diskOf } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
+import type { HealthLine } from "../../model/health.ts";
+import { quote } from "../context/words.ts";
+import { describeCopies, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { byName, describeResource, nodeName } from "./describe.ts";
@@ -14,8 +18,10 @@ export function describeDisks(state: ClusterState): DiskView[] {
       const disk = diskOf(record);
       if (disk === null) return [];
       const { name, group, state: now, ownerNode, privateProperties, reason } = describeResource(state, key);
+      const { copies = [], ledger } = replicatedDisk(state, record) ?? {};
       const reachedBy = state
         .nodeIds()
+        .filter((node) => ledger === undefined || copyOn(copies, nodeName(state, node)) !== undefined)
         .filter((node) => record.possibleOwners?.includes(node) !== false)
         .filter((node) => hasChecked(state, record, node) && whyStartFails(state, record, node) === null);
       return [
@@ -29,9 +35,21 @@ export function describeDisks(state: ClusterState): DiskView[] {
           fileSystem: String(privateProperties["FileSystem"]),
           mountPoint: String(privateProperties["MountPoint"]),
           reachedBy: reachedBy.map((node) => nodeName(state, node)),
+          copies: copies.map((copy) => ({
+            node: nodeOfCopy(copy),
+            device: deviceOfCopy(copy),
+            isComplete: ledger!.complete.includes(copy),
+          })),
           reason: reason.text,
         },
       ];
     })
     .sort(byName);
+}
+
+/** One line for each replicated disk that lacks a complete copy. */
+export function incompleteDisks(state: ClusterState): HealthLine[] {
+  return replicatedDisks(state)
+    .filter(({ ledger }) => ledger.complete.length < 2)
+    .map((disk) => ({ text: describeCopies(disk), command: `muster disk show ${quote(disk.resource.name)}` }));
 }

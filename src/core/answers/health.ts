@@ -11,6 +11,7 @@ import type { ClusterState } from "../state/state.ts";
 import { witnessState } from "../votes/votes.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
+import { incompleteDisks } from "./disks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
 
@@ -59,6 +60,7 @@ export function brokenThings(
     ...brokenNodes(nodes),
     ...brokenRoles(groups),
     ...failedInside(state, groups),
+    ...incompleteDisks(state),
     ...unsavedFiles(state),
     ...failedWithNewFiles(state),
     ...rolesOnHold(state, groups),

@@ -123,6 +123,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
   score: "cannot be the primary now",
   affinity: "kept away by a rule",
   room: "no room",
+  staleCopy: "no complete copy of its disk",
   notReady: "could not start it",
   noMajority: "no majority",
 };

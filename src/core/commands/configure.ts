@@ -7,6 +7,7 @@ import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
+import { diskCopiesHandlers, followCopies } from "./disk-copies.ts";
 import { disksHandlers, forgetDisks } from "./disks.ts";
 import { faultDomainsHandlers } from "./fault-domains.ts";
 import { groupSetsHandlers } from "./group-sets.ts";
@@ -20,6 +21,7 @@ import { networkDiscoveryHandlers } from "./network-discovery.ts";
 import { networksHandlers } from "./networks.ts";
 import { nodesHandlers } from "./nodes.ts";
 import { onHoldHandlers } from "./on-hold.ts";
+import { operationsHandlers } from "./operations.ts";
 import { quorumHandlers } from "./quorum.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
@@ -40,6 +42,8 @@ const handlers: Handlers = {
   ...resourceMovesHandlers,
   ...checkpointHandlers,
   ...disksHandlers,
+  ...diskCopiesHandlers,
+  ...operationsHandlers,
   ...nodesHandlers,
   ...faultDomainsHandlers,
   ...affinityRulesHandlers,
@@ -74,6 +78,8 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
   // It changes the secrets of instances together with those of their roles, and neither has to follow the other.
   if (verb === "keys.record") return handler(configuring, command);
+  // A hold must not keep a replicated disk frozen.
+  if (verb === "disk.ledger") return handler(configuring, command);
   refuseOnHold(configuring.state, command as Command);
   const reactions = commandsFor(configuring.state, withWholeFields(configuring.state, command as Command)).map((one) =>
     handler(configuring, one as CommandOf<Verb>),
@@ -82,6 +88,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const noteStartedValues = followStartedValues(configuring.state);
   forgetCheckpoints(configuring.state);
   forgetDisks(configuring.state);
+  followCopies(configuring.state);
   forgetMemos(configuring.state);
   return (context) => {
     noteStartedValues(context);

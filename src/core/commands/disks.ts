@@ -21,7 +21,11 @@ export const disksHandlers = {
 } satisfies Partial<Handlers>;
 
 /** The resource that `disk.add` creates. @param uuid of its file system, if the command names none */
-export function resourceOfDisk(command: CommandOf<"disk.add">, uuid: string): CommandOf<"resource.create"> {
+export function resourceOfDisk(
+  command: CommandOf<"disk.add">,
+  uuid: string,
+  copies?: readonly string[],
+): CommandOf<"resource.create"> {
   const { name, id, driver, settings = [], fileSystem = "ext4" } = command;
   return {
     verb: "resource.create",
@@ -31,6 +35,7 @@ export function resourceOfDisk(command: CommandOf<"disk.add">, uuid: string): Co
     privateProperties: {
       DiskId: id,
       DiskDriver: driver,
+      ...(copies && { DiskCopies: copies }),
       FileSystem: fileSystem,
       FileSystemUuid: command.uuid ?? uuid,
       ...(Array.isArray(settings) && settings.length === 0 ? {} : { DiskSettings: settings }),
@@ -38,7 +43,12 @@ export function resourceOfDisk(command: CommandOf<"disk.add">, uuid: string): Co
   };
 }
 
-function addDisk(configuring: Configuring, command: CommandOf<"disk.add">): Reaction {
+/** @param copies of a replicated disk */
+export function addDisk(
+  configuring: Configuring,
+  command: CommandOf<"disk.add">,
+  copies?: readonly string[],
+): Reaction {
   const { state, stamp } = configuring;
   const id = requireText(command.id, "id");
   if (command.uuid !== undefined && command.force === true)
@@ -48,7 +58,7 @@ function addDisk(configuring: Configuring, command: CommandOf<"disk.add">): Reac
     ...(state.groupIdNamed(AVAILABLE_STORAGE) === undefined
       ? [groupsHandlers["group.create"](configuring, { verb: "group.create", ...group })]
       : []),
-    resourcesHandlers["resource.create"](configuring, resourceOfDisk(command, newUuid(state, stamp))),
+    resourcesHandlers["resource.create"](configuring, resourceOfDisk(command, newUuid(state, stamp), copies)),
   ];
   const format = command.force === true ? "force" : "ifEmpty";
   state.tables.disks.put(id, { ...diskRecord(state, id), consent: command.uuid === undefined ? { format } : {} });
@@ -59,7 +69,7 @@ function addDisk(configuring: Configuring, command: CommandOf<"disk.add">): Reac
 }
 
 /** The core has no chance, and needs none: no other cluster has this id, and no other entry this place. */
-function newUuid(state: ClusterState, { epoch, index, wallTimeMs }: Stamp): string {
+export function newUuid(state: ClusterState, { epoch, index, wallTimeMs }: Stamp): string {
   const seed = `${state.tables.cluster.get(ONLY)?.id} ${epoch}.${index} ${wallTimeMs}`;
   const digits = printHash(hashText(`a ${seed}`)) + printHash(hashText(`b ${seed}`));
   return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12})$/, "$1-$2-4$3-8$4-$5");
@@ -71,6 +81,8 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
   if (disk === null) throw invalid("resource", `'${resource.name}' is a ${resource.type}, not a disk`);
   const { format, force, takeOver } = command;
   if (format !== true && takeOver !== true) throw invalid("format", "give format or takeOver");
+  if (takeOver === true && disk.driver === "drbd")
+    throw invalid("resource", `'${resource.name}' is replicated. See: muster disk use-copy --help`);
   const record = diskRecord(state, disk.id);
   const consent: DiskConsent = {
     ...record.consent,
@@ -93,6 +105,7 @@ function recordDisk({ state }: Configuring, command: CommandOf<"disk.record">): 
   if (record.claims !== command.claims) return () => null;
   const holder = command.holder === undefined || command.holder === null ? command.holder : checkHolder(command.holder);
   state.tables.disks.put(id, {
+    ...record,
     claims: record.claims + (holder === undefined || holder === null ? 0 : 1),
     holder: holder === undefined ? record.holder : holder,
     consent: command.isOnline === true ? {} : record.consent,

@@ -2,8 +2,10 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { ObstacleCode } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
+import { incompleteDiskOn, whyNoCopy } from "../state/disk-copies.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
+import { runsOn } from "../state/unmanaged-copies.ts";
 import { cutOffAddress } from "./adapters.ts";
 import { affinityOf } from "./affinity.ts";
 import type { AffinityView } from "./affinity.ts";
@@ -67,6 +69,10 @@ export function ownObstacle(
   const never = whyNeverOn(context, group, node);
   if (never !== null) return { code: "notPossibleOwner", text: never };
   if (now !== null) return now;
+  const stale = incompleteDiskOn(context.state, group, node)?.resource;
+  // An owner whose own copy has failed goes on with that of its peer.
+  if (stale !== undefined && !runsOn(context.state, stale.id, node))
+    return { code: "staleCopy", text: `has no complete copy of disk '${stale.name}'` };
   const instance = obstacleOfInstance(context, group, node);
   if (instance !== null) return instance;
   const declines = whyNotPrimary(context, group, node);
@@ -118,10 +124,10 @@ export function whyNeverOn(context: StepContext, group: GroupRecord, node: NodeI
       (id) => context.state.tables.resources.get(id)?.possibleOwners?.includes(node) === false,
     )
   )
-    return null;
+    return whyNoCopy(context.state, group, node);
   for (const resource of context.resourcesOf(group.id)) {
     if (resource.possibleOwners !== null && !resource.possibleOwners.includes(node))
       return `is not a possible owner of resource '${resource.name}'`;
   }
-  return null;
+  return whyNoCopy(context.state, group, node);
 }

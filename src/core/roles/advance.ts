@@ -19,6 +19,7 @@ import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { blockingCopy, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { hasClaim, settleClaims } from "../storage/claims.ts";
+import { hasCompleteCopy, leaveStaleCopy } from "./disk-copies.ts";
 import { followScores, noteElection } from "./election.ts";
 import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
@@ -101,7 +102,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   if (followScores(context, group) || leaveFailedAdapter(context, group) || leaveWhenPossible(context, group))
     return true;
-  if (leaveUnreadyNode(context, group)) return true;
+  if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group)) return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   const resources = providersFirst(context.resourcesOf(group.id));
   forgetFailuresNobodyMinds(context, group, resources);
@@ -323,6 +324,7 @@ function startWhatCan(
         : null;
     if (provider !== null) sayResourceWaits(context, resourceRow, provider, null);
     else if (copy !== null) sayResourceWaits(context, resourceRow, copy, "copy");
+    else if (!hasCompleteCopy(context, group, resource)) continue;
     // The claim comes before the check for copies, which is valid only in the step that completes it.
     else if (blockingCopy(context.state, group) === null && !hasClaim(context, group, resource)) continue;
     else if (!(isFree ??= isFreeOfCopies(context, group))) waitForCopies(context, group, resource.id);

@@ -16,6 +16,7 @@ import type {
   ResourceTypeRecord,
   UserRecord,
 } from "../../model/objects.ts";
+import type { OperationRecord } from "../../model/operations.ts";
 import type { RevokedLogins } from "../../model/session.ts";
 import type { Weights } from "../../model/votes.ts";
 import type {
@@ -79,6 +80,7 @@ export interface Rows {
   readonly memos: { readonly text: string };
   /** By the id of the disk, so that a claim outlasts its resource. */
   readonly disks: DiskRecord;
+  readonly operations: OperationRecord;
   readonly requests: RequestRow;
   readonly votes: Weights;
   readonly view: ViewRow;
@@ -153,6 +155,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   checkpoints: "durable",
   memos: "durable",
   disks: "durable",
+  operations: "durable",
   requests: "durable",
   votes: "durable",
   view: "volatile",
@@ -212,6 +215,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "keys",
   "checkpoints",
   "memos",
+  "operations",
   "requests",
   "position",
   "refusals",

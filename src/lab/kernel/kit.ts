@@ -37,6 +37,7 @@ const PACKAGES: readonly string[] = [
   "open-iscsi",
   "multipath-tools",
   "sg3-utils",
+  "drbd-utils",
 ];
 
 const DEFAULT_CACHE = "/var/cache/muster-lab";

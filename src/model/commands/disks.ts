@@ -1,9 +1,11 @@
+import type { LedgerChange } from "../disk-ledger.ts";
 import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
 import type { DiskHolder } from "../disks.ts";
 import { command } from "./declaration.ts";
 import { choice, data, flag, name, optional, text } from "./field.ts";
 
 const ID_LENGTH_MAX = 255;
+const COPY_LENGTH_MAX = 320;
 const resource = name("the disk");
 
 /** Cluster disks are resources, so most of what can be done with them is a command for resources. */
@@ -23,6 +25,61 @@ export const diskCommands = {
       fileSystem: optional(choice("default: ext4", FILE_SYSTEMS)),
       uuid: optional(text("of the file system that is on it already and is kept", 64)),
       force: optional(flag("format it even if it is not empty")),
+    },
+  }),
+  /** `muster disk create --copy` looks the ids of the devices up. */
+  "disk.create": command({
+    names: [],
+    api: "POST /replicated-disks",
+    words: "Create a replicated disk in Available Storage; it is formatted at its first start, on the first copy",
+    fields: {
+      name: name("its name in the cluster"),
+      copies: data<readonly string[]>("two copies as NODE:DEVICE-ID; the second device is at least as large", {
+        type: "array",
+        items: { type: "string", maxLength: COPY_LENGTH_MAX },
+        maxItems: 2,
+      }),
+      network: optional(name("the cluster network that carries the replication; default: that of the first link")),
+      fileSystem: optional(choice("default: ext4", FILE_SYSTEMS)),
+      force: optional(flag("use the devices even if they are not empty")),
+    },
+  }),
+  "disk.replace": command({
+    names: [],
+    api: "POST /disks/:resource/replace",
+    words: "Replace one copy of a replicated disk, and fill the new one from the other",
+    fields: {
+      resource,
+      node: name("the node of the copy that is given up"),
+      copy: text("the new copy, as NODE:DEVICE-ID", COPY_LENGTH_MAX),
+      force: optional(flag("use the device even if it is not empty")),
+    },
+  }),
+  "disk.verify": command({
+    names: [{ name: "disk verify", said: "The copies of disk '{resource}' are being compared." }],
+    api: "POST /disks/:resource/verify",
+    words: "Compare the two copies of a replicated disk, block by block, while it is in use",
+    fields: { resource },
+  }),
+  "disk.choose": command({
+    names: [{ name: "disk use-copy", said: "Disk '{resource}' continues with the copy on {node}." }],
+    api: "POST /disks/:resource/use-copy",
+    words: "Declare one copy of a replicated disk the valid one; writes that only the other has are lost",
+    fields: {
+      resource,
+      node: name("the node of that copy"),
+      force: optional(flag("even though the other copy is known to be newer")),
+    },
+  }),
+  "disk.ledger": command({
+    names: [],
+    api: null,
+    words: "Change what the log keeps for the drivers of a disk",
+    fields: {
+      id: text("of the disk", ID_LENGTH_MAX),
+      node: name("the node that asks"),
+      lineage: data<number>("the forced start that its log descends from", { type: "integer" }),
+      change: data<LedgerChange>("what it asks for", { type: "object" }),
     },
   }),
   "disk.consent": command({

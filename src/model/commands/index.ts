@@ -3,6 +3,7 @@ import { clusterCommands } from "./cluster.ts";
 import { diskCommands } from "./disks.ts";
 import type { ValuesOf } from "./field.ts";
 import { nodeCommands } from "./nodes.ts";
+import { operationCommands } from "./operations.ts";
 import { placementCommands } from "./placement.ts";
 import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
@@ -15,6 +16,7 @@ export const commands = {
   ...runningCommands,
   ...resourceCommands,
   ...diskCommands,
+  ...operationCommands,
   ...nodeCommands,
   ...placementCommands,
   ...clusterCommands,

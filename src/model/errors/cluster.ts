@@ -110,6 +110,12 @@ export const clusterErrors = {
     message: "Disk '{name}' was not grown: {reason}.",
     next: "When that is fixed: muster disk grow {name}",
   },
+  MUSTER_OPERATION_FAILED: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "Operation {id} ({title}) has not succeeded. {result}",
+    next: "muster operation show {id}",
+  },
   MUSTER_CONDITION_FAILED: {
     httpStatus: 412,
     exitCode: 113,

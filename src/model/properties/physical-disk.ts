@@ -19,6 +19,13 @@ export const physicalDiskProperties = propertyTable([
     description: "How a former owner is kept from writing.",
   },
   { name: "DiskSettings", type: "stringList", default: [], description: "NAME=VALUE pairs for the driver." },
+  {
+    name: "DiskCopies",
+    type: "stringList",
+    default: [],
+    live: true,
+    description: "The two copies of a replicated disk, each as NODE:DEVICE-ID. Change them with 'muster disk replace'.",
+  },
   { name: "FileSystem", type: "string", default: "ext4", oneOf: FILE_SYSTEMS, description: "Its file system." },
   {
     name: "FileSystemUuid",

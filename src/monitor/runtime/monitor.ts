@@ -10,6 +10,7 @@ import type { Guard } from "../processes/guard.ts";
 import { typeNamed } from "../type-loader.ts";
 import type { LoadedTypes } from "../type-loader.ts";
 import type { CallRecord } from "./call-record.ts";
+import { LedgerRequests } from "./ledger-requests.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { ResourceRunner } from "./resource-runner.ts";
 import type { OnlineOrder, RunnerOptions } from "./resource-runner.ts";
@@ -35,6 +36,7 @@ export class Monitor {
   readonly #dependencies: MonitorDependencies;
   readonly #runners = new Map<ResourceId, ResourceRunner>();
   readonly #seen = new Set<EffectId>();
+  readonly #ledger: LedgerRequests;
   /** null until the first permit: a service that gives none trusts the connection alone. */
   #permitUntilMs: number | null = null;
   #permitTimer: NodeJS.Timeout | null = null;
@@ -45,6 +47,7 @@ export class Monitor {
   constructor(dependencies: MonitorDependencies) {
     this.#dependencies = dependencies;
     this.#types = dependencies.types;
+    this.#ledger = new LedgerRequests(dependencies.report);
   }
 
   handle(order: MonitorOrder): void {
@@ -79,6 +82,9 @@ export class Monitor {
         return;
       case "addressesOwned":
         this.#dependencies.addresses.answered(order.number, order.problem);
+        return;
+      case "ledgerChanged":
+        this.#ledger.answered(order.id, order.answer);
         return;
       case "loadTypes":
         void this.#dependencies.loadTypes().then((types) => {
@@ -194,6 +200,7 @@ export class Monitor {
       memo: order.memo ?? null,
       startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},
+      changeDiskLedger: (disk, change) => this.#ledger.ask(disk, change),
       reason: order.reason,
       guard,
       addresses,

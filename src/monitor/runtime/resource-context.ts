@@ -24,6 +24,7 @@ interface ContextOptions {
   readonly memo: string | null;
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
+  readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly isOnHold: () => boolean;
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
 }
@@ -74,6 +75,7 @@ export function resourceContext(
     memo,
     startGeneration: options.startGeneration,
     diskConsent,
+    changeDiskLedger: options.changeDiskLedger,
     get isRestart() {
       return life.isRestart();
     },

@@ -49,6 +49,7 @@ export interface IncarnationOptions {
   readonly memo: string | null;
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
+  readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly reason: string;
   readonly guard: Guard;
   readonly addresses: OwnedAddresses;

@@ -4,6 +4,7 @@ import type { Member } from "../../model/identifiers.ts";
 export const ANSWER_LIMITS_MS = {
   information: 1_000,
   calls: 1_000,
+  progress: 3_000,
   types: 60_000,
   ping: 5_000,
   examine: 3_000,

@@ -8,7 +8,7 @@ import { drivers } from "../../../src/storage/drivers/index.ts";
 import { isInUse } from "../../../src/storage/mounts.ts";
 import { releaseVolume, takeVolume, whyNotWritable } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { nextClaimant, readWord, sh, succeeds, volumeOf, work, writeWord } from "./support.ts";
+import { nextClaimant, readWord, sh, succeeds, volumeOf, work, workOf, writeWord } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 /** What `src/storage/contract.ts` asks of every driver. The file of each engine calls {@link testDriver}. */
@@ -38,8 +38,9 @@ export function testDriver(rig: Rig): void {
 /** Starts the disk on a node, without a file system. */
 export async function take(node: TestNode, claimant = nextClaimant(node)) {
   const driver = drivers[node.disk.driver];
-  const { device } = await driver.acquire(node.disk, claimant, work);
-  const check = () => driver.check(node.disk, claimant);
+  await node.settle?.();
+  const { device } = await driver.acquire(node.disk, claimant, workOf(node));
+  const check = async () => (await node.settle?.(), driver.check(node.disk, claimant));
   return { device, claimant, check, release: () => driver.release(node.disk, claimant) };
 }
 
@@ -116,7 +117,8 @@ function testFence({ driver: name, a, b }: Rig): void {
 }
 
 async function mount(node: TestNode, fileSystem: FileSystem, claimant: Claimant) {
-  const mounted = await takeVolume(volumeOf(node, fileSystem), claimant, work);
+  await node.settle?.();
+  const mounted = await takeVolume(volumeOf(node, fileSystem), claimant, workOf(node));
   return { ...mounted, unmount: () => releaseVolume(node.disk, claimant, mounted.number, work.log) };
 }
 

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { changeLedger, EMPTY_LEDGER } from "../../../src/model/disk-ledger.ts";
+import type { LedgerAnswer, LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/disks.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import type { Claimant } from "../../../src/storage/contract.ts";
@@ -34,7 +36,25 @@ export async function until(what: string, isReached: () => Promise<boolean> | bo
     assert.ok(performance.now() < untilMs, `timed out: ${what}`);
 }
 
+/** Stands in for the cluster's log. The tests have one disk at a time. */
+export const log = {
+  ledger: EMPTY_LEDGER,
+  /** Of a replicated disk. */
+  copies: [] as readonly string[],
+  lineage: 0,
+  change(node: string, change: LedgerChange): LedgerAnswer {
+    const answer = changeLedger(log.ledger, { node, lineage: log.lineage }, change, log.copies);
+    log.ledger = answer.ledger;
+    return answer;
+  },
+};
+
+export function workOf({ name }: TestNode): VolumeWork {
+  return { ...work, ledger: async (change) => log.change(name, change) };
+}
+
 export const work: VolumeWork = {
+  ledger: async (change) => log.change("any", change),
   signal: new AbortController().signal,
   progress: () => undefined,
   log: () => undefined,
@@ -48,6 +68,8 @@ export const work: VolumeWork = {
 export interface TestNode {
   readonly name: string;
   readonly disk: DiskSpec;
+  /** Waits for what the engine does by itself, such as a resynchronization. */
+  readonly settle?: () => Promise<void>;
 }
 
 let generation = 100;

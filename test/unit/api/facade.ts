@@ -42,6 +42,8 @@ export class FacadeOfCore implements ServiceFacade {
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
     planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
+  readonly progressOf: ServiceFacade["progressOf"] = async () => ({});
+
   disksOf: ServiceFacade["disksOf"] = async () => [];
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {

@@ -93,6 +93,7 @@ describe("a resource that takes its time to end", () => {
           memo: null,
           startGeneration: 0,
           diskConsent: {},
+          changeDiskLedger: () => Promise.reject(new Error("not a disk")),
           refusal: () => null,
           onDeadlock: () => undefined,
         };

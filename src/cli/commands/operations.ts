@@ -1,0 +1,74 @@
+import type { Command as Program } from "commander";
+import { readDuration } from "../../model/durations.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import type { OperationView } from "../../model/operations.ts";
+import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { asking, print } from "../common.ts";
+import type { CommonOptions } from "../common.ts";
+import { connect } from "../connect.ts";
+import { declaredCommands } from "../declared.ts";
+import { duration, moment, table, talk } from "../output.ts";
+
+const ASK_MS = 500;
+const REPORT_MS = 5_000;
+
+export function operationCommands(program: Program): void {
+  const operation = program.command("operation").description("work that takes long: synchronizing and checking disks");
+  asking(operation.command("list").description("running and recent operations")).action(listOperations);
+  asking(operation.command("show").argument("<id>").description("one operation")).action(
+    async (id: string, options: CommonOptions) =>
+      printOne(options, await (await connect(options)).ask("operation show", id)),
+  );
+  asking(operation.command("wait").argument("<id>"))
+    .description("Wait for an operation and show its progress; the exit code says whether it has succeeded")
+    .option("--timeout <time>", "longest time to wait: 30s, 5m, 2h; default: no limit")
+    .action(wait);
+  declaredCommands(operation);
+}
+
+/** "41 %, 3 min left", what it waits for, or its result. */
+export function progressText({ status, progress, waitsFor, result }: OperationView): string {
+  if (status !== "running") return result;
+  if (waitsFor !== null) return `waits: ${waitsFor}`;
+  if (progress === null) return "no progress is reported yet";
+  const left = progress.leftMs === null ? "" : `, ${duration(Math.ceil(progress.leftMs / 1_000) * 1_000)} left`;
+  return `${Math.floor(100 * progress.fraction)} %${left}`;
+}
+
+function printTable(options: CommonOptions, value: unknown, all: readonly OperationView[]): void {
+  const rows = all.map((one) => [String(one.id), one.status, moment(one.beganAtWallMs), one.title, progressText(one)]);
+  print(
+    options,
+    value,
+    () => (all.length === 0 ? "There are no operations." : table(["ID", "STATUS", "BEGAN", "WHAT", "DETAILS"], rows)),
+    () => all.map(({ id }) => String(id)),
+  );
+}
+
+function printOne(options: CommonOptions, operation: OperationView): void {
+  printTable(options, operation, [operation]);
+}
+
+async function listOperations(options: CommonOptions): Promise<void> {
+  const all = await (await connect(options)).ask("operation list");
+  printTable(options, all, all);
+}
+
+async function wait(id: string, options: CommonOptions & { readonly timeout?: string }): Promise<void> {
+  const timeoutMs = options.timeout === undefined ? Number.POSITIVE_INFINITY : readDuration(options.timeout);
+  if (timeoutMs === null) throw invalid("--timeout", "a duration with a unit is required, such as 30s or 2h");
+  const client = await connect(options);
+  const untilMs = monotonicMs() + timeoutMs;
+  let said = { text: "", atMs: Number.NEGATIVE_INFINITY };
+  for (; ; await sleepMs(ASK_MS)) {
+    const operation = await client.ask("operation show", id);
+    const { status, title, result } = operation;
+    if (status === "succeeded") return printOne(options, operation);
+    if (status !== "running") throw new MusterError("MUSTER_OPERATION_FAILED", { id, title, result });
+    if (monotonicMs() > untilMs) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
+    const text = `${title}: ${progressText(operation)}`;
+    if (text === said.text || monotonicMs() < said.atMs + REPORT_MS) continue;
+    said = { text, atMs: monotonicMs() };
+    talk(text);
+  }
+}

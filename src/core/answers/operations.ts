@@ -1,0 +1,25 @@
+import { operationKinds } from "../../model/operations.ts";
+import type { OperationRecord, OperationView } from "../../model/operations.ts";
+import { allOperations, findOperation, nextOperationStep } from "../operations/steps.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/** Oldest first, and without their progress, which only their nodes know. Reads only. */
+export function describeOperations(state: ClusterState): OperationView[] {
+  return allOperations(state).map((operation) => viewOf(state, operation));
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function describeOperation(state: ClusterState, id: string): OperationView {
+  return viewOf(state, findOperation(state, id));
+}
+
+function viewOf(state: ClusterState, operation: OperationRecord): OperationView {
+  const step = operation.status === "running" ? nextOperationStep(state, operation) : null;
+  return {
+    ...operation,
+    resource: state.tables.resources.get(operation.resource)?.name ?? null,
+    isCancellable: step !== null && operationKinds[operation.kind].isCancellable,
+    waitsFor: step?.kind === "wait" ? step.why : null,
+    progress: null,
+  };
+}

@@ -1,0 +1,250 @@
+import { changeLedger, copyOn, deviceOfCopy, nodeOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
+import type { CopiesLedger, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
+import { copiesOf, diskOf } from "../../model/disks.ts";
+import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import type { StepContext } from "../context/context.ts";
+import { quote } from "../context/words.ts";
+import { touchWaitingGroups } from "../inputs/view.ts";
+import { findNetwork } from "../networks/networks.ts";
+import { retryDrains } from "../nodes/drain.ts";
+import { nodeAvailable } from "../roles/failback.ts";
+import { retryWhenReady } from "../roles/readiness.ts";
+import { describeCopies, ledgerOf, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import type { ReplicatedDisk } from "../state/disk-copies.ts";
+import { diskRecord } from "../state/disks.ts";
+import { findNode, findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { addDisk, newUuid } from "./disks.ts";
+import { NO_REACTION, sayChanged } from "./handler.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { beginOperation } from "./operations.ts";
+import { resourcesHandlers } from "./resources.ts";
+
+/** Replicated disks, and what the drivers of all disks keep in the log. */
+
+export const diskCopiesHandlers = {
+  "disk.create": createDisk,
+  "disk.replace": replaceCopy,
+  "disk.choose": chooseCopy,
+  "disk.verify": verifyCopies,
+  "disk.ledger": recordChange,
+} satisfies Partial<Handlers>;
+
+function putLedger(state: ClusterState, id: string, ledger: DiskLedger): void {
+  state.tables.disks.put(id, { ...diskRecord(state, id), ledger });
+}
+
+/** Every change of the copies raises their version. */
+function putCopies(state: ClusterState, id: string, changed: Partial<CopiesLedger>): void {
+  const ledger = ledgerOf(state, id);
+  const copies = ledger.copies ?? UNKNOWN_COPIES;
+  putLedger(state, id, { ...ledger, copies: { ...copies, ...changed, version: copies.version + 1 } });
+}
+
+/** The next start may promote the chosen copy although DRBD does not call it up to date. */
+function allowTakeOver(state: ClusterState, id: string): void {
+  const record = diskRecord(state, id);
+  state.tables.disks.put(id, { ...record, consent: { ...record.consent, takeOver: true } });
+}
+
+function findReplicated(state: ClusterState, name: unknown): ReplicatedDisk {
+  const resource = findResource(state, name);
+  const disk = replicatedDisk(state, resource);
+  if (disk === null) throw invalid("resource", `'${resource.name}' is not a replicated disk`);
+  return disk;
+}
+
+/** With the node's name as the cluster writes it. */
+function checkCopy(state: ClusterState, value: unknown, field: string): string {
+  const copy = requireText(value, field);
+  if (nodeOfCopy(copy) === "" || deviceOfCopy(copy) === "") throw invalid(field, `write '${copy}' as NODE:DEVICE-ID`);
+  return `${findNode(state, nodeOfCopy(copy), field).name}:${deviceOfCopy(copy)}`;
+}
+
+/** @param node need not be a node any more */
+function findCopy({ resource, copies }: ReplicatedDisk, node: unknown): string {
+  const name = requireText(node, "node").toLowerCase();
+  const copy = copies.find((one) => nodeOfCopy(one).toLowerCase() === name);
+  if (copy !== undefined) return copy;
+  throw invalid("node", `the copies of '${resource.name}' are on ${copies.map(nodeOfCopy).join(" and ")}`);
+}
+
+function createDisk(configuring: Configuring, command: CommandOf<"disk.create">): Reaction {
+  const { state, stamp } = configuring;
+  if (!Array.isArray(command.copies) || command.copies.length !== 2) throw invalid("copies", "two are required");
+  const copies = command.copies.map((copy) => checkCopy(state, copy, "copies"));
+  const taken = new Set(replicatedDisks(state).map(({ disk }) => Number(disk.settings["port"])));
+  let port: number = DRBD_PORTS.first;
+  while (taken.has(port)) port++;
+  if (port > DRBD_PORTS.last)
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of replicated disks", limit: taken.size });
+  const network = command.network === undefined ? [] : [`network=${findNetwork(state, command.network).id}`];
+  const id = `drbd:${newUuid(state, stamp).slice(-8)}`;
+  const { name, fileSystem } = command;
+  const added = { name, id, settings: [`port=${port}`, ...network], ...(fileSystem && { fileSystem }) };
+  // Whether the devices are empty is checked when their copies are initialized.
+  const reaction = addDisk(configuring, { verb: "disk.add", driver: "drbd", force: true, ...added }, copies);
+  const fresh = copies.map((copy) => ({ copy, force: command.force === true, version: 0 }));
+  putCopies(state, id, { complete: [copies[0]!], chosen: copies[0]!, fresh });
+  allowTakeOver(state, id);
+  return reaction;
+}
+
+function replaceCopy(configuring: Configuring, command: CommandOf<"disk.replace">): Reaction {
+  const { state } = configuring;
+  const before = findReplicated(state, command.resource);
+  const { resource, disk, copies, ledger } = before;
+  const [old, copy] = [findCopy(before, command.node), checkCopy(state, command.copy, "copy")];
+  const kept = copies.find((one) => one !== old)!;
+  if (!ledger.complete.includes(kept))
+    throw invalid("node", `the other copy, on ${nodeOfCopy(kept)}, is not known to be complete, so this one is needed`);
+  const privateProperties = { DiskCopies: copies.map((one) => (one === old ? copy : one)) };
+  const set = { verb: "resource.set", resource: resource.id, privateProperties } as const;
+  const reaction = resourcesHandlers["resource.set"](configuring, set);
+  const fresh = { copy, force: command.force === true, version: ledger.version + 1 };
+  putCopies(state, disk.id, { complete: [kept], fresh: [...ledger.fresh.filter((one) => one.copy === kept), fresh] });
+  return (context) => {
+    reaction(context);
+    followList(context, before);
+    return null;
+  };
+}
+
+function chooseCopy({ state }: Configuring, command: CommandOf<"disk.choose">): Reaction {
+  const before = findReplicated(state, command.resource);
+  const { resource, disk, ledger } = before;
+  const copy = findCopy(before, command.node);
+  if (ledger.fresh.some((one) => one.copy === copy)) throw invalid("node", "its copy is new and holds no data");
+  if (ledger.complete.length > 0 && !ledger.complete.includes(copy) && command.force !== true)
+    throw invalid("node", `${describeCopies(before)} To lose what only that complete copy has, add --force`);
+  putCopies(state, disk.id, { complete: [copy], chosen: copy, lineage: null });
+  allowTakeOver(state, disk.id);
+  return (context) => {
+    const text = `Disk '${resource.name}' continues with the copy on ${nodeOfCopy(copy)}.`;
+    sayChanged(context, groupOf(state, resource).name, text, resource.name);
+    followList(context, before);
+    const { owner } = context.group(resource.group);
+    if (owner !== null) retryWhenReady(context, resource, owner);
+    return null;
+  };
+}
+
+function verifyCopies(configuring: Configuring, command: CommandOf<"disk.verify">): Reaction {
+  const disk = findReplicated(configuring.state, command.resource);
+  if (disk.ledger.complete.length < 2) throw invalid("resource", describeCopies(disk).replace(/\.$/, ""));
+  const node = nodeOfCopy(disk.copies[0]!);
+  const { id } = beginOperation(configuring, { kind: "disk.verify", resource: disk.resource.id, node });
+  return () => `The copies of disk '${disk.resource.name}' are being compared. Next: muster operation wait ${id}`;
+}
+
+function recordChange({ state }: Configuring, command: CommandOf<"disk.ledger">): Reaction {
+  const id = requireText(command.id, "id");
+  const { resources } = state.tables;
+  const key = resources.keys().find((one) => diskOf(resources.get(one)!)?.id === id);
+  if (key === undefined) throw invalid("id", "it is no longer a cluster disk");
+  if (!Number.isSafeInteger(command.lineage)) throw invalid("lineage", "a whole number is required");
+  const before = replicatedDisk(state, resources.get(key));
+  const from = { node: requireText(command.node, "node"), lineage: command.lineage };
+  const { refusal, ledger } = changeLedger(ledgerOf(state, id), from, checkChange(command.change), before?.copies);
+  if (refusal !== null) throw invalid("change", refusal);
+  putLedger(state, id, ledger);
+  if (before === null || String(before.ledger.complete) === String(ledger.copies?.complete)) return NO_REACTION;
+  return (context) => {
+    followList(context, before);
+    return null;
+  };
+}
+
+const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every((one) => typeof one === "string");
+
+function checkChange(value: unknown): LedgerChange {
+  const { kind, generation, version, client, fenced, complete } = requireBag(value, "change") as Record<
+    string,
+    unknown
+  >;
+  const isValid: Readonly<Record<LedgerChange["kind"], boolean>> = {
+    take: Number.isSafeInteger(generation),
+    client: Number.isSafeInteger(generation) && (client === null || typeof client === "string") && isTexts(fenced),
+    alone: true,
+    observed: Number.isSafeInteger(version) && isTexts(complete),
+    initialized: Number.isSafeInteger(version),
+    lineage: true,
+  };
+  if (typeof kind !== "string" || isValid[kind as LedgerChange["kind"]] !== true)
+    throw invalid("change", "it is not a change of a disk's ledger");
+  return value as LedgerChange;
+}
+
+/** The list of complete copies may have changed: roles may go where they could not. */
+function followList(context: StepContext, before: ReplicatedDisk): void {
+  const { state } = context;
+  const now = replicatedDisk(state, state.tables.resources.get(before.resource.id))!;
+  const { name, group } = now.resource;
+  const about = { group: groupOf(state, now.resource).name, resource: name };
+  const [had, has] = [before.ledger.complete.length, now.ledger.complete.length];
+  if (has < had)
+    context.event("DiskCopyIncomplete", {
+      ...about,
+      text: describeCopies(now),
+      next: `muster disk show ${quote(name)}`,
+    });
+  if (has === 2 && had < 2)
+    context.event("DiskCopiesComplete", { ...about, text: `Both copies of disk '${name}' are complete.` });
+  context.touched.add(group);
+  touchWaitingGroups(context);
+  const gained = now.ledger.complete.filter((copy) => !before.ledger.complete.includes(copy));
+  if (gained.length === 0) return;
+  retryDrains(context, context.entry);
+  for (const node of state.nodeIds()) {
+    if (copyOn(gained, context.nodeName(node)) === undefined) continue;
+    retryWhenReady(context, now.resource, node);
+    nodeAvailable(context, node);
+  }
+}
+
+/**
+ * To be called when a command has changed resources: checks their copies, however they were set, and strikes those
+ * from the ledger that are gone.
+ *
+ * @throws MusterError MUSTER_INVALID_ARGUMENT
+ */
+export function followCopies(state: ClusterState): void {
+  const { resources } = state.tables;
+  for (const [key, before] of resources.former) {
+    const resource = resources.get(key);
+    const disk = resource === undefined ? null : diskOf(resource);
+    const [old, formerId] = before === undefined ? [[], undefined] : [copiesOf(before), diskOf(before)?.id];
+    // What was allowed must not outlast the resource: its devices may be put to another use.
+    if (old.length > 0 && disk?.id !== formerId) putCopies(state, formerId!, UNKNOWN_COPIES);
+    if (disk === null || (disk.driver !== "drbd" && copiesOf(resource!).length === 0)) continue;
+    checkCopies(state, resource!, old);
+    const { copies, ledger } = replicatedDisk(state, resource)!;
+    if (disk.id === formerId && String(old) === String(copies)) continue;
+    const complete = ledger.complete.filter((copy) => copies.includes(copy));
+    if (complete.length === 0 && ledger.complete.length > 0)
+      throw invalid("DiskCopies", `the copy ${ledger.complete[0]} is complete, and no complete copy would be left`);
+    const chosen = copies.find((copy) => copy === ledger.chosen) ?? null;
+    putCopies(state, disk.id, { complete, chosen, fresh: ledger.fresh.filter(({ copy }) => copies.includes(copy)) });
+  }
+}
+
+function checkCopies(state: ClusterState, resource: ResourceRecord, old: readonly string[]): void {
+  const { disk, copies } = replicatedDisk(state, resource) ?? { disk: diskOf(resource)!, copies: [] };
+  if (disk.driver !== "drbd") throw invalid("DiskCopies", "only a disk with the driver drbd has copies");
+  if (copies.length !== 2 || nodeOfCopy(copies[0]!) === nodeOfCopy(copies[1]!))
+    throw invalid("DiskCopies", "two copies on two nodes are required. See: muster disk create --help");
+  const odd = copies.find((copy) => !old.includes(copy) && checkCopy(state, copy, "DiskCopies") !== copy);
+  if (odd !== undefined) throw invalid("DiskCopies", `write it as ${checkCopy(state, odd, "DiskCopies")}`);
+  if (!DRBD_ID.test(disk.id)) throw invalid("DiskId", "that of a replicated disk is drbd: and 8 hexadecimal digits");
+  const port = Number(disk.settings["port"]);
+  if (!Number.isInteger(port) || port < DRBD_PORTS.first || port > DRBD_PORTS.last)
+    throw invalid("DiskSettings", `port=${DRBD_PORTS.first} to ${DRBD_PORTS.last} is required`);
+  for (const other of replicatedDisks(state).filter((one) => one.resource.id !== resource.id)) {
+    const shared = copies.find((copy) => other.copies.includes(copy));
+    if (shared !== undefined) throw invalid("DiskCopies", `${shared} holds a copy of '${other.resource.name}'`);
+    if (Number(other.disk.settings["port"]) === port)
+      throw invalid("DiskSettings", `'${other.resource.name}' has the port ${port}`);
+  }
+}

@@ -1,0 +1,107 @@
+import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
+import { invalid } from "../../model/errors.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import type { OperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
+import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import { requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/**
+ * Each kind of operation is a function of its record and the state. It is asked again and again, so a new orderer
+ * simply continues.
+ */
+
+export type OperationStep =
+  /** Its node does the work, and reports the outcome unless that shows in the state. */
+  | { readonly kind: "work" }
+  | { readonly kind: "wait"; readonly why: string }
+  | { readonly kind: "finish"; readonly status: OperationOutcome; readonly result: string };
+
+interface Kind {
+  title(resource: string, node: string): string;
+  next(state: ClusterState, operation: OperationRecord, resource: ResourceRecord): OperationStep;
+}
+
+const WORK: OperationStep = { kind: "work" };
+const finish = (status: OperationOutcome, result: string): OperationStep => ({ kind: "finish", status, result });
+
+const kinds: Readonly<Record<OperationKind, Kind>> = {
+  "disk.sync": {
+    title: (disk, node) => `Synchronize the copy of disk '${disk}' on ${node}`,
+    next(state, { node }, resource) {
+      const { copies = [], ledger } = replicatedDisk(state, resource) ?? {};
+      if (copyOn(copies, node) === undefined) return finish("cancelled", "The copy was replaced.");
+      if (copyOn(ledger!.complete, node) !== undefined) return finish("succeeded", "The copy is complete.");
+      const down = copies.map(nodeOfCopy).find((one) => !isNodeUp(state, one));
+      return down === undefined ? WORK : { kind: "wait", why: `${down} is down` };
+    },
+  },
+  "disk.verify": {
+    title: (disk) => `Compare the copies of disk '${disk}'`,
+    next(state, { node }, resource) {
+      if (!isNodeUp(state, node)) return finish("failed", `${node} is down.`);
+      const isWhole = replicatedDisk(state, resource)?.ledger.complete.length === 2;
+      return isWhole ? WORK : finish("failed", "One of the copies is no longer complete.");
+    },
+  },
+  "disk.check": {
+    title: (disk, node) => `Check the file system of disk '${disk}' on ${node}`,
+    next(state, { node }, resource) {
+      const { groupRuntime, nodes, resourceRuntime } = state.tables;
+      const owner = nodes.get(String(groupRuntime.get(resource.group)?.owner))?.name;
+      const row = resourceRuntime.get(resource.id);
+      if (owner !== node || row === undefined) return finish("failed", `The disk has left ${node}.`);
+      if (row.state === "OnlinePending") return WORK;
+      return row.state === "Online" ? finish("succeeded", "The disk is online.") : finish("failed", row.reason.text);
+    },
+  },
+};
+
+export function operationTitle(kind: OperationKind, resource: string, node: string): string {
+  return kinds[kind].title(resource, node);
+}
+
+/** Oldest first. */
+export function allOperations({ tables: { operations } }: ClusterState): OperationRecord[] {
+  return operations
+    .keys()
+    .map((key) => operations.get(key)!)
+    .sort((left, right) => left.id - right.id);
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function findOperation(state: ClusterState, id: unknown): OperationRecord {
+  const operation = state.tables.operations.get(requireText(id, "operation"));
+  if (operation === undefined) throw invalid("operation", `there is no operation ${id}. See: muster operation list`);
+  return operation;
+}
+
+export function runningOperations(state: ClusterState): OperationRecord[] {
+  return allOperations(state).filter(({ status }) => status === "running");
+}
+
+/** @param operation one that is running */
+export function nextOperationStep(state: ClusterState, operation: OperationRecord): OperationStep {
+  const resource = state.tables.resources.get(operation.resource);
+  if (resource === undefined) return finish("cancelled", "Its resource was deleted.");
+  return kinds[operation.kind].next(state, operation, resource);
+}
+
+/** The commands that the orderer is to send now. Each may be sent twice. */
+export function operationDuties(state: ClusterState): Command[] {
+  const running = runningOperations(state);
+  const finished = running.flatMap((operation): Command[] => {
+    const step = nextOperationStep(state, operation);
+    if (step.kind !== "finish") return [];
+    return [{ verb: "operation.finish", id: operation.id, status: step.status, result: step.result }];
+  });
+  const begun = replicatedDisks(state).flatMap(({ resource: { id }, copies, ledger: { complete } }) =>
+    copies
+      .filter((copy) => complete.length > 0 && !complete.includes(copy))
+      .map(nodeOfCopy)
+      .filter((node) => !running.some((one) => one.kind === "disk.sync" && one.resource === id && one.node === node))
+      .map((node): Command => ({ verb: "operation.begin", kind: "disk.sync", resource: id, node })),
+  );
+  return [...finished, ...begun];
+}

@@ -1,0 +1,38 @@
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import type { StepContext } from "../context/context.ts";
+import { quote } from "../context/words.ts";
+import { bestNode } from "../placement/placement.ts";
+import { describeCopies, incompleteDiskOn } from "../state/disk-copies.ts";
+import type { ReplicatedDisk } from "../state/disk-copies.ts";
+import { move } from "./moving.ts";
+
+/** A role can be on a node whose copy of its disk is not complete: the role was offline, or the copy has failed. */
+
+/** The disk that the owner is to start and cannot; null = there is none. */
+function staleDisk(context: StepContext, group: GroupRecord): (ReplicatedDisk & { readonly why: string }) | null {
+  const { owner } = context.group(group.id);
+  const disk = owner === null ? null : incompleteDiskOn(context.state, group, owner);
+  if (disk === null || context.resource(disk.resource.id).state !== "Offline") return null;
+  return { ...disk, why: `${context.nodeName(owner!)} has no complete copy of disk '${disk.resource.name}'` };
+}
+
+/** @returns whether the role leaves for a node with a complete copy */
+export function leaveStaleCopy(context: StepContext, group: GroupRecord): boolean {
+  const { owner, movingTo } = context.group(group.id);
+  const stale = movingTo === null ? staleDisk(context, group) : null;
+  const to = stale === null ? null : bestNode(context, group, owner);
+  if (to !== null) move(context, group, { to, kind: "move", why: stale!.why });
+  return to !== null;
+}
+
+/** To be called when a resource is about to start. @returns whether it may */
+export function hasCompleteCopy(context: StepContext, group: GroupRecord, resource: ResourceRecord): boolean {
+  const stale = staleDisk(context, group);
+  if (stale === null) return true;
+  const text = `It waits: ${stale.why}. ${describeCopies(stale)}`;
+  if (context.resource(resource.id).reason.text !== text) {
+    const reason = context.reason("waits", text, `muster disk show ${quote(stale.resource.name)}`);
+    context.setResource(resource.id, { reason, waitsFor: "copy" });
+  }
+  return false;
+}

@@ -1,0 +1,76 @@
+import { copyOn, EMPTY_LEDGER, nodeOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
+import type { CopiesLedger, DiskLedger } from "../../model/disk-ledger.ts";
+import { AVAILABLE_STORAGE, copiesOf, diskSpecOf } from "../../model/disks.ts";
+import type { DiskSpec } from "../../model/disks.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import type { ClusterState } from "./state.ts";
+import { resourceWantedOnline } from "./wanted.ts";
+
+/** What can be read off the tables about replicated disks. */
+
+export interface ReplicatedDisk {
+  readonly resource: ResourceRecord;
+  readonly disk: DiskSpec;
+  /** Both, as `NODE:DEVICE-ID`. */
+  readonly copies: readonly string[];
+  readonly ledger: CopiesLedger;
+}
+
+export function ledgerOf(state: ClusterState, id: string): DiskLedger {
+  return state.tables.disks.get(id)?.ledger ?? EMPTY_LEDGER;
+}
+
+/** @returns null for every other resource */
+export function replicatedDisk(state: ClusterState, resource: ResourceRecord | undefined): ReplicatedDisk | null {
+  if (resource === undefined || copiesOf(resource).length === 0) return null;
+  const disk = diskSpecOf(resource.privateProperties);
+  return { resource, disk, copies: copiesOf(resource), ledger: ledgerOf(state, disk.id).copies ?? UNKNOWN_COPIES };
+}
+
+/** @param group only those of this role */
+export function replicatedDisks(state: ClusterState, group?: GroupRecord): ReplicatedDisk[] {
+  const { disks, resources } = state.tables;
+  // Every replicated disk has a row there.
+  if (disks.size === 0) return [];
+  const ids = group === undefined ? resources.keys() : state.resourceIdsOf(group.id);
+  return ids.flatMap((id) => replicatedDisk(state, resources.get(id)) ?? []);
+}
+
+/** Whether the node with this name is in the view. */
+export function isNodeUp(state: ClusterState, name: string): boolean {
+  const { nodes, nodeRuntime } = state.tables;
+  return nodes.keys().some((key) => nodes.get(key)!.name === name && nodeRuntime.get(key)?.state === "Up");
+}
+
+function nameOf(state: ClusterState, node: NodeId): string {
+  return state.tables.nodes.get(String(node))?.name ?? "";
+}
+
+/** As the end of a sentence "node X …"; null = it has a copy of each replicated disk of the role. */
+export function whyNoCopy(state: ClusterState, group: GroupRecord, node: NodeId): string | null {
+  // Its disks may be on different nodes, and are started one at a time.
+  if (group.name === AVAILABLE_STORAGE) return null;
+  const missing = replicatedDisks(state, group).find(({ copies }) => !copyOn(copies, nameOf(state, node)));
+  return missing === undefined ? null : `has no copy of disk '${missing.resource.name}'`;
+}
+
+/** A replicated disk that the role is to start, and of which the node has no complete copy; null = there is none. */
+export function incompleteDiskOn(state: ClusterState, group: GroupRecord, node: NodeId): ReplicatedDisk | null {
+  const isIncomplete = ({ resource, ledger }: ReplicatedDisk): boolean =>
+    resourceWantedOnline(group, resource) && copyOn(ledger.complete, nameOf(state, node)) === undefined;
+  return replicatedDisks(state, group).find(isIncomplete) ?? null;
+}
+
+/** What the log knows of the copies of a disk that has fewer than two complete ones, in whole sentences. */
+export function describeCopies({ resource, copies, ledger }: ReplicatedDisk): string {
+  const [first, second] = copies.map(nodeOfCopy);
+  if (ledger.complete.length === 0)
+    return (
+      `After a forced start or a restore, it is not known which copy of disk '${resource.name}' is complete. ` +
+      `The copies on ${first} and ${second} must connect, or you must choose one.`
+    );
+  const good = nodeOfCopy(ledger.complete[0]!);
+  const other = good === first ? second : first;
+  return `Disk '${resource.name}' has one complete copy, on ${good}. The copy on ${other} has yet to catch up.`;
+}

@@ -1,0 +1,72 @@
+import type { CopiesLedger, CopyChange, FreshCopy } from "../../model/disk-ledger.ts";
+import { hasData, isInStep, isResyncing } from "../../model/drbd.ts";
+import type { DrbdStatus } from "../../model/drbd.ts";
+
+/**
+ * What a node does with its copy of a replicated disk (docs/safety.md, "A replicated disk"). The service and the
+ * simulator carry the steps out one at a time.
+ */
+
+export interface CopySituation {
+  /** Read before `status`. */
+  readonly ledger: CopiesLedger;
+  /** The forced start that this node's log descends from. */
+  readonly lineage: number;
+  readonly own: string;
+  readonly peer: string;
+  /** null = DRBD has no device for it. */
+  readonly status: DrbdStatus | null;
+  /** DRBD has called its fence-peer handler, which waits for a verdict. */
+  readonly isAsked: boolean;
+  /** The last attempt to attach the device has failed, or it has failed since. */
+  readonly hasFailed: boolean;
+}
+
+export type CopyStep =
+  /** Commit the request, if there is one. The handler exits with 5 if it is accepted, and otherwise with 1. */
+  | { readonly kind: "answer"; readonly change: CopyChange | null }
+  | { readonly kind: "record"; readonly change: CopyChange }
+  | { readonly kind: "initialize"; readonly fresh: FreshCopy }
+  | { readonly kind: "attach" }
+  /** @param discards if both copies have changed, this one is overwritten */
+  | { readonly kind: "connect"; readonly discards: boolean };
+
+const STALE = /^(Diskless|Failed|Inconsistent|Outdated)$/;
+
+/** @returns null = nothing is to be done */
+export function nextCopyStep(situation: CopySituation): CopyStep | null {
+  const { ledger, own, peer, status } = situation;
+  if (situation.isAsked) {
+    // A copy whose device had failed comes back as Consistent, and the log may still call it complete.
+    return { kind: "answer", change: status?.disk === "UpToDate" ? { kind: "alone" } : null };
+  }
+  if (ledger.lineage !== situation.lineage) return { kind: "record", change: { kind: "lineage" } };
+  const fresh = ledger.fresh.find(({ copy }) => copy === own);
+  if (fresh !== undefined) return { kind: "initialize", fresh };
+  const complete = completeCopies(situation);
+  const isNews = complete.length !== ledger.complete.length || complete.some((one) => !ledger.complete.includes(one));
+  if (isNews && complete.length > 0 && (ledger.complete.length === 0 || ledger.complete.includes(own)))
+    return { kind: "record", change: { kind: "observed", version: ledger.version, complete } };
+  // It has lost the disk, and its file system is out of date. It must not get data again before it is unmounted.
+  if (status?.role === "Primary" && !hasData(status)) return null;
+  if (status === null || status.disk === "Diskless") return { kind: "attach" };
+  return status.connection === "StandAlone"
+    ? { kind: "connect", discards: ledger.chosen === peer && status.role === "Secondary" }
+    : null;
+}
+
+function completeCopies({ ledger, own, peer, status, hasFailed }: CopySituation): readonly string[] {
+  if (status !== null && (isInStep(status) || isResyncing(status))) {
+    const isPeerNew = ledger.fresh.some(({ copy }) => copy === peer);
+    const current = [
+      status.disk === "UpToDate" ? [own] : [],
+      status.peerDisk === "UpToDate" && !isPeerNew ? [peer] : [],
+    ];
+    return current.flat();
+  }
+  // DRBD calls no handler when a device fails, or when a Secondary is taken down.
+  const isOwnStale = status === null || status.disk === "Diskless" ? hasFailed : STALE.test(status.disk);
+  if (isOwnStale) return ledger.complete.filter((one) => one !== own);
+  const isPeerStale = status?.disk === "UpToDate" && STALE.test(status.peerDisk);
+  return isPeerStale ? ledger.complete.filter((one) => one !== peer) : ledger.complete;
+}

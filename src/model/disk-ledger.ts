@@ -1,0 +1,162 @@
+/**
+ * What the replicated log keeps for the drivers of a disk, and how nodes change it (docs/safety.md, "Cluster disks").
+ * The core and the drivers' tests both apply changes with {@link changeLedger}.
+ */
+export interface DiskLedger {
+  /** The start generation of the newest start that has begun to take the disk. */
+  readonly generation: number;
+  /** The node of that start; null = there was none. */
+  readonly node: string | null;
+  /** The storage clients that may have written and are not known to be fenced. For Ceph: `IP:0/NONCE`. */
+  readonly clients: readonly string[];
+  /** Absent = the disk is not replicated. */
+  readonly copies?: CopiesLedger;
+}
+
+/** Copies are named as in the property DiskCopies: `NODE:DEVICE-ID`. */
+export interface CopiesLedger {
+  /** Rises with every change, so that an observation that is out of date is refused. */
+  readonly version: number;
+  /** The copies that have every acknowledged write. Empty = not known, after a forced start or a restore. */
+  readonly complete: readonly string[];
+  /** The forced start that the log descended from when a node last confirmed the list; null = none has yet. */
+  readonly lineage: number | null;
+  /** Copies that an administrator has allowed to be initialized, and that are not initialized yet. */
+  readonly fresh: readonly FreshCopy[];
+  /** An administrator has declared this copy the valid one, and the other has not been overwritten yet. */
+  readonly chosen: string | null;
+}
+
+export interface FreshCopy {
+  readonly copy: string;
+  /** Also if its device is not empty. */
+  readonly force: boolean;
+  /** Of the ledger when it was allowed. */
+  readonly version: number;
+}
+
+export const EMPTY_LEDGER: DiskLedger = { generation: 0, node: null, clients: [] };
+export const UNKNOWN_COPIES: CopiesLedger = { version: 0, complete: [], lineage: null, fresh: [], chosen: null };
+export const LEDGER_CLIENTS_MAX = 64;
+
+/** A request of a driver. Each may be repeated. */
+export type DriverChange =
+  /** A start begins. From now on, all requests of older starts are refused. */
+  | { readonly kind: "take"; readonly generation: number }
+  /** Of the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */
+  | {
+      readonly kind: "client";
+      readonly generation: number;
+      readonly client: string | null;
+      readonly fenced: readonly string[];
+    };
+
+/** A request of a node that keeps a copy of a replicated disk. */
+export type CopyChange =
+  /** It has lost its peer and wants to write. */
+  | { readonly kind: "alone" }
+  /** What it has seen of both copies after it read `version`. */
+  | { readonly kind: "observed"; readonly version: number; readonly complete: readonly string[] }
+  /** It has initialized its copy, as the {@link FreshCopy} with this version allowed. */
+  | { readonly kind: "initialized"; readonly version: number }
+  /** It only reports its lineage. */
+  | { readonly kind: "lineage" };
+
+export type LedgerChange = DriverChange | CopyChange;
+
+export interface LedgerSender {
+  readonly node: string;
+  /** The forced start that its log descends from; 0 = none. */
+  readonly lineage: number;
+}
+
+/** What came of a request, once it is committed. */
+export interface LedgerAnswer {
+  /** Why it was refused, as a clause; null = it was accepted. */
+  readonly refusal: string | null;
+  /** As it is after the request. */
+  readonly ledger: DiskLedger;
+}
+
+export function nodeOfCopy(copy: string): string {
+  return copy.slice(0, Math.max(0, copy.indexOf(":")));
+}
+
+/** The id of the device that holds the copy. */
+export function deviceOfCopy(copy: string): string {
+  return copy.slice(copy.indexOf(":") + 1);
+}
+
+/** The node's copy among `copies`; undefined = it has none. */
+export function copyOn(copies: readonly string[], node: string): string | undefined {
+  return copies.find((copy) => nodeOfCopy(copy) === node);
+}
+
+/** @param configured the copies that the disk has now; none unless it is replicated */
+export function changeLedger(
+  before: DiskLedger,
+  from: LedgerSender,
+  change: LedgerChange,
+  configured: readonly string[] = [],
+): LedgerAnswer {
+  const ledger = before.copies === undefined ? before : { ...before, copies: trusted(before.copies, from.lineage) };
+  const changed =
+    change.kind === "take" || change.kind === "client"
+      ? changeOwner(ledger, from.node, change)
+      : changeCopies(ledger, from.node, change, configured);
+  return typeof changed === "string" ? { refusal: changed, ledger: before } : { refusal: null, ledger: changed };
+}
+
+/** A forced start may have lost the entry that struck a copy from the list. */
+function trusted(copies: CopiesLedger, lineage: number): CopiesLedger {
+  if (copies.lineage === null || copies.lineage === lineage) return { ...copies, lineage };
+  return { ...UNKNOWN_COPIES, version: copies.version + 1, lineage };
+}
+
+function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): DiskLedger | string {
+  if (change.generation < ledger.generation) return "a newer start has taken the disk";
+  if (change.kind === "take") {
+    if (ledger.copies !== undefined && copyOn(ledger.copies.complete, node) === undefined)
+      return `${node} has no copy that is known to be complete`;
+    return { ...ledger, generation: change.generation, node };
+  }
+  if (change.generation !== ledger.generation) return "this start has not taken the disk";
+  const kept = ledger.clients.filter((one) => one !== change.client && !change.fenced.includes(one));
+  const clients = change.client === null ? kept : [...kept, change.client];
+  return clients.length > LEDGER_CLIENTS_MAX ? "too many of its clients are not fenced" : { ...ledger, clients };
+}
+
+function changeCopies(
+  ledger: DiskLedger,
+  node: string,
+  change: CopyChange,
+  configured: readonly string[],
+): DiskLedger | string {
+  const { copies } = ledger;
+  const own = copyOn(configured, node);
+  if (copies === undefined || own === undefined) return `${node} has no copy of it`;
+  const next = (changed: Partial<CopiesLedger>): DiskLedger => ({
+    ...ledger,
+    copies: { ...copies, ...changed, version: copies.version + 1 },
+  });
+  const isComplete = copies.complete.includes(own);
+  switch (change.kind) {
+    case "lineage":
+      return ledger;
+    case "initialized":
+      return next({ fresh: copies.fresh.filter(({ copy, version }) => copy !== own || version !== change.version) });
+    case "alone":
+      if (!isComplete) return `the copy on ${node} is not known to be complete`;
+      // The version rises even if the list stays: an observation from before the cut must not be accepted after it.
+      return ledger.node === node ? next({ complete: [own] }) : "a newer start has taken the disk";
+    case "observed": {
+      if (change.version !== copies.version) return "the list of complete copies has changed meanwhile";
+      // A node that was struck from the list may not have noticed the cut yet.
+      if (!isComplete && copies.complete.length > 0) return `the copy on ${node} is not known to be complete`;
+      const complete = configured.filter(
+        (one) => change.complete.includes(one) && !copies.fresh.some(({ copy }) => copy === one),
+      );
+      return complete.length === 0 ? "no complete copy would be left" : next({ complete, chosen: null });
+    }
+  }
+}

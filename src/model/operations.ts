@@ -1,0 +1,57 @@
+/** Operations: work that takes long, and that can be listed, awaited and cancelled (docs/operations.md). */
+
+export const operationKinds = {
+  /** A copy of a replicated disk catches up. */
+  "disk.sync": { isCancellable: false },
+  /** The copies of a replicated disk are compared. */
+  "disk.verify": { isCancellable: true },
+  /** A file system is checked before it is mounted. */
+  "disk.check": { isCancellable: false },
+} as const;
+
+export type OperationKind = keyof typeof operationKinds;
+export const OPERATION_KINDS = Object.keys(operationKinds) as OperationKind[];
+
+export const OPERATION_OUTCOMES = ["succeeded", "failed", "cancelled"] as const;
+export type OperationOutcome = (typeof OPERATION_OUTCOMES)[number];
+export const OPERATION_STATUSES = ["running", ...OPERATION_OUTCOMES] as const;
+
+export const OPERATIONS_RUNNING_MAX = 512;
+export const OPERATIONS_KEPT = 200;
+export const OPERATION_RESULT_MAX = 1_000;
+
+export interface OperationRecord {
+  /** Counts from 1. */
+  readonly id: number;
+  readonly kind: OperationKind;
+  /** The id of the resource that it works on. */
+  readonly resource: string;
+  /** The node that does the work, and knows how far it is. */
+  readonly node: string;
+  /** What it does, without a full stop. */
+  readonly title: string;
+  readonly status: (typeof OPERATION_STATUSES)[number];
+  readonly beganAtWallMs: number;
+  /** null = it is running. */
+  readonly finishedAtWallMs: number | null;
+  /** Whole sentences; empty while it is running. */
+  readonly result: string;
+}
+
+/** Only the node that does the work has it; it is not in the log. */
+export interface OperationProgress {
+  /** From 0 to 1. */
+  readonly fraction: number;
+  /** At the recent speed; null = not known yet. */
+  readonly leftMs: number | null;
+}
+
+export interface OperationView extends Omit<OperationRecord, "resource"> {
+  /** Its name; null = it was deleted. */
+  readonly resource: string | null;
+  readonly isCancellable: boolean;
+  /** What it waits for, as a clause; null = nothing that the cluster knows of. */
+  readonly waitsFor: string | null;
+  /** null = not known, or it has finished. */
+  readonly progress: OperationProgress | null;
+}

@@ -1,0 +1,176 @@
+import { nextCopyStep } from "../../core/index.ts";
+import type { CopyStep } from "../../core/index.ts";
+import { deviceOfCopy } from "../../model/disk-ledger.ts";
+import type { CopiesLedger, CopyChange } from "../../model/disk-ledger.ts";
+import { isInStep, isResyncing } from "../../model/drbd.ts";
+import { findWritableDevice, pathOfDevice } from "../../storage/devices.ts";
+import { attach, configured, connect, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
+import { failHeldWrites, initialize, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
+import type { Endpoints } from "../../storage/drivers/drbd/device.ts";
+import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../storage/drivers/drbd/handler.ts";
+import { isHandlerInstalled, questionsOf } from "../../storage/drivers/drbd/handler.ts";
+import { statusOf } from "../../storage/drivers/drbd/status.ts";
+import type { DeviceStatus, DrbdNames } from "../../storage/drivers/drbd/status.ts";
+
+/** What this node's copy of a disk is to be, as the log has it now. */
+export interface CopyPlan {
+  readonly ledger: CopiesLedger;
+  readonly lineage: number;
+  readonly own: string;
+  readonly peer: string;
+  /** The digits of the disk's id. */
+  readonly mark: string;
+  /** A text says why they are not known. */
+  readonly endpoints: Endpoints | string;
+  /** Both sides prove with it that they belong to the cluster. */
+  readonly secret: string;
+}
+
+export interface CopyKeeperOptions {
+  readonly names: DrbdNames;
+  /** Resolves when the request is committed, however long that takes. @returns whether it was accepted */
+  readonly commit: (change: CopyChange) => Promise<boolean>;
+  readonly log: (line: string) => void;
+}
+
+/** Why the copy does not work. */
+export interface CopyProblem {
+  readonly text: string;
+  /** `muster disk replace` would help. */
+  readonly needsReplacing: boolean;
+}
+
+/** A step that has failed, or a device that has, is tried again after this long. */
+const RETRY_MS = 10_000;
+/** A node that takes the disk disconnects its copy first, and needs a moment to promote it. */
+const RECONNECT_MS = 1_000;
+
+/** Keeps one copy of a replicated disk attached and connected, and the log informed (core/storage/copy-steps.ts). */
+export class CopyKeeper {
+  readonly #options: CopyKeeperOptions;
+  #work: Promise<void> | null = null;
+  #failure: CopyProblem | null = null;
+  #hasFailed = false;
+  #last: DeviceStatus | null = null;
+  /** What the kernel's configuration was last compared with. */
+  #comparedWith = "";
+  #connectedWith = "";
+  readonly #notBeforeMs = new Map<CopyStep["kind"] | "compare", number>();
+
+  constructor(options: CopyKeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Begins the next step, unless one is under way. @param plan must have been read just now */
+  tick(plan: CopyPlan, nowMs: number): void {
+    if (this.#work !== null) return;
+    const { names } = this.#options;
+    const [question] = questionsOf(names);
+    const status = statusOf(names);
+    this.#follow(status, nowMs);
+    const wanted = JSON.stringify([plan.own, plan.endpoints]);
+    const step = nextCopyStep({ ...plan, status, isAsked: question !== undefined, hasFailed: this.#hasFailed });
+    // A verdict comes first: a promotion holds DRBD's lock while it waits.
+    if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(question!, step.change));
+    else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
+    else if (step !== null) this.#begin(step.kind, nowMs, () => this.#carryOut(step, plan));
+    // The keys were rotated, or a copy was chosen, while it waited for its peer.
+    else if (status?.connection === "WFConnection" && this.#connectedWith !== connectionOf(plan))
+      this.#begin("connect", nowMs, () => disconnect(names));
+    else if (status !== null && !isHandlerInstalled()) installHandler(names);
+  }
+
+  /** Resolves when no step is under way. */
+  async settled(): Promise<void> {
+    await this.#work;
+  }
+
+  get problem(): CopyProblem | null {
+    const status = this.#last;
+    if (this.#failure !== null) return this.#failure;
+    if (this.#hasFailed) return { text: "its device has failed. See: dmesg", needsReplacing: true };
+    if (hasSplitBrain(this.#options.names))
+      return { text: "both copies have changed, and DRBD does not connect them", needsReplacing: true };
+    return status?.connection === "Connected" && status.disk === status.peerDisk && status.outOfSyncKib > 0
+      ? { text: `it differs from the other copy in ${status.outOfSyncKib} KiB`, needsReplacing: true }
+      : null;
+  }
+
+  /** Notes what has happened to the device since the last look. */
+  #follow(status: DeviceStatus | null, nowMs: number): void {
+    const [last, { names }] = [this.#last, this.#options];
+    this.#last = status;
+    if (status === null || last === null) return;
+    if (status.disk === "Diskless" && last.disk !== "Diskless") {
+      this.#hasFailed = true;
+      this.#notBeforeMs.set("attach", nowMs + RETRY_MS);
+    }
+    if (status.connection === "StandAlone" && last.connection !== "StandAlone")
+      this.#notBeforeMs.set("connect", nowMs + (hasSplitBrain(names) ? RETRY_MS : RECONNECT_MS));
+    if ((isInStep(status) || isResyncing(status)) && status.connection !== last.connection) clearSplitBrain(names);
+  }
+
+  #begin(kind: CopyStep["kind"] | "compare", nowMs: number, action: () => Promise<void>): void {
+    if (nowMs < (this.#notBeforeMs.get(kind) ?? 0)) return;
+    const onFailure = ({ message }: Error): void => {
+      if (this.#failure?.text !== message) this.#options.log(message);
+      this.#failure = { text: message, needsReplacing: kind === "attach" || kind === "initialize" };
+      if (kind !== "answer") this.#notBeforeMs.set(kind, nowMs + RETRY_MS);
+    };
+    this.#work = action()
+      .then(() => void (kind === "record" || (this.#failure = null)), onFailure)
+      .finally(() => (this.#work = null));
+  }
+
+  async #answer(question: string, change: CopyChange | null): Promise<void> {
+    const { names, commit, log } = this.#options;
+    const isGranted = change !== null && (await commit(change));
+    answer(question, isGranted ? "granted" : "refused");
+    log(isGranted ? "it continues without the other copy" : "it may not continue without the other copy");
+    const status = statusOf(names);
+    if (!isGranted && status?.role === "Primary" && status.isSuspended) await failHeldWrites(names);
+  }
+
+  /** What is observed counts only if it is about the devices and nodes that the log means. */
+  async #compare({ own, endpoints }: CopyPlan, wanted: string): Promise<void> {
+    const { names } = this.#options;
+    const problem = await whyNoDrbd();
+    if (problem !== null) throw new Error(problem);
+    const now = await configured(names);
+    if (now === null && statusOf(names) !== null) throw new Error(`${names.device} belongs to another DRBD resource`);
+    if (now?.backing != null && now.backing !== pathOfDevice(deviceOfCopy(own))) await drbdsetup("detach", names.minor);
+    const isOther = typeof endpoints !== "string" && JSON.stringify(now?.endpoints) !== JSON.stringify(endpoints);
+    if (now?.endpoints != null && isOther) await disconnect(names);
+    [this.#comparedWith, this.#last] = [wanted, null];
+  }
+
+  async #carryOut(step: Exclude<CopyStep, { kind: "answer" }>, plan: CopyPlan): Promise<void> {
+    const { names, commit } = this.#options;
+    const backing = (): string => findWritableDevice(deviceOfCopy(plan.own)).path;
+    switch (step.kind) {
+      case "record":
+        return void (await commit(step.change));
+      case "initialize":
+        await initialize(names, backing(), plan.mark, step.fresh);
+        await commit({ kind: "initialized", version: step.fresh.version });
+        clearSplitBrain(names);
+        this.#last = null;
+        return this.#notBeforeMs.clear();
+      case "attach":
+        this.#hasFailed = true;
+        await attach(names, backing(), plan.mark);
+        this.#hasFailed = false;
+        return;
+      case "connect":
+        if (typeof plan.endpoints === "string") throw new Error(plan.endpoints);
+        await connect(names, plan.endpoints, plan.secret, step.discards);
+        this.#connectedWith = connectionOf(plan);
+        // If the peer refuses it at once, the next look finds it StandAlone again.
+        this.#last = this.#last && { ...this.#last, connection: "WFConnection" };
+    }
+  }
+}
+
+function connectionOf({ secret, ledger, peer }: CopyPlan): string {
+  return `${secret} ${ledger.chosen === peer}`;
+}

@@ -1,0 +1,128 @@
+import { operationDuties, runningOperations } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { diskOf } from "../../model/disks.ts";
+import { isResyncing } from "../../model/drbd.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { OperationProgress, OperationRecord } from "../../model/operations.ts";
+import type { ClusterNode } from "../../node/node.ts";
+import { checkProgressOf } from "../../storage/check-progress.ts";
+import { namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
+import { verifyCopies } from "./verification.ts";
+
+export interface OperationRunnerOptions {
+  readonly nodeName: string;
+  readonly node: ClusterNode;
+  /** The ids of the resources that this node is starting. */
+  readonly starting: () => readonly string[];
+}
+
+interface Sample {
+  readonly atMs: number;
+  readonly fraction: number;
+}
+
+const LOOK_MS = 1_000;
+/** The time left follows the speed of this many looks. */
+const SAMPLES_KEPT = 30;
+/** More wait for the next look. */
+const COMMANDS_MAX = 32;
+
+/** This node's part of operations. The orderer also records what follows from the state (core/operations). */
+export class OperationRunner {
+  readonly #options: OperationRunnerOptions;
+  readonly #samples = new Map<number, readonly Sample[]>();
+  readonly #verifications = new Map<number, AbortController>();
+  #lookAtMs = 0;
+  #commandsWaiting = 0;
+
+  constructor(options: OperationRunnerOptions) {
+    this.#options = options;
+  }
+
+  tick(nowMs: number): void {
+    const { node, nodeName } = this.#options;
+    if (nowMs < this.#lookAtMs || node.replica.status.phase !== "active") return;
+    this.#lookAtMs = nowMs + LOOK_MS;
+    const { state } = node.machine;
+    const own = runningOperations(state).filter((operation) => operation.node === nodeName);
+    for (const id of this.#samples.keys()) if (!own.some((one) => one.id === id)) this.#samples.delete(id);
+    for (const [id, abort] of this.#verifications)
+      if (!own.some((one) => one.id === id) && this.#verifications.delete(id)) abort.abort();
+    for (const operation of own) {
+      if (operation.kind === "disk.verify" && !this.#verifications.has(operation.id)) this.#verify(state, operation);
+      this.#sample(operation.id, fractionOf(state, operation), nowMs);
+    }
+    if (this.#commandsWaiting > 0) return;
+    const duties = [...this.#newChecks(state, own), ...(node.replica.isOrderer ? operationDuties(state) : [])];
+    for (const command of duties.slice(0, COMMANDS_MAX)) this.#send(command);
+  }
+
+  /** Of the operations that this node works on, by their ids. */
+  progress(): Record<number, OperationProgress> {
+    return Object.fromEntries([...this.#samples].map(([id, samples]) => [id, progressOf(samples)]));
+  }
+
+  close(): void {
+    for (const abort of this.#verifications.values()) abort.abort();
+  }
+
+  #sample(id: number, fraction: number | null, atMs: number): void {
+    if (fraction === null) return void this.#samples.delete(id);
+    // A resynchronization that was interrupted counts from 0 again.
+    const earlier = (this.#samples.get(id) ?? []).filter((one) => one.fraction <= fraction);
+    this.#samples.set(id, [...earlier.slice(-SAMPLES_KEPT), { atMs, fraction }]);
+  }
+
+  #newChecks(state: ClusterState, own: readonly OperationRecord[]): Command[] {
+    return this.#options.starting().flatMap((resource): Command[] => {
+      const check = { kind: "disk.check", resource, node: this.#options.nodeName } as const;
+      const isKnown = own.some((one) => one.kind === check.kind && one.resource === resource);
+      return isKnown || fractionOf(state, check) === null ? [] : [{ verb: "operation.begin", ...check }];
+    });
+  }
+
+  #verify(state: ClusterState, { id, resource }: OperationRecord): void {
+    const record = state.tables.resources.get(resource);
+    if (record === undefined) return;
+    const abort = new AbortController();
+    this.#verifications.set(id, abort);
+    void verifyCopies(namesOf(diskOf(record)!), abort.signal)
+      .catch((error: Error) => ({ status: "failed", result: `It could not be started: ${error.message}` }) as const)
+      .then((verdict) => {
+        // If the outcome cannot be sent, the verification is repeated.
+        if (!abort.signal.aborted && !this.#send({ verb: "operation.finish", id, ...verdict }))
+          this.#verifications.delete(id);
+      });
+  }
+
+  /** @returns false = the queue of commands is full */
+  #send(command: Command): boolean {
+    this.#commandsWaiting++;
+    try {
+      this.#options.node.command(command, () => this.#commandsWaiting--);
+      return true;
+    } catch {
+      this.#commandsWaiting--;
+      return false;
+    }
+  }
+}
+
+function fractionOf(
+  state: ClusterState,
+  { kind, resource }: Pick<OperationRecord, "kind" | "resource">,
+): number | null {
+  const record = state.tables.resources.get(resource);
+  const disk = record === undefined ? null : diskOf(record);
+  if (disk === null) return null;
+  if (kind === "disk.check") return checkProgressOf(disk.id);
+  const status = statusOf(namesOf(disk));
+  return status !== null && isResyncing(status) === (kind === "disk.sync") ? status.fraction : null;
+}
+
+/** @param samples at least one, oldest first */
+export function progressOf(samples: readonly Sample[]): OperationProgress {
+  const [first, last] = [samples[0]!, samples.at(-1)!];
+  const perMs = (last.fraction - first.fraction) / (last.atMs - first.atMs);
+  return { fraction: last.fraction, leftMs: perMs > 0 ? Math.round((1 - last.fraction) / perMs) : null };
+}

@@ -1,0 +1,132 @@
+import { createHash } from "node:crypto";
+import { allInterfaces, replicatedDisks } from "../../core/index.ts";
+import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
+import { copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
+import type { CopyChange } from "../../model/disk-ledger.ts";
+import type { NodeFinding } from "../../model/findings.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { ClusterNode } from "../../node/node.ts";
+import type { Secrets } from "../../security/secrets.ts";
+import { endpointOf, ownResources, takeDown } from "../../storage/drivers/drbd/device.ts";
+import { namesOf, readProcDrbd } from "../../storage/drivers/drbd/status.ts";
+import { CopyKeeper } from "./copy-keeper.ts";
+import type { CopyPlan } from "./copy-keeper.ts";
+
+export interface ReplicasOptions {
+  readonly nodeName: string;
+  readonly node: ClusterNode;
+  readonly secrets: Secrets;
+  readonly log: (line: string) => void;
+}
+
+/** A failover waits for a verdict, so the look for questions is frequent. It reads one directory and one file. */
+const LOOK_MS = 100;
+/** Without replicated disks, the resources are searched for one this often. */
+const IDLE_MS = 1_000;
+const CLEAN_AGAIN_MS = 10_000;
+/** DRBD takes 63 characters. */
+const SECRET_LENGTH = 48;
+
+/** The copies of replicated disks on this node. They stay attached and connected when the service stops. */
+export class Replicas {
+  readonly #options: ReplicasOptions;
+  readonly #keepers = new Map<string, { readonly keeper: CopyKeeper; disk: ReplicatedDisk }>();
+  #lookAtMs = 0;
+  #cleanAtMs = 0;
+  #isCleaning = false;
+
+  constructor(options: ReplicasOptions) {
+    this.#options = options;
+  }
+
+  tick(nowMs: number): void {
+    const { node, nodeName } = this.#options;
+    // Outside a view the state may be out of date, and nothing can be committed.
+    if (nowMs < this.#lookAtMs || node.replica.status.phase !== "active") return;
+    const { state } = node.machine;
+    const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, nodeName) !== undefined);
+    this.#lookAtMs = nowMs + (own.length === 0 ? IDLE_MS : LOOK_MS);
+    for (const key of this.#keepers.keys())
+      if (!own.some((disk) => keyOf(disk) === key) && this.#keepers.delete(key)) this.#cleanAtMs = 0;
+    if (nowMs >= this.#cleanAtMs) this.#clean(own, nowMs);
+    for (const disk of own) {
+      const known = this.#keepers.get(keyOf(disk)) ?? { keeper: this.#keeperOf(disk), disk };
+      this.#keepers.set(keyOf(disk), { ...known, disk });
+      known.keeper.tick(this.#planOf(state, disk), nowMs);
+    }
+  }
+
+  findings(): NodeFinding[] {
+    const { nodeName } = this.#options;
+    for (const { keeper, disk } of this.#keepers.values()) {
+      if (keeper.problem === null) continue;
+      const { name } = disk.resource;
+      const device = deviceOfCopy(copyOn(disk.copies, nodeName)!);
+      const command = keeper.problem.needsReplacing
+        ? `muster disk replace ${quoteWord(name)} --copy ${quoteWord(`${nodeName}:${device}`)} --dry-run`
+        : `muster disk show ${quoteWord(name)}`;
+      const text = `The copy of disk '${name}' on ${nodeName} does not work: ${keeper.problem.text}.`;
+      return [{ code: "diskCopies", text, command }];
+    }
+    return [];
+  }
+
+  #keeperOf({ disk, resource }: ReplicatedDisk): CopyKeeper {
+    const { node, log } = this.#options;
+    const commit = (change: CopyChange): Promise<boolean> =>
+      new Promise((resolve, reject) =>
+        node.changeDiskLedger(disk.id, change, (answer) =>
+          typeof answer === "string" ? reject(new Error(answer)) : resolve(answer.refusal === null),
+        ),
+      );
+    return new CopyKeeper({ names: namesOf(disk), commit, log: (line) => log(`disk ${resource.name}: ${line}`) });
+  }
+
+  #planOf(state: ClusterState, { disk, copies, ledger }: ReplicatedDisk): CopyPlan {
+    const { node, nodeName, secrets } = this.#options;
+    const own = copyOn(copies, nodeName)!;
+    const peer = copies.find((copy) => copy !== own)!;
+    const [local, remote] = [own, peer].map((copy) => addressOf(state, nodeOfCopy(copy), disk.settings["network"]));
+    const { minor: port } = namesOf(disk);
+    const endpoints =
+      local === undefined || remote === undefined
+        ? `${nodeOfCopy(local === undefined ? own : peer)} has no address in the network of the replication`
+        : { local: endpointOf(local, port), remote: endpointOf(remote, port) };
+    const secret = createHash("sha256").update(secrets.seal(disk.id)).digest("hex").slice(0, SECRET_LENGTH);
+    return { ledger, lineage: node.replica.lineage, own, peer, mark: disk.id.slice(-8), endpoints, secret };
+  }
+
+  /** Takes down what is left of disks that were removed, or whose copy is elsewhere now. Their data stay. */
+  #clean(own: readonly ReplicatedDisk[], nowMs: number): void {
+    if (this.#isCleaning) return;
+    this.#cleanAtMs = Number.POSITIVE_INFINITY;
+    if (readProcDrbd() === null) return;
+    this.#isCleaning = true;
+    const kept = own.map(keyOf);
+    const clean = async (): Promise<void> => {
+      for (const names of await ownResources()) {
+        const key = `${names.resource} ${names.minor}`;
+        if (!kept.includes(key) && !this.#keepers.has(key)) await takeDown(names);
+      }
+    };
+    void clean()
+      .catch(() => (this.#cleanAtMs = nowMs + CLEAN_AGAIN_MS))
+      .finally(() => (this.#isCleaning = false));
+  }
+}
+
+function keyOf({ disk }: ReplicatedDisk): string {
+  const { resource, minor } = namesOf(disk);
+  return `${resource} ${minor}`;
+}
+
+/** @param network the id of a cluster network; default: that of the node's first link */
+function addressOf(state: ClusterState, name: string, network: string | undefined): string | undefined {
+  const { nodes } = state.tables;
+  const node = nodes.get(nodes.keys().find((key) => nodes.get(key)!.name === name) ?? "");
+  if (node === undefined || network === undefined) return node?.addresses?.[0];
+  const addresses = allInterfaces(state)
+    .filter((one) => one.node === node.id && one.network === network)
+    .flatMap((one) => one.addresses.map((address) => address.replace(/\/\d+$/, "")));
+  return addresses.find((address) => node.addresses?.includes(address)) ?? addresses[0];
+}

@@ -1,0 +1,169 @@
+import type { FreshCopy } from "../../../model/disk-ledger.ts";
+import { describeContent } from "../../../model/disks.ts";
+import { contentOf } from "../../content.ts";
+import { isInUse } from "../../mounts.ts";
+import { isInstalled, runTool } from "../../tools.ts";
+import { forgetDevice, installHandler } from "./handler.ts";
+import { readProcDrbd, RESOURCE_PREFIX, statusOf } from "./status.ts";
+import type { DrbdNames } from "./status.ts";
+
+/** Sets DRBD devices up with drbdsetup and drbdmeta. There is no configuration file. Errors are clauses. */
+
+const LIMIT_MS = 30_000;
+/** It zeroes a bitmap of 32 MiB for each TiB. */
+const METADATA_LIMIT_MS = 600_000;
+
+/** Without `c-min-rate 0`, one slow writer cuts the speed of a resynchronization to a tenth. */
+const DISK_OPTIONS = ["--fencing=resource-and-stonith", "--on-io-error=detach", "--c-min-rate=0", "--c-fill-target=2M"];
+/** A silent peer is given up after 3 s, and so is one whose disk hangs. */
+const NET_OPTIONS = [
+  "--protocol=C",
+  "--ping-int=2",
+  "--ping-timeout=10",
+  "--timeout=15",
+  "--connect-int=2",
+  "--ko-count=2",
+  "--verify-alg=sha256",
+  "--cram-hmac-alg=sha256",
+];
+
+/** Each as `ipv4:ADDRESS:PORT` or `ipv6:[ADDRESS]:PORT`. */
+export interface Endpoints {
+  readonly local: string;
+  readonly remote: string;
+}
+
+/** What the kernel has of a resource. */
+export interface Configured {
+  /** The path of the device that holds the copy; null = none is attached. */
+  readonly backing: string | null;
+  readonly endpoints: Endpoints | null;
+}
+
+export function endpointOf(address: string, port: string): string {
+  return address.includes(":") ? `ipv6:[${address}]:${port}` : `ipv4:${address}:${port}`;
+}
+
+export async function drbdsetup(...words: string[]): Promise<string> {
+  const { code, output, errors } = await runTool("drbdsetup", words, LIMIT_MS);
+  if (code !== 0) throw new Error(`drbdsetup ${words[0]} failed: ${errors}`);
+  return output;
+}
+
+/** Loads the module. @returns why this node cannot keep a copy, as a clause; null = it can */
+export async function whyNoDrbd(): Promise<string | null> {
+  if (!isInstalled("drbdsetup")) return "there is no program 'drbdsetup'. On Debian: apt install drbd-utils";
+  if (readProcDrbd() === null) await runTool("modprobe", ["drbd"], LIMIT_MS).catch(() => undefined);
+  const version = /^version: (\S+)/.exec(readProcDrbd() ?? "")?.[1];
+  if (version === undefined) return "the kernel module drbd cannot be loaded. Try: modprobe drbd";
+  return version.startsWith("8.4.") ? null : `DRBD ${version} is loaded, and Muster needs 8.4, which comes with Linux`;
+}
+
+/** @returns null = there is no such resource with this minor number */
+export async function configured({ resource, minor }: DrbdNames): Promise<Configured | null> {
+  if (readProcDrbd() === null) return null;
+  const { code, output, errors } = await runTool("drbdsetup", ["show", resource], LIMIT_MS);
+  if (code === null) throw new Error(`drbdsetup show failed: ${errors}`);
+  if (/\bminor (\d+);/.exec(output)?.[1] !== minor) return null;
+  const addressIn = (section: string): string | undefined =>
+    new RegExp(`${section} \\{\\s*address\\s+(ipv[46]) (\\S+);`).exec(output)?.slice(1).join(":");
+  const [local, remote] = [addressIn("_this_host"), addressIn("_remote_host")];
+  return {
+    backing: /\sdisk\s+"([^"]+)";/.exec(output)?.[1] ?? null,
+    endpoints: local === undefined || remote === undefined ? null : { local, remote },
+  };
+}
+
+/** The resources that Muster has made on this machine. */
+export async function ownResources(): Promise<DrbdNames[]> {
+  if (readProcDrbd() === null || !isInstalled("drbdsetup")) return [];
+  const devices = (await drbdsetup("events2", "--now", "all")).matchAll(/^exists device name:(\S+) .*minor:(\d+)/gm);
+  return [...devices]
+    .map(([, resource, minor]) => ({ resource: resource!, minor: minor!, device: `/dev/drbd${minor}` }))
+    .filter(({ resource }) => resource.startsWith(RESOURCE_PREFIX));
+}
+
+function drbdmeta({ minor }: DrbdNames, backing: string, ...words: string[]): ReturnType<typeof runTool> {
+  const force = words[0] === "create-md" ? ["--force"] : [];
+  return runTool("drbdmeta", [...force, minor, "v08", backing, "internal", ...words], METADATA_LIMIT_MS);
+}
+
+/**
+ * A copy is known by the device UUID in its metadata: the digits of the disk's id, then the version of the ledger that
+ * allowed its initialization.
+ */
+async function markOf(names: DrbdNames, backing: string): Promise<string> {
+  const { code, output } = await drbdmeta(names, backing, "read-dev-uuid");
+  return code === 0 ? output.trim().toLowerCase() : "";
+}
+
+/** Writes new metadata, which makes the copy empty. May be repeated. @param mark 8 hexadecimal digits */
+export async function initialize(names: DrbdNames, backing: string, mark: string, fresh: FreshCopy): Promise<void> {
+  const wanted = mark + fresh.version.toString(16).padStart(8, "0");
+  const attached = (await configured(names))?.backing ?? null;
+  if (attached !== null) await drbdsetup("detach", names.minor);
+  if (await isInUse(backing)) throw new Error(`${backing} is in use. See: lsblk ${backing}`);
+  const found = await markOf(names, backing);
+  if (found === wanted) return;
+  // A copy of this same disk is what the administrator has asked to rebuild.
+  const content = fresh.force || found.startsWith(mark) ? null : await contentOf(backing);
+  if (content !== null && content.kind !== "empty") throw new Error(`${backing} holds ${describeContent(content)}`);
+  await runTool("wipefs", ["--all", "--quiet", backing], LIMIT_MS);
+  for (const words of [["create-md"], ["write-dev-uuid", wanted]]) {
+    const { code, errors } = await drbdmeta(names, backing, ...words);
+    if (code !== 0) throw new Error(`drbdmeta ${words[0]} failed: ${errors}`);
+  }
+}
+
+/** Creates the DRBD device if need be, and attaches the copy. @param mark as for {@link initialize} */
+export async function attach(names: DrbdNames, backing: string, mark: string): Promise<void> {
+  const isThere = (await configured(names)) !== null;
+  if (!isThere && statusOf(names) !== null) throw new Error(`${names.device} belongs to another DRBD resource`);
+  if (await isInUse(backing)) throw new Error(`${backing} is in use. See: lsblk ${backing}`);
+  let found = await markOf(names, backing);
+  // The metadata are at the end of the device, so they are not found after it has grown while it was detached.
+  if (found === "" && (await drbdmeta(names, backing, "check-resize")).code === 0) found = await markOf(names, backing);
+  if (!found.startsWith(mark)) throw new Error(`${backing} holds no copy of this disk, or cannot be read`);
+  installHandler(names);
+  if (!isThere) {
+    await drbdsetup("new-resource", names.resource);
+    await drbdsetup("new-minor", names.resource, names.minor, "0");
+  }
+  const { code, errors } = await drbdmeta(names, backing, "apply-al");
+  if (code !== 0) throw new Error(`drbdmeta apply-al failed: ${errors}`);
+  await drbdsetup("attach", names.minor, backing, backing, "internal", ...DISK_OPTIONS);
+}
+
+/** @param discards if both copies have changed, this one is overwritten */
+export async function connect(
+  { resource }: DrbdNames,
+  { local, remote }: Endpoints,
+  secret: string,
+  discards: boolean,
+): Promise<void> {
+  const options = [...NET_OPTIONS, `--shared-secret=${secret}`, ...(discards ? ["--discard-my-data"] : [])];
+  await drbdsetup("connect", resource, local, remote, ...options);
+}
+
+/** Does not wait for the peer. */
+export async function disconnect(names: DrbdNames): Promise<void> {
+  const endpoints = (await configured(names))?.endpoints ?? null;
+  if (endpoints !== null) await drbdsetup("disconnect", endpoints.local, endpoints.remote, "--force");
+}
+
+/**
+ * Fails the writes that a frozen Primary holds, so that its programs can be killed. The order matters: after
+ * `resume-io` alone, they would succeed on a copy that has lost.
+ */
+export async function failHeldWrites(names: DrbdNames): Promise<void> {
+  await drbdsetup("detach", names.minor, "--force");
+  // The peer may be back by now, and must not serve what is left of the file system here.
+  await disconnect(names);
+  await drbdsetup("resume-io", names.minor);
+}
+
+/** @throws Error while the device is open */
+export async function takeDown(names: DrbdNames): Promise<void> {
+  await drbdsetup("down", names.resource);
+  forgetDevice(names);
+}

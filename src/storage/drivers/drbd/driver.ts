@@ -1,0 +1,115 @@
+import { copyOn } from "../../../model/disk-ledger.ts";
+import { DRBD_ID, hasData, isInStep } from "../../../model/drbd.ts";
+import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { fenced } from "../../contract.ts";
+import type { Claimant, DiskDriver, Work } from "../../contract.ts";
+import { configured, disconnect, drbdsetup, failHeldWrites, takeDown, whyNoDrbd } from "./device.ts";
+import { answer, isHandlerInstalled, questionsOf, setStart, startOf } from "./handler.ts";
+import { namesOf, statusOf } from "./status.ts";
+import type { DeviceStatus, DrbdNames } from "./status.ts";
+
+/**
+ * Two copies on two nodes (docs/safety.md, "A replicated disk"). The service keeps the copy attached and connected, and
+ * answers the handler. This driver only promotes and demotes it.
+ */
+
+const POLL_MS = 50;
+const RETRY_MS = 300;
+/** For the service to attach the copy, and for the peer to connect after both have started. */
+const PROMOTE_LIMIT_MS = 30_000;
+/** A peer that has just released the disk needs a moment to say so. */
+const PEER_GRACE_MS = 200;
+/** For a verdict that is on its way, and for a local disk to answer. */
+const PATIENCE_MS = 5_000;
+
+export const drbdDriver: DiskDriver = {
+  whyUnreachable: async ({ id }) => (DRBD_ID.test(id) ? whyNoDrbd() : `${id} is not the id of a replicated disk`),
+
+  deviceOf: async (disk) => ((await configured(namesOf(disk))) === null ? null : namesOf(disk).device),
+
+  async acquire(disk, claimant, work) {
+    const problem = await drbdDriver.whyUnreachable(disk);
+    if (problem !== null) throw new Error(problem);
+    const { refusal, ledger } = await work.ledger({ kind: "take", generation: claimant.generation });
+    if (refusal !== null) throw new Error(`${refusal}. See: muster disk show ${claimant.diskName}`);
+    const chosen = ledger.copies?.chosen ?? null;
+    const isForced = claimant.consent.takeOver === true && chosen !== null && !!copyOn([chosen], claimant.nodeName);
+    await promote(namesOf(disk), claimant, work, isForced);
+    return fenced(namesOf(disk).device);
+  },
+
+  async check(disk) {
+    const status = statusOf(namesOf(disk));
+    if (status?.role !== "Primary") return { text: "its DRBD device was demoted or removed by hand", isLost: true };
+    if (!hasData(status))
+      return { text: "the other node has taken it, or neither of its copies can be used", isLost: true };
+    return status.isSuspended
+      ? { text: "its writes wait until the cluster has decided which copy continues", isLost: false }
+      : null;
+  },
+
+  async unblock(disk, claimant) {
+    const names = namesOf(disk);
+    if (startOf(names) !== claimant.generation) return;
+    const first = statusOf(names);
+    const isHung = (now: DeviceStatus): boolean =>
+      now.localRequests > 0 && now.readKib === first?.readKib && now.writtenKib === first.writtenKib;
+    const isStuck = (now: DeviceStatus | null): boolean => now !== null && (now.isSuspended || isHung(now));
+    for (const untilMs = monotonicMs() + PATIENCE_MS; isStuck(statusOf(names)); await sleepMs(POLL_MS)) {
+      if (monotonicMs() < untilMs) continue;
+      // DRBD never gives up the disk of a Primary by itself. Without that disk, the peer serves the requests.
+      if (statusOf(names)?.isSuspended === false) return void (await drbdsetup("detach", names.minor, "--force"));
+      return failHeldWrites(names);
+    }
+  },
+
+  async release(disk, claimant) {
+    const names = namesOf(disk);
+    if (startOf(names) !== claimant.generation) return;
+    setStart(names, null);
+    // A promotion that was given up may still wait for its verdict.
+    for (const question of questionsOf(names)) answer(question, "refused");
+    if (statusOf(names) === null) return;
+    await drbdsetup("secondary", names.minor);
+    // DRBD remembers the data that a Primary has exposed, and would not connect to newer ones.
+    if (statusOf(names)?.disk === "Diskless") await takeDown(names);
+  },
+};
+
+async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForced: boolean): Promise<void> {
+  const untilMs = monotonicMs() + PROMOTE_LIMIT_MS;
+  let isOurs = false;
+  for (let problem = ""; ; await sleepMs(RETRY_MS)) {
+    work.signal.throwIfAborted();
+    if (monotonicMs() > untilMs) throw new Error(problem);
+    isOurs ||= (await configured(names)) !== null;
+    const status = isOurs && isHandlerInstalled() ? statusOf(names) : null;
+    if (status === null || (status.disk === "Diskless" && !hasData(status))) {
+      problem = "its copy on this node is not attached. See: muster status";
+    } else if (!hasData(status) && !isForced) {
+      problem =
+        `DRBD cannot prove that the copy on this node is the newest (it is ${status.disk}) until the other copy ` +
+        `connects. Start the other node. If it is lost for good: muster disk use-copy ${claimant.diskName} ` +
+        `--node ${claimant.nodeName}`;
+    } else {
+      setStart(names, claimant.generation);
+      const failure = await promoteOnce(names, status, work).catch((error: Error) => error.message);
+      if (failure === null) return;
+      problem = `${failure}. See: muster disk show ${claimant.diskName}`;
+    }
+    work.progress(problem);
+  }
+}
+
+/** Two connected nodes are never both Primary, and one that is promoted alone needs the verdict of the log. */
+async function promoteOnce(names: DrbdNames, status: DeviceStatus, work: Work): Promise<string | null> {
+  if (status.peerRole === "Primary") await sleepMs(PEER_GRACE_MS);
+  if (statusOf(names)?.peerRole === "Primary") {
+    if (!isInStep(status) && status.disk !== "UpToDate") return "the other node has it, and this copy is behind";
+    work.log("the other copy is still Primary, so it is disconnected");
+    await disconnect(names);
+  }
+  await drbdsetup("primary", names.minor, ...(hasData(status) ? [] : ["--force"]));
+  const now = statusOf(names);
+  return now?.role === "Primary" && hasData(now) && !now.isSuspended ? null : "its DRBD device takes no writes";
+}

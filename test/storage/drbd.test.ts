@@ -1,0 +1,8 @@
+import { test } from "node:test";
+import { runInKernel } from "./run-in-kernel.ts";
+
+/** The fence, and the rules that need a cut or a failed device. */
+const SAMPLE = /repeated|after a takeover the former owner cannot write,|ext4 is taken|rule \d/;
+
+test("the driver drbd, with both sides in one kernel", () =>
+  runInKernel("drbd.ts", { disks: [320 * 1_048_576, 320 * 1_048_576] }, SAMPLE));

@@ -1,0 +1,181 @@
+import assert from "node:assert/strict";
+import { afterEach, before, describe, test } from "node:test";
+import { sleepMs } from "../../../src/platform/clock.ts";
+import { verifyCopies } from "../../../src/service/storage/verification.ts";
+import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { a, b, complete, cut, heal, rig, SECTORS, setCopies, setUp } from "./drbd-rig.ts";
+import type { Side } from "./drbd-rig.ts";
+import { take, testDriver } from "./every-driver.ts";
+import { log, nextClaimant, readWord, sh, succeeds, until, workOf, writeScript, writeWord } from "./support.ts";
+
+/** The rules of docs/safety.md, "A replicated disk", on the kernel's DRBD. */
+
+before(setUp);
+testDriver(rig);
+
+/** Starts the disk, and gives up at the first obstacle that the driver reports. @returns that obstacle */
+async function obstacleOn(side: Side): Promise<string> {
+  const abort = new AbortController();
+  const work = { ...workOf(side), signal: abort.signal, progress: (how: string) => abort.abort(new Error(how)) };
+  const claimant = nextClaimant(side);
+  const obstacle = await drbdDriver.acquire(side.disk, claimant, work).then(
+    () => null,
+    (error: Error) => error.message,
+  );
+  await drbdDriver.release(side.disk, claimant);
+  checkSafety("lost write", () => assert.notEqual(obstacle, null, `the stale copy on ${side.name} was promoted`));
+  return obstacle!;
+}
+
+describe("drbd: the fence", () => {
+  afterEach(() => rig.reset());
+
+  test("rule 1: after a cut the Primary continues only when the log has struck its peer", async () => {
+    const owner = await take(a);
+    await a.stopService();
+    await cut();
+    let isAcknowledged = false;
+    const write = writeWord(owner.device, "alone").then((result) => (isAcknowledged = result));
+    await until("it is frozen", () => a.status!.isSuspended);
+    await sleepMs(1_000);
+    checkSafety("lost write", () => assert.equal(isAcknowledged, false));
+    assert.match((await owner.check())!.text, /wait until the cluster has decided/);
+    // Rule 3: the handler is called once, and its question outlasts the service.
+    a.restartService();
+    assert.deepEqual([await write, complete()], [true, "a"]);
+    assert.match(await obstacleOn(b), /b has no copy that is known to be complete/);
+    // Rule 5.
+    await heal();
+    await until("it is complete again", () => complete() === "ab");
+    await owner.release();
+    assert.equal(await readWord((await take(b)).device), "alone");
+  });
+
+  test("rule 2: a copy whose device had failed is not promoted, although the log calls it complete", async () => {
+    const owner = await take(a);
+    await Promise.all([a.stopService(), b.stopService()]);
+    await b.setTable(`0 ${SECTORS} error`);
+    assert.ok(await writeWord(owner.device, "only on a"));
+    await until("b has lost its disk", () => b.status!.disk === "Diskless");
+    await owner.release();
+    await Promise.all([a.shutDown(), b.shutDown()]);
+    await b.setTable();
+    b.restartService();
+    await until("b is attached", () => b.status?.disk === "Consistent");
+    assert.equal(complete(), "ab");
+    assert.match(await obstacleOn(b), /cannot prove .* muster disk use-copy data --node b/);
+    assert.equal(await succeeds(`drbdsetup primary ${b.names.minor}`), false);
+    a.restartService();
+    await until("b has caught up", () => b.status!.disk === "UpToDate");
+    assert.equal(await readWord((await take(b)).device), "only on a");
+  });
+
+  test("rule 4: the writes that the loser holds fail, and it rejoins without a split brain", async () => {
+    const loser = await take(a);
+    await a.stopService();
+    await cut();
+    const held = writeWord(loser.device, "loser");
+    const winner = await take(b);
+    assert.ok(await writeWord(winner.device, "winner"));
+    await until("it is frozen", () => a.status!.isSuspended);
+    await drbdDriver.unblock!(a.disk, loser.claimant);
+    const isAcknowledged = await held;
+    checkSafety("two owners", () => assert.equal(isAcknowledged, false));
+    await loser.release();
+    await heal();
+    a.restartService();
+    await until("it is complete again", () => complete() === "ab");
+    await winner.release();
+    assert.equal(await readWord((await take(a)).device), "winner");
+  });
+});
+
+describe("drbd: failed and lost copies", () => {
+  afterEach(() => rig.reset());
+
+  test("a failed device and a Secondary that is taken down are struck, although DRBD calls no handler", async () => {
+    const owner = await take(a);
+    await b.shutDown();
+    await until("b is struck", () => complete() === "a");
+    b.restartService();
+    await until("b is complete again", () => complete() === "ab");
+    await a.setTable(`0 ${SECTORS} error`);
+    assert.ok(await writeWord(owner.device, "through b"));
+    await until("a is struck", () => complete() === "b");
+    assert.equal(await owner.check(), null);
+    assert.match(a.keeper.problem!.text, /has failed|cannot be read/);
+  });
+
+  test("a Primary whose device hangs continues with the copy of its peer", async () => {
+    const owner = await take(a);
+    await a.hang();
+    const write = writeWord(owner.device, "hung");
+    await until("the write waits", () => a.status!.localRequests > 0);
+    await drbdDriver.unblock!(a.disk, owner.claimant);
+    assert.ok(await write);
+    await until("a is struck", () => complete() === "b");
+  });
+
+  test("after a forced start no copy is promoted alone until one is chosen, and the other is overwritten", async () => {
+    const old = await take(a);
+    await cut();
+    assert.ok(await writeWord(old.device, "given up"));
+    await old.release();
+    await a.shutDown();
+    // The forced log lacks the entry that struck b.
+    setCopies({ complete: log.copies });
+    log.lineage++;
+    assert.match(await obstacleOn(b), /no copy that is known to be complete/);
+    setCopies({ complete: [b.copy], chosen: b.copy, lineage: null });
+    const chosen = await take(b, nextClaimant(b, { takeOver: true }));
+    assert.ok(await writeWord(chosen.device, "chosen"));
+    await heal();
+    a.restartService();
+    await until("both are complete", () => complete() === "ab");
+    await chosen.release();
+    assert.equal(await readWord((await take(a)).device), "chosen");
+  });
+});
+
+describe("drbd: administration", () => {
+  afterEach(() => rig.reset());
+
+  test("a verification finds a block that differs, and a copy is rebuilt", async () => {
+    const { signal } = new AbortController();
+    await b.shutDown();
+    await sh(writeScript(b.raw, "rotten"));
+    b.restartService();
+    await until("b is back", () => b.status?.connection === "Connected");
+    await a.settle();
+    assert.match((await verifyCopies(a.names, signal)).result, /differ in 4 KiB/);
+    await until("it is reported", () => /differs/.test(a.keeper.problem?.text ?? ""));
+    setCopies({ complete: [a.copy], fresh: [{ copy: b.copy, force: false, version: 7 }] });
+    await until("b is rebuilt", () => complete() === "ab");
+    assert.equal((await verifyCopies(a.names, signal)).status, "succeeded");
+    const abort = new AbortController();
+    const cancelled = verifyCopies(a.names, abort.signal);
+    await until("it has progress", () => a.status!.fraction !== null);
+    const { readKib } = a.status!;
+    abort.abort();
+    assert.equal((await cancelled).status, "cancelled");
+    await until("it has stopped", () => a.status!.connection === "Connected");
+    assert.ok(a.status!.readKib - readKib < SECTORS / 4);
+  });
+
+  test("a device that has grown while it was detached is attached, and one with other data is not erased", async () => {
+    await b.shutDown();
+    const [small, large] = [SECTORS, SECTORS + 8_192].map((sectors) => `0 ${sectors} linear ${b.raw} 0`);
+    await b.setTable(large);
+    b.restartService();
+    await until("b is back", () => b.status?.disk === "UpToDate");
+    await b.shutDown();
+    await b.setTable(small);
+    await sh(`wipefs -aq /dev/mapper/b; mkfs.ext4 -qF /dev/mapper/b`);
+    b.restartService();
+    await until("it is refused", () => /holds no copy of this disk/.test(b.keeper.problem?.text ?? ""));
+    setCopies({ complete: [a.copy], fresh: [{ copy: b.copy, force: false, version: 8 }] });
+    await until("it is not erased", () => /holds ext4/.test(b.keeper.problem?.text ?? ""));
+    setCopies({ fresh: [{ copy: b.copy, force: true, version: 9 }] });
+  });
+});
