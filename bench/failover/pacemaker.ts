@@ -182,7 +182,7 @@ export class Pacemaker implements Contender {
 const CLEANUP_AFTER_MS = 500;
 
 /** Tuned: to the same token and link timers as Muster's own file, without its encryption. */
-function corosyncText(lab: Lab, tokenMs: number | null): string {
+export function corosyncText(lab: Lab, tokenMs: number | null): string {
   const nodes = lab.hosts.map((host, position) => ({
     id: position + 1,
     name: host.name,

@@ -54,3 +54,14 @@ export function isRealTime(processId: number): boolean | null {
 export function exitProcess(code: number): void {
   (koffi.load("libc.so.6").func("void _exit(int code)") as (code: number) => void)(code);
 }
+
+const CLOCK_MONOTONIC_COARSE = 6;
+/** HZ 100, the slowest that Linux offers. */
+const KERNEL_TICK_MS_MAX = 10;
+
+/** 1/HZ of the kernel, which is the resolution of its coarse clocks. */
+export function kernelTickMs(): number {
+  const resolution = new BigInt64Array(2);
+  const read = koffi.load("libc.so.6").func("int clock_getres(int clock, _Out_ void *resolution)");
+  return read(CLOCK_MONOTONIC_COARSE, resolution) === 0 ? Number(resolution[1]) / 1e6 : KERNEL_TICK_MS_MAX;
+}

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { quoteWord } from "../../model/quote.ts";
 import { programPath } from "../../platform/programs.ts";
@@ -25,6 +26,11 @@ const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
 /** The name of a shared disk in the kernel. ubda is the system disk. */
 export function diskName(position: number): string {
   return `ubd${String.fromCodePoint("b".codePointAt(0)! + position)}`;
+}
+
+/** Without a serial number, all disks of user-mode Linux have the same id. */
+function serialOf(file: string): string {
+  return createHash("sha256").update(file).digest("hex").slice(0, 16);
 }
 
 /** The file that gets the messages of a host's kernel. It stays when the host is off. */
@@ -65,8 +71,8 @@ export function chassisScript(record: LabRecord, host: HostPlan, disks: readonly
     "con0=null,fd:1",
     "ssl=null",
     // "c": other hosts have the same file open.
-    `ubda=${system}`,
-    ...disks.map((file, position) => `${diskName(position)}c=${file}`),
+    `ubda=${system},,${serialOf(system)}`,
+    ...disks.map((file, position) => `${diskName(position)}c=${file},,${serialOf(file)}`),
     // Without gro=1, large frames between hosts are lost.
     ...taps.map((tap, position) => `vec${position}:transport=tap,ifname=${tap},gro=1`),
   ];

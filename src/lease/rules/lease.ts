@@ -3,7 +3,7 @@ import { sameMember } from "../../model/identifiers.ts";
 import { newestEvidence } from "./evidence.ts";
 import { LeaseLengths } from "./lengths.ts";
 import { TickPace } from "./pace.ts";
-import { GATE_SLOTS } from "./parameters.ts";
+import { GATE_SLOTS, gateTimeoutMs } from "./parameters.ts";
 import type { LeaseParameters } from "./parameters.ts";
 import { OWN, weightsNumber } from "./steps.ts";
 import type { LeaseProgram, LeaseTerms, LeaseTick } from "./steps.ts";
@@ -15,6 +15,7 @@ import { watchdogSeconds } from "./watchdog.ts";
  */
 export class LeaseWorker {
   readonly #self: Member;
+  readonly #kernelTickMs: number;
   readonly #lengths: LeaseLengths;
   readonly #pace = new TickPace();
   #terms: LeaseTerms | null = null;
@@ -46,8 +47,12 @@ export class LeaseWorker {
   /** The gate points at one of these. */
   #isHeld = false;
 
-  /** @param parameters for weights that carry no token */
-  constructor(self: Member, parameters: LeaseParameters) {
+  /**
+   * @param parameters for weights that carry no token
+   * @param kernelTickMs 1/HZ of this machine
+   */
+  constructor(self: Member, parameters: LeaseParameters, kernelTickMs = 0) {
+    this.#kernelTickMs = kernelTickMs;
     this.#self = self;
     this.#lengths = new LeaseLengths(parameters);
   }
@@ -209,7 +214,7 @@ export class LeaseWorker {
       this.#pointedSlot = null;
       yield { do: "close" };
     }
-    const { leaseMs, permitMs } = this.#lengths.acting(terms.weights);
+    const { leaseMs, permitMs, granularityMs } = this.#lengths.acting(terms.weights);
     const nowMs = yield { do: "readClock" };
     this.#permitUntilMs.set(number, nowMs + permitMs);
     this.#forgetPermits(nowMs);
@@ -219,7 +224,7 @@ export class LeaseWorker {
     const heldMs = this.#heldUntilMs === null ? 0 : heldLengthMs(this.#heldUntilMs - nowMs);
     if (heldMs > leaseMs) this.#heldSlots.add(slot);
     else this.#heldSlots.delete(slot);
-    yield { do: "arm", slot, timeoutMs: Math.max(leaseMs, heldMs) };
+    yield { do: "arm", slot, timeoutMs: gateTimeoutMs(Math.max(leaseMs, heldMs), granularityMs, this.#kernelTickMs) };
   }
 
   /**

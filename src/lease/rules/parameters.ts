@@ -43,8 +43,10 @@ export interface LeaseSettings {
 /** Slots of the gate: tick k arms slot k mod 8, and the ticks of one lease fill them once. */
 export const GATE_SLOTS = 8;
 export const DEFAULT_DRIFT_PER_MILLE = 100;
-/** Of kernel timers at HZ 250. At HZ 100 it is 70 ms. */
+/** Of kernel timers at HZ 250. A node with slower timers makes up for the rest itself: {@link gateTimeoutMs}. */
 export const GRANULARITY_HZ_250_MS = 30;
+/** The same in ticks of the kernel: 70 ms at HZ 100. */
+const GRANULARITY_TICKS = 7;
 export const DEFAULT_PERMIT_MS = 5_000;
 export const DEFAULT_KILL_BUDGET_MS = 1_000;
 
@@ -99,6 +101,16 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
     mainLoopLimitMs: timeLimits(tokenMs).hangMs,
     bounds: { driftPerMille, granularityMs, permitMs: settings.permitMs ?? DEFAULT_PERMIT_MS, killBudgetMs },
   };
+}
+
+/**
+ * The time-out for a slot of the gate that must be closed after `lengthMs` + g. The others do not know the kernel of
+ * this node, so it closes its gate earlier by what its timers may be later than g.
+ */
+export function gateTimeoutMs(lengthMs: number, granularityMs: number, kernelTickMs: number): number {
+  const excessMs = Math.max(0, Math.ceil(GRANULARITY_TICKS * kernelTickMs) - granularityMs);
+  // A time-out of 0 never expires.
+  return Math.max(1, lengthMs - excessMs);
 }
 
 /** The same for another token. A permit is never shorter than the lease. @throws MusterError MUSTER_PROPERTY_RANGE */

@@ -3,7 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import { KernelGate } from "../../network/gate.ts";
 import { Nftables } from "../../network/nftables.ts";
-import { becomeRealTime, exitProcess } from "../../platform/real-time.ts";
+import { becomeRealTime, exitProcess, kernelTickMs } from "../../platform/real-time.ts";
 import { isLate } from "../rules/late-renewals.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
 import { LeaseWorker } from "../rules/lease.ts";
@@ -51,7 +51,7 @@ class LeaseThread {
   constructor(options: WorkerOptions, send: (message: FromWorker) => void) {
     this.#options = options;
     this.#send = send;
-    this.#worker = new LeaseWorker(options.self, options.parameters);
+    this.#worker = new LeaseWorker(options.self, options.parameters, kernelTickMs());
     this.#cells = new SharedCells(options.cells);
     this.#codec = new TickCodec(options.clusterId);
     this.#statistics = new LeaseStatistics();

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
 import { cutUnder, takeoverWaitFor, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseSettings } from "../../../src/lease/rules/parameters.ts";
 import { MusterError } from "../../../src/model/errors.ts";
+import { Bench, PARAMETERS, member, terms } from "./support.ts";
 
 test("L = 1.5 x token, P = L/8, H = L(1+rho)/(1-rho) + g, silence after 2.2 x token", () => {
   const table: readonly (readonly [
@@ -74,4 +76,18 @@ test("nonsense is refused and names the field", () => {
       JSON.stringify(settings),
     );
   }
+});
+
+test("a kernel with HZ 100 arms its gate for 40 ms less, because the others allow only 30 ms for its timers", () => {
+  const timeoutWith = (kernelTickMs: number): number | undefined => {
+    const bench = new Bench(1, new LeaseWorker(member(1), PARAMETERS, kernelTickMs));
+    bench.under(terms());
+    bench.nowMs += PARAMETERS.leaseMs;
+    let timeoutMs: number | undefined;
+    bench.run(bench.worker.timer(), (step) => {
+      if (step.do === "arm") timeoutMs = step.timeoutMs;
+    });
+    return timeoutMs;
+  };
+  assert.deepEqual([1, 4, 10].map(timeoutWith), [300, 300, 260]);
 });

@@ -61,8 +61,8 @@ export class Bench {
   /** Every step so far, by name. */
   readonly steps: string[] = [];
 
-  constructor(node: NodeId = 1) {
-    this.worker = new LeaseWorker(member(node), PARAMETERS);
+  constructor(node: NodeId = 1, worker = new LeaseWorker(member(node), PARAMETERS)) {
+    this.worker = worker;
     this.ledger = new LeaseLedger(member(node), PARAMETERS, this.nowMs);
     this.run(this.ledger.alive());
     this.run(this.worker.begin());
