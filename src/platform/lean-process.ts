@@ -40,6 +40,9 @@ export const LEAN_NODE_OPTIONS: readonly string[] = [
   ...MONITOR_NODE_OPTIONS,
   // Otherwise Node reads all its root certificates at the start: 2 MB. A service names whom it trusts (authorities.ts).
   "--use-openssl-ca",
+  // A thread that collects garbage spins until V8's helper thread has done its part. The lease thread has real-time
+  // priority, so on a single processor it would starve that helper, and the main loop too.
+  "--single-threaded-gc",
 ];
 
 /**
