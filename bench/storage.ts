@@ -38,10 +38,13 @@ await withLab({ hosts: HOSTS, kernel: { ...scsi.kernel, needsGate: true, progres
   await muster.stop();
 
   // Muster keeps the reservation while the disk is offline.
-  await sh(writer, `for step in '--register-ignore --param-sark=1' '--clear --param-rk=1'; do
+  await sh(
+    writer,
+    `for step in '--register-ignore --param-sark=1' '--clear --param-rk=1'; do
       for attempt in 1 2 3; do ! sg_persist --out $step /dev/sg0 || break; done
     done
-    mkdir -p ${MOUNT_POINT}; mount ${device} ${MOUNT_POINT}`);
+    mkdir -p ${MOUNT_POINT}; mount ${device} ${MOUNT_POINT}`,
+  );
   const bare = summarize("synchronous writes, no cluster", "1/s", await writeRates(lab, writer.name));
   await sh(writer, `umount ${MOUNT_POINT}`);
 

@@ -40,7 +40,11 @@ export class Muster implements Contender {
       .flatMap((failover) => failover.steps)
       .filter((step) => stepLengthMs(step) !== null);
     return Array.from(Map.groupBy(steps, stepText), ([text, same]) =>
-      summarize(`  ${text}`, "ms", same.map((step) => stepLengthMs(step)!)),
+      summarize(
+        `  ${text}`,
+        "ms",
+        same.map((step) => stepLengthMs(step)!),
+      ),
     );
   }
 

@@ -54,7 +54,9 @@ export class Pacemaker implements Contender {
   }
 
   #areOnline(): boolean {
-    return this.#status.match(/<node name="\w+"[^>]* online="true"[^>]* pending="false"/g)?.length === this.#lab.hosts.length;
+    return (
+      this.#status.match(/<node name="\w+"[^>]* online="true"[^>]* pending="false"/g)?.length === this.#lab.hosts.length
+    );
   }
 
   async #until(what: string, holds: () => boolean): Promise<void> {
@@ -80,8 +82,16 @@ function resources(lab: Lab): string {
         <op id="${id}-start" name="start" interval="0" timeout="120s"/>
         <op id="${id}-monitor" name="monitor" interval="30s" timeout="60s"/>
       </operations></primitive>`;
-  const fence = { devices: device, pcmk_host_list: lab.hosts.map(({ name }) => name).join(" "), pcmk_reboot_action: "off" };
-  const server = { pgctl: globSync("/usr/lib/postgresql/*/bin/pg_ctl").sort().at(-1)!, pgdata: DATA, start_opt: "-h 0.0.0.0" };
+  const fence = {
+    devices: device,
+    pcmk_host_list: lab.hosts.map(({ name }) => name).join(" "),
+    pcmk_reboot_action: "off",
+  };
+  const server = {
+    pgctl: globSync("/usr/lib/postgresql/*/bin/pg_ctl").sort().at(-1)!,
+    pgdata: DATA,
+    start_opt: "-h 0.0.0.0",
+  };
   return `<resources>
     <primitive id="fence" class="stonith" type="fence_scsi">
       ${pairs("instance_attributes", "fence", fence)}${pairs("meta_attributes", "fence", { provides: "unfencing" })}

@@ -5,6 +5,8 @@ import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
+import type { Kit } from "./kit.ts";
+import { QEMU_STAGE_SCRIPT, qemuWords } from "./qemu.ts";
 import { AGENT, RELAY_ADDRESS } from "./wire.ts";
 
 /**
@@ -38,6 +40,34 @@ export function consoleFile({ stateRoot }: LabRecord, host: string): string {
   return `${stateRoot}/${host}/console.log`;
 }
 
+/** The command that runs the kernel of a host. */
+function kernelWords(kernel: KernelRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
+  const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
+  const { kit, memoryMb } = kernel;
+  if (kit.qemu !== undefined) {
+    const drives = [system, ...disks].map((file) => ({ file, serial: serialOf(file) }));
+    return qemuWords({ kernel: kit.kernel, qemu: kit.qemu, memoryMb, init: CHASSIS.init, disks: drives, taps });
+  }
+  return [
+    kernel.kit.kernel,
+    `mem=${kernel.memoryMb}M`,
+    `umid=${host.name}`,
+    "uml_dir=/run/muster-lab",
+    "root=/dev/root",
+    "rootfstype=hostfs",
+    "ro",
+    `init=${CHASSIS.init}`,
+    "con=null",
+    "con0=null,fd:1",
+    "ssl=null",
+    // "c": other hosts have the same file open.
+    `ubda=${system},,${serialOf(system)}`,
+    ...disks.map((file, position) => `${diskName(position)}c=${file},,${serialOf(file)}`),
+    // Without gro=1, large frames between hosts are lost.
+    ...taps.map((tap, position) => `vec${position}:transport=tap,ifname=${tap},gro=1`),
+  ];
+}
+
 /**
  * Runs in the chassis, and returns when the kernel has been started. The chassis ends when the kernel does.
  *
@@ -57,25 +87,7 @@ export function chassisScript(record: LabRecord, host: HostPlan, disks: readonly
     ...[device, `tap${cable}`].map((name) => `link set ${name} master cable${cable} up`),
     `link set cable${cable} up`,
   ]);
-  const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
-  const words = [
-    kernel.kit.kernel,
-    `mem=${kernel.memoryMb}M`,
-    `umid=${host.name}`,
-    "uml_dir=/run/muster-lab",
-    "root=/dev/root",
-    "rootfstype=hostfs",
-    "ro",
-    `init=${CHASSIS.init}`,
-    "con=null",
-    "con0=null,fd:1",
-    "ssl=null",
-    // "c": other hosts have the same file open.
-    `ubda=${system},,${serialOf(system)}`,
-    ...disks.map((file, position) => `${diskName(position)}c=${file},,${serialOf(file)}`),
-    // Without gro=1, large frames between hosts are lost.
-    ...taps.map((tap, position) => `vec${position}:transport=tap,ifname=${tap},gro=1`),
-  ];
+  const words = kernelWords(kernel, host, system, disks);
   // A system call is ten times slower if the kernel and its processes run on different processors.
   const processor = record.hosts.findIndex(({ name }) => name === host.name) % availableParallelism();
   return `
@@ -116,7 +128,7 @@ set -e
 ${rootScript(record.kernel!)}
 for directory in ${shared.join(" ")}; do
   mkdir -p "$directory"
-  busybox mount -t hostfs -o "$directory" machine "$directory"
+  ${mountOfMachine(record.kernel!.kit, '"$directory"', '"$directory"', "/.chassis/mnt/live")}
 done
 hostname ${host.name}
 modprobe -a ipv6 veth bridge
@@ -128,6 +140,17 @@ exec env --ignore-signal=CHLD sleep infinity
 `;
 }
 
+/**
+ * The command that shows a directory of the machine in the host. Both paths are words of the shell.
+ *
+ * @param root where a host in QEMU has the machine
+ */
+function mountOfMachine({ qemu }: Kit, directory: string, at: string, root = ""): string {
+  return qemu === undefined
+    ? `busybox mount -t hostfs -o ${directory} machine ${at}`
+    : `busybox mount -o bind ${root}${directory} ${at}`;
+}
+
 function rootScript({ kit }: KernelRecord): string {
   // pivot_root, not chroot: programs that the kernel starts, such as modprobe, must see the new root.
   return `
@@ -137,14 +160,14 @@ busybox mount -t tmpfs stage /mnt
 cd /mnt
 busybox mkdir dev tools system root
 busybox mount -t devtmpfs dev dev
-busybox insmod ${quoteWord(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko
-busybox mount -t hostfs -o ${quoteWord(kit.tools)} machine tools
+${kit.qemu === undefined ? `busybox insmod ${quoteWord(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko` : QEMU_STAGE_SCRIPT}
+${mountOfMachine(kit, quoteWord(kit.tools), "tools", "/mnt/live")}
 busybox mount -t ext4 -o noinit_itable dev/ubda system
 busybox mkdir -p system/upper system/work
 busybox mount -t overlay -o lowerdir=/mnt/tools:/,upperdir=/mnt/system/upper,workdir=/mnt/system/work root root
 cd root
 busybox mkdir -p .chassis usr/lib/modules
-busybox mount -t hostfs -o ${quoteWord(kit.modules)} machine usr/lib/modules
+${mountOfMachine(kit, quoteWord(kit.modules), "usr/lib/modules")}
 busybox pivot_root . .chassis
 unset -f busybox
 export PATH=${SYSTEM_PATH}

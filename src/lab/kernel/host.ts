@@ -117,7 +117,7 @@ export class KernelHost extends LabHost {
     return new LabError(
       "MUSTER_INTERNAL",
       `The kernel of the host '${this.name}' did not boot. Its last messages:\n${problem}`,
-      "User-mode Linux needs ptrace and /dev/net/tun, and this version fails on processors with AMX. " +
+      "A kernel needs /dev/net/tun. To use QEMU instead of user-mode Linux, set MUSTER_LAB_KERNEL=qemu. " +
         "Without --kernel, the hosts share the kernel of the machine.",
       { problem },
     );

@@ -140,7 +140,7 @@ await() {
 
 const MULTIPATH_SCRIPT = `
 modprobe -a dm-multipath dm-service-time dm-round-robin
-printf 'defaults {\\n  find_multipaths no\\n}\\nblacklist {\\n  devnode "^ubd"\\n}\\n' > /etc/multipath.conf
+printf 'defaults {\\n  find_multipaths no\\n}\\nblacklist {\\n  devnode "^(ubd|vd)"\\n}\\n' > /etc/multipath.conf
 daemon /lib/systemd/systemd-udevd
 await udevadm control --ping
 daemon multipathd -d

@@ -2,9 +2,11 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { invalid } from "../../model/errors.ts";
 import { collect } from "../commands.ts";
 import { LabError } from "../errors.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
+import { QEMU_KERNEL_SCRIPT } from "./qemu.ts";
 
 /**
  * What a host with its own kernel needs: Debian's user-mode Linux, and tools that are unpacked but not installed. Each
@@ -12,8 +14,10 @@ import { SYSTEM_PATH } from "../requirements.ts";
  */
 
 export interface Kit {
-  /** The executable of the kernel. */
+  /** The executable of user-mode Linux; with `qemu`, the directory of Debian's ordinary kernel. */
   readonly kernel: string;
+  /** The unpacked packages of QEMU, if the hosts run in that. */
+  readonly qemu?: string;
   /** What a host has as /usr/lib/modules. */
   readonly modules: string;
   /** Unpacked packages. A host sees them on top of the files of the machine. */
@@ -42,6 +46,17 @@ const PACKAGES: readonly string[] = [
 
 const DEFAULT_CACHE = "/var/cache/muster-lab";
 const STEP_LIMIT_MS = 20 * 60_000;
+
+const PROBE_LIMIT_MS = 60_000;
+
+/** The kernel panics when its first process exits, and signals its whole process group. */
+const PROBE_SCRIPT = `
+ulimit -c 0
+directory=$(mktemp -d)
+trap 'rm -rf "$directory"' EXIT
+setsid --wait "$1" mem=64M uml_dir="$directory" root=/dev/root rootfstype=hostfs ro quiet \\
+  con=null con0=null,fd:1 ssl=null init=/bin/echo -- booted | cat
+`;
 
 const KERNEL_SCRIPT = `
 apt-get -qq download user-mode-linux
@@ -105,11 +120,38 @@ export async function prepareKit({ needsGate = false, progress }: KitOptions = {
   const kernel = await part({ name: "kernel", what: "Downloading user-mode Linux", script: KERNEL_SCRIPT }, progress);
   const tools = await unpack(PACKAGES, "Downloading the storage tools");
   const kit = { kernel: join(kernel, "usr/bin/linux.uml"), modules: join(kernel, "usr/lib/uml/modules"), tools };
+  if (await needsQemu(kit.kernel, progress)) {
+    const qemu = await unpack(["qemu-system-x86"], "Downloading QEMU");
+    const download = { name: "qemu-kernel", what: "Downloading Debian's kernel", script: QEMU_KERNEL_SCRIPT };
+    const debian = await part({ ...download, variables: { TOOLS: tools } }, progress);
+    return { kernel: debian, qemu, modules: join(debian, "lib/modules"), tools };
+  }
   if (!needsGate) return kit;
   const variables = { KERNEL: kernel, TOOLS: await unpack(["flex", "bison"], "Downloading the build tools") };
   const what = "Building five nftables modules from the kernel source (a few minutes)";
   const gate = await part({ name: "gate", what, script: GATE_SCRIPT, variables }, progress);
   return { ...kit, modules: join(gate, "lib/modules") };
+}
+
+/** MUSTER_LAB_KERNEL decides, or else whether user-mode Linux can run a program on this machine. */
+async function needsQemu(kernel: string, progress: KitOptions["progress"]): Promise<boolean> {
+  const chosen = process.env["MUSTER_LAB_KERNEL"] ?? "";
+  if (!["", "uml", "qemu"].includes(chosen)) throw invalid("MUSTER_LAB_KERNEL", "it must be uml or qemu");
+  if (chosen !== "") return chosen === "qemu";
+  if (await boots(kernel)) return false;
+  progress?.("User-mode Linux does not boot on this machine. The hosts run in QEMU, which is slower.");
+  return true;
+}
+
+/** Whether this user-mode Linux gets as far as the output of its first process. */
+export async function boots(kernel: string): Promise<boolean> {
+  const child = spawn("bash", ["-c", PROBE_SCRIPT, "-", kernel], {
+    detached: true,
+    stdio: ["ignore", "pipe", "pipe"],
+    env: { PATH: SYSTEM_PATH, TMPDIR: "/dev/shm" },
+  });
+  const result = await collect(child, { timeoutMs: PROBE_LIMIT_MS }).catch(() => null);
+  return /^booted\b/m.test(result?.stdout ?? "");
 }
 
 interface Part {

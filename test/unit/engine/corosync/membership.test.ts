@@ -218,7 +218,7 @@ test("corosync stood still for a moment: whoever had been away is told again", {
 });
 
 test("stop and exit are not held up by a corosync that stands still", { skip }, async (t) => {
-  for (const command of [{ do: "stop" }, { do: "exit", code: 5 }]) {
+  for (const command of [{ do: "stop" }, { do: "exit", code: 5 }, { do: "fail", code: 1 }]) {
     const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
     const mark = one.mark;
     three.machine.corosync?.kill("SIGSTOP");
@@ -227,7 +227,8 @@ test("stop and exit are not held up by a corosync that stands still", { skip }, 
       await pause(600);
       const at = clock();
       three.tell(command);
-      assert.equal(await three.exited, command.do === "exit" ? 5 : 0, three.errors);
+      assert.equal(await three.exited, command.code ?? 0, three.errors);
+      if (command.do === "fail") assert.match(three.errors, /on purpose/, "the uncaught error is printed");
       t.diagnostic(`${command.do}: ended after ${(clock() - at).toFixed(0)} ms`);
     } finally {
       three.machine.corosync?.kill("SIGCONT");

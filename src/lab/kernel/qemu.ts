@@ -1,0 +1,83 @@
+/**
+ * QEMU in place of user-mode Linux. It emulates the processor, so it runs wherever a program runs, and is several times
+ * slower. The files of the machine reach the host through 9p, and the devices get the names of user-mode Linux.
+ */
+
+/** The modules that the initial file system needs to mount the machine and the system disk. */
+const BOOT_MODULES = "virtio_pci virtio_blk virtio_net 9pnet_virtio 9p overlay crc32c_generic ext4";
+
+/** How the machine is mounted. */
+const NINE_P = "trans=virtio,version=9p2000.L,msize=262144";
+
+const EXPORT = "local,path=/,security_model=none,multidevs=remap";
+
+/** Fills a part of the kit: Debian's kernel, its modules, and an initial file system. $TOOLS has busybox and kmod. */
+export const QEMU_KERNEL_SCRIPT = String.raw`
+apt-get -qq download $(apt-cache depends linux-image-amd64 | awk '/Depends: linux-image/ { print $2; exit }')
+dpkg-deb --extract linux-image-*.deb "$OUT"
+mv "$OUT"/boot/vmlinuz-* "$OUT/vmlinuz"
+release=$(ls "$OUT/lib/modules")
+ln -s "$TOOLS/usr/bin/kmod" depmod
+ln -s "$TOOLS/usr/bin/kmod" modprobe
+./depmod -b "$OUT" "$release"
+mkdir -p initial/machine
+cp "$TOOLS/usr/bin/busybox" initial/
+{
+  echo '#!/busybox sh'
+  for module in $(./modprobe -d "$OUT" -S "$release" -a --show-depends ${BOOT_MODULES} |
+    awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
+    cp "$module" initial/
+    echo "/busybox insmod /$(basename "$module")"
+  done
+  echo '/busybox mount -t 9p -o ro,${NINE_P},cache=loose machine /machine'
+  echo 'exec /busybox switch_root /machine "$next"'
+} > initial/init
+chmod +x initial/init
+(cd initial; find . | ./busybox cpio -o -H newc) > "$OUT/initrd"
+`;
+
+export interface QemuMachine {
+  /** The part of the kit that {@link QEMU_KERNEL_SCRIPT} has filled. */
+  readonly kernel: string;
+  /** The unpacked packages of QEMU. */
+  readonly qemu: string;
+  readonly memoryMb: number;
+  readonly init: string;
+  readonly disks: readonly { readonly file: string; readonly serial: string }[];
+  readonly taps: readonly string[];
+}
+
+/** The command that runs a host. QEMU exits when the host resets or panics. */
+export function qemuWords({ kernel, qemu, memoryMb, init, disks, taps }: QemuMachine): string[] {
+  const escaped = (path: string): string => path.replaceAll(",", ",,");
+  return [
+    ["env", `PATH=${qemu}/usr/bin:/usr/bin`, `LD_LIBRARY_PATH=${qemu}/usr/lib/x86_64-linux-gnu`],
+    [`QEMU_MODULE_DIR=${qemu}/usr/lib/x86_64-linux-gnu/qemu`, "qemu-system-x86_64"],
+    ["qemu", "seabios"].flatMap((name) => ["-L", `${qemu}/usr/share/${name}`]),
+    ["-accel", "tcg", "-cpu", "Nehalem", "-m", `${memoryMb}M`],
+    ["-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio"],
+    ["-kernel", `${kernel}/vmlinuz`, "-initrd", `${kernel}/initrd`],
+    ["-append", `console=ttyS0 loglevel=5 panic=-1 mitigations=off net.ifnames=0 next=${init}`],
+    ["machine,readonly=on", "live"].flatMap((tag) => ["-virtfs", `${EXPORT},mount_tag=${tag}`]),
+    disks.flatMap(({ file, serial }, position) => [
+      "-drive", `if=none,id=disk${position},format=raw,file.locking=off,file=${escaped(file)}`,
+      "-device", `virtio-blk-pci,drive=disk${position},serial=${serial}`,
+    ]),
+    taps.flatMap((tap) => [
+      "-netdev", `tap,id=${tap},ifname=${tap},script=no,downscript=no`,
+      "-device", `virtio-net-pci,netdev=${tap},romfile=`,
+    ]),
+  ].flat();
+}
+
+/**
+ * For the first process, in its staging directory. Mounts the machine a second time, uncached, for files that others
+ * change, and gives the disks and the interfaces the names that they have in user-mode Linux.
+ */
+export const QEMU_STAGE_SCRIPT = `
+busybox mkdir live
+busybox mount -t 9p -o ${NINE_P},cache=mmap live live
+for disk in dev/vd?; do busybox ln -s "\${disk#dev/}" "dev/ubd\${disk#dev/vd}"; done
+for number in $(busybox sed -n 's/^ *eth\\([0-9]*\\):.*/\\1/p' /proc/net/dev); do
+  busybox ip link set eth$number name vec$number
+done`;
