@@ -1,3 +1,5 @@
+import { writeSync } from "node:fs";
+import { inspect } from "node:util";
 import { Worker } from "node:worker_threads";
 import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
@@ -70,6 +72,11 @@ function callLibc(): Libc {
   }
   return libc;
 }
+
+const STANDARD_ERROR = 2;
+/** Node prints an uncaught error only after the listeners of "exit", and one of those may not return. */
+let uncaught: string | null = null;
+process.on("uncaughtExceptionMonitor", (error) => (uncaught = inspect(error)));
 
 export class CorosyncThread {
   readonly #options: CorosyncThreadOptions;
@@ -347,6 +354,11 @@ export class CorosyncThread {
   #leaveAtExit(code: number): void {
     if (!this.#isOver) this.#post({ type: "stop" });
     const hasClosed = Atomics.wait(this.#words, Word.closed, 0, EXIT_MS) !== "timed-out";
-    if (!hasClosed || this.#abandoned > 0) callLibc().exit(code);
+    if (hasClosed && this.#abandoned === 0) return;
+    try {
+      if (uncaught !== null) writeSync(STANDARD_ERROR, `${uncaught}\n`);
+    } finally {
+      callLibc().exit(code);
+    }
   }
 }
