@@ -12,7 +12,8 @@ const RESOURCES = ["disk", "address", "server"];
 const START_SCRIPT = `
 mkdir -p /etc/corosync /var/log/corosync /var/lib/corosync /srv/${DISK}
 cat > /etc/corosync/corosync.conf
-install -d -o hacluster -g haclient -m 0750 /run/crm /var/log/pacemaker /var/lib/pacemaker /var/lib/pacemaker/cib /var/lib/pacemaker/pengine
+install -d -o hacluster -g haclient -m 0750 /run/crm /var/log/pacemaker
+install -d -o hacluster -g haclient -m 0750 /var/lib/pacemaker /var/lib/pacemaker/cib /var/lib/pacemaker/pengine
 install -d -o postgres /run/postgresql
 mkdir -p /run/resource-agents
 setsid --fork corosync -f < /dev/null > /dev/null 2>&1

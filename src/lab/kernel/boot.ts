@@ -152,6 +152,7 @@ function mountOfMachine({ qemu }: Kit, directory: string, at: string, root = "")
 }
 
 function rootScript({ kit }: KernelRecord): string {
+  const loadOverlay = `busybox insmod ${quoteWord(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko`;
   // pivot_root, not chroot: programs that the kernel starts, such as modprobe, must see the new root.
   return `
 busybox() { ${quoteWord(`${kit.tools}/usr/bin/busybox`)} "$@"; }
@@ -160,7 +161,7 @@ busybox mount -t tmpfs stage /mnt
 cd /mnt
 busybox mkdir dev tools system root
 busybox mount -t devtmpfs dev dev
-${kit.qemu === undefined ? `busybox insmod ${quoteWord(kit.modules)}/*/kernel/fs/overlayfs/overlay.ko` : QEMU_STAGE_SCRIPT}
+${kit.qemu === undefined ? loadOverlay : QEMU_STAGE_SCRIPT}
 ${mountOfMachine(kit, quoteWord(kit.tools), "tools", "/mnt/live")}
 busybox mount -t ext4 -o noinit_itable dev/ubda system
 busybox mkdir -p system/upper system/work

@@ -60,12 +60,16 @@ export function qemuWords({ kernel, qemu, memoryMb, init, disks, taps }: QemuMac
     ["-append", `console=ttyS0 loglevel=5 panic=-1 mitigations=off net.ifnames=0 next=${init}`],
     ["machine,readonly=on", "live"].flatMap((tag) => ["-virtfs", `${EXPORT},mount_tag=${tag}`]),
     disks.flatMap(({ file, serial }, position) => [
-      "-drive", `if=none,id=disk${position},format=raw,file.locking=off,file=${escaped(file)}`,
-      "-device", `virtio-blk-pci,drive=disk${position},serial=${serial}`,
+      "-drive",
+      `if=none,id=disk${position},format=raw,file.locking=off,file=${escaped(file)}`,
+      "-device",
+      `virtio-blk-pci,drive=disk${position},serial=${serial}`,
     ]),
     taps.flatMap((tap) => [
-      "-netdev", `tap,id=${tap},ifname=${tap},script=no,downscript=no`,
-      "-device", `virtio-net-pci,netdev=${tap},romfile=`,
+      "-netdev",
+      `tap,id=${tap},ifname=${tap},script=no,downscript=no`,
+      "-device",
+      `virtio-net-pci,netdev=${tap},romfile=`,
     ]),
   ].flat();
 }
