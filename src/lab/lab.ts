@@ -7,6 +7,7 @@ import { until } from "./commands.ts";
 import type { CutOptions, Drop } from "./cuts.ts";
 import { labExists, switchIsGone } from "./errors.ts";
 import { LabHost } from "./host.ts";
+import { CephClientHost, CephHost } from "./kernel/ceph.ts";
 import { KernelHost } from "./kernel/host.ts";
 import { checkKernelOptions, createDisks, prepareKernel } from "./kernel/options.ts";
 import type { KernelOptions } from "./kernel/options.ts";
@@ -101,7 +102,9 @@ export class Lab {
     this.everyHost = record.hosts.map((plan) => hostOf(record, plan));
     this.client = this.everyHost.at(-1)!;
     this.storage = this.everyHost.find((host) => host instanceof StorageHost) ?? null;
-    this.hosts = this.everyHost.filter((host) => host !== this.client && host !== this.storage);
+    this.hosts = this.everyHost.filter(
+      (host) => host !== this.client && host !== this.storage && !(host instanceof CephHost),
+    );
   }
 
   /**
@@ -383,6 +386,8 @@ export class Lab {
 function hostOf(record: LabRecord, plan: HostPlan): LabHost {
   if (record.kernel === undefined || plan.name === CLIENT_NAME) return new LabHost(record, plan);
   if (record.kernel.storage === null) return new KernelHost(record, plan);
+  if (record.kernel.storage === "ceph")
+    return plan.name === STORAGE_NAME ? new CephHost(record, plan) : new CephClientHost(record, plan);
   return plan.name === STORAGE_NAME ? new StorageHost(record, plan) : new InitiatorHost(record, plan);
 }
 

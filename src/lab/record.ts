@@ -47,7 +47,7 @@ export interface KernelRecord {
   /** The size of each shared disk in bytes. */
   readonly disks: readonly number[];
   /** The storage host has the disks and exports them; null = every host has them as its own devices. */
-  readonly storage: "iscsi" | null;
+  readonly storage: "iscsi" | "ceph" | null;
 }
 
 /** `error`: every read and write fails. `hang`: none completes. */

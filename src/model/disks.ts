@@ -26,6 +26,8 @@ export const diskDrivers = {
   scsi: { fences: true },
   /** Two copies on disks of two nodes, with the log as the arbiter. */
   drbd: { fences: true },
+  /** A Ceph RBD image: former owners are put on Ceph's blocklist. */
+  rbd: { fences: true },
   /** A device that all nodes see and that nothing protects. */
   plain: { fences: false },
 } as const satisfies Record<string, DriverTraits>;

@@ -7,6 +7,7 @@ import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
 import type { OperationProgress } from "../model/operations.ts";
+import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
@@ -101,7 +102,9 @@ export interface ServiceFacade {
   /** Reads the block devices of a node; null when it does not answer. */
   disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */
-  growDisk(name: string, dryRun: boolean): Promise<GrownDisk>;
+  growDisk(name: string, dryRun: boolean, sizeBytes?: number): Promise<GrownDisk>;
+  /** Has a node create or inspect a Ceph image; null when it does not answer. */
+  imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
   loadTypes(nodeName: string): Promise<NodeTypes | null>;
   /** Kills the service of a node, to see what comes of it; null when it does not answer. */

@@ -1,7 +1,9 @@
 import { describeDisks, describeNodes } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
+import { diskOf } from "../model/disks.ts";
 import type { FileSystem, GrownDisk } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
+import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
 import { writeSize } from "../model/sizes.ts";
 import type { GrowOrder } from "../storage/grow.ts";
 import type { Rpc } from "./peers/rpc.ts";
@@ -16,15 +18,36 @@ export interface Rescanned {
  * Has every node read the size of a disk again, and its owner grow the file system. May be repeated.
  *
  * @param dryRun only read the size
+ * @param newBytes enlarge the disk to this size first; only for a Ceph image
  * @throws MusterError MUSTER_RESOURCE_NOT_ONLINE, MUSTER_DISK_NOT_GROWN
  */
-export async function growDisk(state: ClusterState, rpc: Rpc, wanted: string, dryRun: boolean): Promise<GrownDisk> {
+export async function growDisk(
+  state: ClusterState,
+  rpc: Rpc,
+  wanted: string,
+  dryRun: boolean,
+  newBytes?: number,
+): Promise<GrownDisk> {
   const disk = describeDisks(state).find((one) => one.name.toLowerCase() === wanted.toLowerCase());
   if (disk === undefined) throw invalid("disk", `there is no cluster disk '${wanted}'. See: muster disk list`);
   const { name, id, ownerNode, mountPoint } = disk;
   const refuse = (reason: string): MusterError => new MusterError("MUSTER_DISK_NOT_GROWN", { name, reason });
   if (mountPoint === "") throw refuse("it has no MountPoint. Give it to a role first");
   if (disk.state !== "Online" || ownerNode === null) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name });
+  if (newBytes !== undefined) {
+    const { resources } = state.tables;
+    const spec = resources
+      .keys()
+      .map((key) => diskOf(resources.get(key)!))
+      .find((one) => one?.id === id)!;
+    if (spec.driver !== "rbd")
+      throw invalid("size", "only a Ceph image can be enlarged here. Enlarge this disk at its storage");
+    const enlarge: ImageOrder = { ...spec, action: "enlarge", sizeBytes: newBytes, dryRun };
+    const answer = await rpc.ask<ImageAnswer>(ownerNode, "rbdImage", enlarge);
+    if (answer === null) throw refuse(`${ownerNode} does not answer`);
+    if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
+    if (dryRun) return { name, sizeBytes: newBytes };
+  }
   const sizes = await Promise.all(
     describeNodes(state).map(async ({ name: node }) => {
       const answer = await rpc.ask<Rescanned>(node, "rescanDisk", id);

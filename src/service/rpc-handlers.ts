@@ -2,6 +2,7 @@ import { describeNodes } from "../core/index.ts";
 import type { EventQuery } from "../history/events.ts";
 import type { FailoverQuery } from "../history/waterfall.ts";
 import type { AgentName } from "../model/agents.ts";
+import type { ImageOrder } from "../model/rbd.ts";
 import type { Secrets } from "../security/secrets.ts";
 import { growFileSystem, rescanDisk } from "../storage/grow.ts";
 import type { GrowOrder } from "../storage/grow.ts";
@@ -74,6 +75,8 @@ export class RpcHandlers implements Rpc {
       disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
       rescanDisk: async (_life, id) => ({ sizeBytes: await rescanDisk(id as string) }),
       growDisk: async (_life, order) => ({ problem: await growFileSystem(order as GrowOrder) }),
+      rbdImage: async (_life, order) =>
+        (await import("../storage/drivers/rbd/administration.ts")).administerImage(order as ImageOrder),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),
       events: (_life, about) => history().events.known(about as EventQuery),

@@ -332,7 +332,9 @@ export class ClusterService implements ServiceFacade {
 
   readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
 
-  readonly growDisk: ServiceFacade["growDisk"] = (name, dryRun) => growDisk(this.state(), this.#rpc, name, dryRun);
+  readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.#rpc, ...request);
+
+  readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
 
   readinessAgeMs(): number | null {
     return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;

@@ -1,5 +1,6 @@
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
+import { RBD_PREFIX } from "../model/rbd.ts";
 
 /** The block devices of this machine, and what identifies each on every node. Reads sysfs, which needs no I/O. */
 
@@ -9,7 +10,7 @@ export interface BlockDevice {
   readonly path: string;
   /** "major:minor". */
   readonly number: string;
-  /** Its WWID, or "serial:…", or "file:…" of a loop device; null = it has none. */
+  /** Its WWID, or "serial:…", "rbd:…", or "file:…" of a loop device; null = it has none. */
   readonly id: string | null;
   readonly sizeBytes: number;
   readonly isReadOnly: boolean;
@@ -43,6 +44,8 @@ export function isMultipath(name: string): boolean {
 }
 
 function idOf(name: string): string | null {
+  if (name.startsWith("rbd"))
+    return `${RBD_PREFIX}${attributeOf(name, "device/pool")}/${attributeOf(name, "device/name")}`;
   const prefixed = (prefix: string, attribute: string): string => {
     const value = attributeOf(name, attribute)
       .replace(/(\\0|\s)+/g, "_")

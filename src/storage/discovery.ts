@@ -9,7 +9,7 @@ import { isInUse } from "./mounts.ts";
 const DEVICES_MAX = 1_024;
 const AT_ONCE = 8;
 /** Memory, optical drives, and what other engines build on top of disks. */
-const NEVER = /^(ram|zram|sr|fd|drbd)\d/;
+const NEVER = /^(ram|zram|sr|fd|drbd|rbd)\d/;
 
 /** The disks of this machine that could become cluster disks, and those that are. Reads each, and changes nothing. */
 export async function discoverDisks(): Promise<SeenDisk[]> {

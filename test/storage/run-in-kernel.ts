@@ -5,7 +5,7 @@ import { withKernel } from "../support/kernel.ts";
 import type { WithKernelOptions } from "../support/kernel.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 
-const LIMIT_MS = 600_000;
+const LIMIT_MS = 1_200_000;
 const BUNDLE = "/tmp/tests.mjs";
 
 /**

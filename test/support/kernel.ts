@@ -5,6 +5,8 @@ export interface WithKernelOptions {
   /** Sizes in bytes of /dev/ubdb, /dev/ubdc and so on. */
   readonly disks?: readonly number[];
   readonly memoryMb?: number;
+  /** Adds a storage host with Ceph. The host then keeps its network. */
+  readonly storage?: "ceph";
 }
 
 /**
@@ -17,7 +19,8 @@ export function withKernel<Value>(
 ): Promise<Value> {
   return withLab({ hosts: 1, kernel: options }, async (lab) => {
     const host = lab.hosts[0] as KernelHost;
-    await host.run(["sh", "-c", host.addresses.map(({ device }) => `ip link delete ${device}`).join("\n")]);
+    if (options.storage === undefined)
+      await host.run(["sh", "-c", host.addresses.map(({ device }) => `ip link delete ${device}`).join("\n")]);
     try {
       return await body(host);
     } catch (error) {

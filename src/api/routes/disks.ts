@@ -4,6 +4,7 @@ import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { DisksOfNodeSchema } from "../schemas/disks.ts";
+import { rbdRoutes } from "./rbd.ts";
 
 /** These start programs and read devices on every node, so they are not for users who may only read. */
 export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
@@ -34,10 +35,21 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["disk"],
         summary: "Grow the file system of a cluster disk that has become larger",
         params: Type.Object({ resource: Type.String() }),
-        querystring: Type.Object({ dryRun: Type.Optional(Type.Union([Type.Literal("true"), Type.Literal("false")])) }),
+        querystring: Type.Object({
+          dryRun: Type.Optional(Type.Union([Type.Literal("true"), Type.Literal("false")])),
+          sizeBytes: Type.Optional(
+            Type.String({ pattern: "^[1-9][0-9]{0,14}$", description: "Enlarge a Ceph image to this size first." }),
+          ),
+        }),
         response: { 200: Type.Object({ name: Type.String(), sizeBytes: Type.Number() }), ...failures },
       },
     },
-    ({ params, query }) => facade.growDisk(params.resource, query.dryRun === "true"),
+    ({ params, query }) =>
+      facade.growDisk(
+        params.resource,
+        query.dryRun === "true",
+        query.sizeBytes === undefined ? undefined : Number(query.sizeBytes),
+      ),
   );
+  rbdRoutes(server, facade);
 }

@@ -32,24 +32,20 @@ const ContentSchema = Type.Union([
   Type.Object({ kind: Type.Literal("signature"), type: Type.String(), uuid: Type.String() }),
 ]);
 
+export const SeenDiskSchema = Type.Object({
+  id: Type.String(),
+  device: Type.String(),
+  sizeBytes: Type.Number(),
+  drivers: Type.Array(choice(DISK_DRIVER_NAMES), { description: "Those that could use it, the safest first." }),
+  links: Type.Optional(Type.Array(Type.String(), { description: "Its other names, in /dev/mapper and /dev/disk." })),
+  initiators: Type.Optional(Type.Array(Type.String(), { description: "The iSCSI names of the node for it." })),
+  content: ContentSchema,
+  problem: orNull(text("Why this node could not use it now.")),
+});
+
 export const DisksOfNodeSchema = Type.Object({
   node: Type.String(),
-  disks: orNull(
-    Type.Array(
-      Type.Object({
-        id: Type.String(),
-        device: Type.String(),
-        sizeBytes: Type.Number(),
-        drivers: Type.Array(choice(DISK_DRIVER_NAMES), { description: "Those that could use it, the safest first." }),
-        links: Type.Optional(
-          Type.Array(Type.String(), { description: "Its other names, in /dev/mapper and /dev/disk." }),
-        ),
-        initiators: Type.Optional(Type.Array(Type.String(), { description: "The iSCSI names of the node for it." })),
-        content: ContentSchema,
-        problem: orNull(text("Why this node could not use it now.")),
-      }),
-    ),
-  ),
+  disks: orNull(Type.Array(SeenDiskSchema)),
 });
 
 true satisfies Same<DiskView, Static<typeof DiskSchema>>;

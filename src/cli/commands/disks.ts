@@ -1,11 +1,11 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { AVAILABLE_STORAGE, describeContent, DISK_DRIVER_NAMES, diskDrivers, FILE_SYSTEMS } from "../../model/disks.ts";
+import { AVAILABLE_STORAGE, describeContent, DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../../model/disks.ts";
 import type { DisksOfNode, DiskView, GrownDisk } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
+import { RBD_PREFIX } from "../../model/rbd.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { asking, changing, print, printPlan, timeoutMs } from "../common.ts";
@@ -14,9 +14,11 @@ import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { commandToAdd, driversOf, sharedDisks, whyUnavailable } from "../disk-choice.ts";
 import type { DiskWish } from "../disk-choice.ts";
-import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
-import { settle } from "../settle.ts";
+import { addDisk, findDisk } from "./disk-add.ts";
+import { addImage, sizeOf, withCephOptions } from "./disk-create-rbd.ts";
+import type { CephOptions } from "./disk-create-rbd.ts";
+import { createCommand } from "./disk-create.ts";
 
 /** The nodes read every device. */
 const DISCOVERY_LIMIT_MS = 130_000;
@@ -28,7 +30,12 @@ export function diskCommands(program: Program): void {
     .action((options: CommonOptions & { readonly available?: true }) =>
       options.available === true ? listAvailable(options) : listDisks(options),
     );
-  changing(disk.command("add").argument("<name>").argument("<disk>", "its id, or its device on a node"))
+  createCommand(disk);
+  withCephOptions(
+    changing(
+      disk.command("add").argument("<name>").argument("<disk>", "its id, its device on a node, or rbd:POOL/IMAGE"),
+    ),
+  )
     .description("Make a disk a cluster disk. An empty one is formatted; an ext4 or XFS file system is kept")
     .addOption(new Option("--driver <name>", "default: the safest that the disk supports").choices(DISK_DRIVER_NAMES))
     .addOption(new Option("--file-system <type>", "default: ext4").choices(FILE_SYSTEMS))
@@ -36,6 +43,7 @@ export function diskCommands(program: Program): void {
     .action(add);
   changing(disk.command("grow").argument("<name>"))
     .description("Use the space that was added to a disk at the storage; its role keeps running")
+    .option("--size <size>", "of a Ceph image: enlarge it to this size first, as 20G")
     .action(grow);
   changing(disk.command("remove").argument("<name>"))
     .description("Take an offline disk out of the cluster; its data stay on it")
@@ -93,55 +101,24 @@ async function listAvailable(options: CommonOptions): Promise<void> {
 async function add(
   name: string,
   disk: string,
-  options: ChangeOptions & Omit<DiskWish, "name" | "disk">,
+  options: ChangeOptions & CephOptions & Omit<DiskWish, "name" | "disk">,
 ): Promise<void> {
+  if (disk.startsWith(RBD_PREFIX)) return addImage(name, disk, options);
+  if (options.cephUser !== undefined || options.cephConf !== undefined)
+    throw invalid("disk", "--ceph-user and --ceph-conf are only for rbd:POOL/IMAGE");
   const untilMs = monotonicMs() + timeoutMs(options);
   const client = await connect(options);
   const nodes = await discover(client);
   const { driver, fileSystem, force } = options;
   const command = commandToAdd(nodes, { name, disk, driver, fileSystem, force });
-  const start: Command = { verb: "resource.online", resource: name };
-  // A start that would be refused, as on hold, must not leave the disk half added.
-  const plan = await client.whatIf([command, start].map((one) => ({ what: "command", command: one })));
-  const isFormatted = command.uuid === undefined;
-  if (options.dryRun === true) {
-    talk(`${command.id} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`);
-    return printPlan(options, plan);
-  }
-  await client.command(command);
-  // One start formats the disk and proves that it can be taken.
-  for (const [one, settled] of [
-    [start, "online"],
-    [{ verb: "resource.offline", resource: name }, "offline"],
-  ] as const) {
-    const { at } = await client.command(one);
-    const sent = { settled, noun: "resource", name, node: null, before: [], at };
-    await settle(client, sent, untilMs, talk).catch(async (error: unknown) => {
-      await client.command({ verb: "resource.offline", resource: name }).catch(() => undefined);
-      talk(`The disk stays in ${AVAILABLE_STORAGE}, offline. To take it out: muster disk remove ${quoteWord(name)}`);
-      throw error;
-    });
-  }
-  const view = await findDisk(client, name);
-  if (options.json === true || options.output === "name") print(options, view, () => view.name);
-  for (const { node } of nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true))
-    talk(`Warning: ${node} does not see this disk, and cannot run a role that uses it.`);
-  if (!diskDrivers[command.driver].fences)
-    talk("This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent.");
-  talk(
-    `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
-      `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,
-  );
+  const absent = nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true);
+  const warnings = absent.map(({ node }) => `${node} does not see this disk, and cannot run a role that uses it`);
+  return addDisk(client, command, options, untilMs, warnings);
 }
 
-async function findDisk(client: ClusterClient, name: string): Promise<DiskView> {
-  const found = (await client.ask("disk list")).find((one) => same(one.name, name));
-  if (found === undefined) throw invalid("name", `there is no cluster disk '${name}'. See: muster disk list`);
-  return found;
-}
-
-async function grow(name: string, options: ChangeOptions): Promise<void> {
-  const request = { query: { dryRun: String(options.dryRun === true) }, timeoutMs: timeoutMs(options) };
+async function grow(name: string, options: ChangeOptions & { readonly size?: string }): Promise<void> {
+  const size = options.size === undefined ? undefined : { sizeBytes: String(sizeOf(options.size)) };
+  const request = { query: { dryRun: String(options.dryRun === true), ...size }, timeoutMs: timeoutMs(options) };
   const client = await connect(options);
   const grown = await client.send<GrownDisk>("POST", `/v1/disks/${encodeURIComponent(name)}/grow`, request);
   const verb = options.dryRun === true ? "would fill" : "fills";

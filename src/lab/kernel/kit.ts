@@ -27,6 +27,8 @@ export interface Kit {
 export interface KitOptions {
   /** Also builds the modules of nftables that a Muster node needs and Debian's kernel lacks: one minute of CPU. */
   readonly needsGate?: boolean;
+  /** More of Debian's packages, which only some labs need. */
+  readonly packages?: readonly string[];
   /** Called with a line for each step that is not in the cache. */
   readonly progress?: (text: string) => void;
 }
@@ -111,14 +113,14 @@ ln -s "$TOOLS/usr/bin/kmod" depmod
  *
  * @throws LabError when a step fails; MusterError MUSTER_TIMEOUT (20 minutes for a step)
  */
-export async function prepareKit({ needsGate = false, progress }: KitOptions = {}): Promise<Kit> {
+export async function prepareKit({ needsGate = false, packages = [], progress }: KitOptions = {}): Promise<Kit> {
   const unpack = (names: readonly string[], what: string): Promise<string> => {
     const list = [...new Set(names)].sort().join(" ");
     const name = `tools-${createHash("sha256").update(list).digest("hex").slice(0, 12)}`;
     return part({ name, what, script: TOOLS_SCRIPT, variables: { PACKAGES: list } }, progress);
   };
   const kernel = await part({ name: "kernel", what: "Downloading user-mode Linux", script: KERNEL_SCRIPT }, progress);
-  const tools = await unpack(PACKAGES, "Downloading the storage tools");
+  const tools = await unpack([...PACKAGES, ...packages], "Downloading the storage tools");
   const kit = { kernel: join(kernel, "usr/bin/linux.uml"), modules: join(kernel, "usr/lib/uml/modules"), tools };
   if (await needsQemu(kit.kernel, progress)) {
     const qemu = await unpack(["qemu-system-x86"], "Downloading QEMU");

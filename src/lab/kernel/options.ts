@@ -2,6 +2,7 @@ import { truncateSync, writeFileSync } from "node:fs";
 import { invalid } from "../../model/errors.ts";
 import { diskFiles } from "../record.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
+import { CEPH_PACKAGES } from "./ceph.ts";
 import { prepareKit } from "./kit.ts";
 import type { KitOptions } from "./kit.ts";
 
@@ -12,8 +13,11 @@ export interface KernelOptions extends KitOptions {
   readonly memoryMb?: number;
   /** Disks that all hosts share, in bytes. Without `storage` they are /dev/ubdb, /dev/ubdc and so on. */
   readonly disks?: readonly number[];
-  /** Adds a storage host that exports the disks. Every host logs in over two paths, with dm-multipath. */
-  readonly storage?: "iscsi";
+  /**
+   * Adds a storage host. iscsi: it exports the disks, and every host logs in over two paths, with dm-multipath.
+   * ceph: it has an empty pool, and every host has the keys.
+   */
+  readonly storage?: "iscsi" | "ceph";
 }
 
 const MEMORY_MB = 1_024;
@@ -31,7 +35,7 @@ export function checkKernelOptions(
 ): void {
   if (hasSystemd) throw invalid("--kernel", "hosts with their own kernel run without systemd");
   if (stateBytesMax !== null) throw invalid("--state-size", "it cannot be combined with --kernel");
-  if (disks.length > DISKS_MAX || (storage !== undefined && disks.length === 0))
+  if (disks.length > DISKS_MAX || (storage === "iscsi" && disks.length === 0))
     throw invalid("--disks", `there must be 1 to ${DISKS_MAX} disks`);
   if (!disks.every((bytes) => bytes >= DISK_BYTES_MIN && bytes <= DISK_BYTES_MAX && bytes % SECTOR_BYTES === 0))
     throw invalid("--disks", `each size must be from 1M to 1024G, and a multiple of ${SECTOR_BYTES} bytes`);
@@ -40,7 +44,8 @@ export function checkKernelOptions(
 /** @throws what {@link prepareKit} throws */
 export async function prepareKernel(options: KernelOptions): Promise<KernelRecord> {
   const { memoryMb = MEMORY_MB, disks = [], storage = null } = options;
-  return { kit: await prepareKit(options), memoryMb, disks, storage };
+  const packages = storage === "ceph" ? CEPH_PACKAGES : [];
+  return { kit: await prepareKit({ ...options, packages }), memoryMb, disks, storage };
 }
 
 /** Creates the shared disks as sparse files. */

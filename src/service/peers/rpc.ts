@@ -12,6 +12,7 @@ export const ANSWER_LIMITS_MS = {
   disks: 120_000,
   rescanDisk: 120_000,
   growDisk: 120_000,
+  rbdImage: 120_000,
   fixUnits: 120_000,
   agent: 12_000,
   events: 3_000,

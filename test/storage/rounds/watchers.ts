@@ -15,7 +15,7 @@ export const DISK_BYTES = FILE_SYSTEM_BYTES + HOSTS.length * SECTOR_BYTES;
 /** In a host: the sector that its {@link StrayWriter} writes next. */
 export const STRAY_FILE = "/tmp/stray";
 /** s_mtime in the superblock of ext4. */
-const MOUNT_TIME_OFFSET = 1024 + 0x2c;
+export const MOUNT_TIME_OFFSET = 1024 + 0x2c;
 
 function read(file: string, position: number, bytes: number): Buffer {
   const buffer = Buffer.alloc(bytes);

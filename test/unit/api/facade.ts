@@ -45,6 +45,7 @@ export class FacadeOfCore implements ServiceFacade {
   readonly progressOf: ServiceFacade["progressOf"] = async () => ({});
 
   disksOf: ServiceFacade["disksOf"] = async () => [];
+  imageOn: ServiceFacade["imageOn"] = async () => null;
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {
     for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))

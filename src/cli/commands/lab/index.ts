@@ -22,7 +22,7 @@ interface UpOptions extends LabCommandOptions {
   readonly directory?: string;
   readonly profile?: string;
   readonly kernel?: boolean;
-  readonly storage?: "iscsi";
+  readonly storage?: "iscsi" | "ceph";
   readonly disks?: string;
   readonly cluster: boolean;
   readonly systemd: boolean;
@@ -96,8 +96,8 @@ function upCommand(lab: Program): void {
     )
     .option("--kernel", "each host boots its own kernel (user-mode Linux), without systemd")
     .addOption(
-      new Option("--storage <kind>", "add a storage host that every host reaches over two paths; implies --kernel")
-        .choices(["iscsi"])
+      new Option("--storage <kind>", "add a storage host: iSCSI disks with two paths, or Ceph; implies --kernel")
+        .choices(["iscsi", "ceph"])
         .implies({ kernel: true }),
     )
     .option("--disks <sizes>", "the disks of the storage host, as 1G,512M; default: 1G")
@@ -175,9 +175,9 @@ async function up(options: UpOptions): Promise<void> {
 }
 
 function kernelOf({ kernel, storage, disks }: UpOptions): KernelOptions | undefined {
-  if (disks !== undefined && storage === undefined) throw invalid("--disks", "it needs --storage iscsi");
+  if (disks !== undefined && storage !== "iscsi") throw invalid("--disks", "it needs --storage iscsi");
   if (kernel !== true) return undefined;
-  const sizes = storage === undefined ? [] : (disks ?? "1G").split(",");
+  const sizes = storage === "iscsi" ? (disks ?? "1G").split(",") : [];
   return { storage, disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)), needsGate: true, progress: talk };
 }
 

@@ -1,6 +1,7 @@
 import type { Rig } from "../rig.ts";
 import { plain } from "./plain.ts";
+import { rbd } from "./rbd.ts";
 import { scsi } from "./scsi.ts";
 
 /** By the name of the driver. */
-export const RIGS: Readonly<Record<string, Rig>> = { plain, scsi };
+export const RIGS: Readonly<Record<string, Rig>> = { plain, rbd, scsi };

@@ -1,0 +1,66 @@
+import type { ClusterClient } from "../../client/cluster-client.ts";
+import { quoteWord } from "../../model/command-line.ts";
+import type { Command, CommandOf } from "../../model/commands/index.ts";
+import { AVAILABLE_STORAGE, diskDrivers } from "../../model/disks.ts";
+import type { DiskView } from "../../model/disks.ts";
+import { invalid } from "../../model/errors.ts";
+import { print, printPlan } from "../common.ts";
+import type { ChangeOptions } from "../common.ts";
+import { same } from "../outcome.ts";
+import { talk } from "../output.ts";
+import { settle } from "../settle.ts";
+
+/** What `disk add` and `disk create` have in common. */
+
+/** A start that would be refused, as on hold, must not leave the disk half added. @throws MusterError */
+export function planToAdd(client: ClusterClient, command: CommandOf<"disk.add">): ReturnType<ClusterClient["whatIf"]> {
+  const start: Command = { verb: "resource.online", resource: command.name };
+  return client.whatIf([command, start].map((one) => ({ what: "command", command: one })));
+}
+
+/** Adds the disk, starts and stops it once, and prints the result. @param warnings clauses */
+export async function addDisk(
+  client: ClusterClient,
+  command: CommandOf<"disk.add">,
+  options: ChangeOptions,
+  untilMs: number,
+  warnings: readonly string[],
+): Promise<void> {
+  const { name } = command;
+  const plan = await planToAdd(client, command);
+  const isFormatted = command.uuid === undefined;
+  if (options.dryRun === true) {
+    talk(`${command.id} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`);
+    return printPlan(options, plan);
+  }
+  await client.command(command);
+  // One start formats the disk and proves that it can be taken.
+  for (const [one, settled] of [
+    [{ verb: "resource.online", resource: name }, "online"],
+    [{ verb: "resource.offline", resource: name }, "offline"],
+  ] as const) {
+    const { at } = await client.command(one);
+    const sent = { settled, noun: "resource", name, node: null, before: [], at };
+    await settle(client, sent, untilMs, talk).catch(async (error: unknown) => {
+      await client.command({ verb: "resource.offline", resource: name }).catch(() => undefined);
+      talk(`The disk stays in ${AVAILABLE_STORAGE}, offline. To take it out: muster disk remove ${quoteWord(name)}`);
+      throw error;
+    });
+  }
+  const view = await findDisk(client, name);
+  if (options.json === true || options.output === "name") print(options, view, () => view.name);
+  for (const warning of warnings) talk(`Warning: ${warning}.`);
+  if (!diskDrivers[command.driver].fences)
+    talk("This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent.");
+  talk(
+    `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
+      `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,
+  );
+}
+
+/** @throws MusterError if there is no such cluster disk */
+export async function findDisk(client: ClusterClient, name: string): Promise<DiskView> {
+  const found = (await client.ask("disk list")).find((one) => same(one.name, name));
+  if (found === undefined) throw invalid("name", `there is no cluster disk '${name}'. See: muster disk list`);
+  return found;
+}

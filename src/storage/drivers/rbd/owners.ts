@@ -1,0 +1,67 @@
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import type { RbdImage } from "../../../model/rbd.ts";
+import type { Claimant } from "../../contract.ts";
+import { attempt, failure, run } from "./ceph.ts";
+
+/**
+ * The clients that have owned an image, kept in Ceph: a forced start or a restore can lose the list in the cluster's
+ * log. Each is one key of the object `muster.IMAGE` in the image's pool, so a late start cannot overwrite a newer one.
+ *
+ * The image's own metadata would not do. Changing it takes the image's lock from the owner, and a copy or clone
+ * inherits it, so that starting the copy would fence the owner of the original.
+ */
+
+export interface Owner {
+  /** A digest of the cluster's id. */
+  readonly cluster: string;
+  readonly generation: number;
+  /** A digest of the node's name and machine id. */
+  readonly machine: string;
+  /** `IP:0/NONCE`. */
+  readonly client: string;
+}
+
+const MACHINE_ID = "/etc/machine-id";
+
+function digest(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 16);
+}
+
+/** A start on this machine, before it has a client. */
+export function startOf({ clusterId, generation, nodeName }: Claimant): Omit<Owner, "client"> {
+  const machineId = existsSync(MACHINE_ID) ? readFileSync(MACHINE_ID, "utf8") : "";
+  return { cluster: digest(clusterId), generation, machine: digest(`${nodeName} ${machineId}`) };
+}
+
+function keyOf({ cluster, generation, machine, client }: Owner): string {
+  return `${cluster} ${generation} ${machine} ${client}`;
+}
+
+function wordsFor({ pool, name }: RbdImage, command: string, ...rest: readonly string[]): string[] {
+  return ["--pool", pool, command, `muster.${name}`, ...rest];
+}
+
+/** Oldest first. */
+export async function readOwners(image: RbdImage): Promise<Owner[]> {
+  const result = await attempt(image, "rados", wordsFor(image, "listomapkeys"));
+  if (result.code !== 0 && !/omap key set .*No such file/.test(result.errors)) throw failure(image, "rados", result);
+  return [...result.output.matchAll(/^(\w+) (\d+) (\w+) (\S+)$/gm)]
+    .map(([, cluster, generation, machine, client]) => ({
+      cluster: cluster!,
+      generation: Number(generation),
+      machine: machine!,
+      client: client!,
+    }))
+    .sort((one, other) => one.generation - other.generation);
+}
+
+/** May be repeated. */
+export async function addOwner(image: RbdImage, owner: Owner): Promise<void> {
+  await run(image, "rados", wordsFor(image, "setomapval", keyOf(owner), "-"));
+}
+
+/** Only for an owner that is fenced or gone. */
+export async function removeOwner(image: RbdImage, owner: Owner): Promise<void> {
+  await run(image, "rados", wordsFor(image, "rmomapkey", keyOf(owner)));
+}
