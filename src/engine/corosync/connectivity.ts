@@ -65,6 +65,8 @@ function componentOf(start: NodeId, nodes: readonly NodeId[], reach: (a: NodeId,
  * four seconds after a cut; ten are promised.
  */
 export const ASIDE_AFTER_MS = 1_500;
+/** The same in tokens of the standard profile. */
+const ASIDE_AFTER_TOKENS = 3;
 /** Two messages that a busy machine sent late do not make a cut undone. */
 export const BLIP_MS = 750;
 /** Flapping links must not stop and start an engine all the time. */
@@ -72,13 +74,18 @@ export const BACK_AFTER_MS = 5_000;
 
 /** Turns what the rule says at each moment into what is done. */
 export class StandingAside {
+  readonly #asideAfterMs: number;
   #isAside = false;
   #changedAtMs: number | null = null;
   #otherwiseAtMs: number | null = null;
   #newcomerUntilMs: number;
 
-  /** @param graceMs after a start: the others have not been heard yet */
-  constructor(nowMs: number, graceMs: number) {
+  /**
+   * @param graceMs after a start: the others have not been heard yet
+   * @param tokenMs a long token means that nodes stall, and a stall looks like a cut for a moment
+   */
+  constructor(nowMs: number, graceMs: number, tokenMs = 0) {
+    this.#asideAfterMs = Math.max(ASIDE_AFTER_MS, ASIDE_AFTER_TOKENS * tokenMs);
     this.#newcomerUntilMs = nowMs + graceMs;
   }
 
@@ -95,7 +102,7 @@ export class StandingAside {
     }
     this.#otherwiseAtMs = null;
     this.#changedAtMs ??= nowMs;
-    if (nowMs - this.#changedAtMs < (shouldBe ? ASIDE_AFTER_MS : BACK_AFTER_MS)) return false;
+    if (nowMs - this.#changedAtMs < (shouldBe ? this.#asideAfterMs : BACK_AFTER_MS)) return false;
     this.#isAside = shouldBe;
     this.#changedAtMs = null;
     return true;

@@ -40,6 +40,8 @@ export interface HeartbeatOptions {
    */
   readonly hasView: () => boolean;
   readonly nowMs: () => number;
+  /** Of the profile. With a long one, this node waits longer before it withdraws. */
+  readonly tokenMs?: number;
   /** This node is to stop its engine, and why; null = it may run again. */
   readonly onAside: (reason: string | null) => void;
   readonly onNotice: (text: string) => void;
@@ -137,7 +139,7 @@ export class Heartbeat {
     this.#options = options;
     this.#keys = derivedKeys(options.key, (key) => createSecretKey(key));
     this.#incarnation = Date.now();
-    this.#standing = new StandingAside(options.nowMs(), GRACE_MS);
+    this.#standing = new StandingAside(options.nowMs(), GRACE_MS, options.tokenMs);
   }
 
   /** Without its port it exchanges nothing: then corosync alone decides, as it does without partial cuts. */

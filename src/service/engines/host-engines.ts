@@ -142,6 +142,7 @@ export class HostEngines implements EngineSource {
       votes: () => this.#votes,
       hasView: () => this.#hasView,
       nowMs: monotonicMs,
+      tokenMs: host.tokenMs,
       onAside: (reason) => this.#standAside(reason),
       onNotice: log,
       onUnknown: (by, successor) => this.#noteUnknown(by, successor),

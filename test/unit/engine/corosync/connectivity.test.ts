@@ -146,3 +146,11 @@ test("a message that comes late does not undo a cut, two do", () => {
   for (const nowMs of [1_500, 1_500 + BLIP_MS]) assert.equal(other.next(nowMs, false), false);
   assert.equal(other.next(1_000 + ASIDE_AFTER_MS, true), false, "from the beginning");
 });
+
+test("with a long token, a node withdraws only after three tokens", () => {
+  const standing = new StandingAside(0, 0, 2_500);
+  assert.deepEqual(
+    [0, 1_500, 7_499, 7_500].map((nowMs) => standing.next(nowMs, true)),
+    [false, false, false, true],
+  );
+});
