@@ -150,8 +150,8 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the cluster's certificate authority, join tokens, connections pinned to a fingerprint",
   },
   witness: {
-    uses: ["model", "platform", "quorum", "security"],
-    about: "witnesses on a file share, an object store, and the witness daemon",
+    uses: ["model", "platform", "quorum", "security", "storage"],
+    about: "witnesses on a disk, a file share, an object store, and the witness daemon",
   },
   node: {
     uses: ["model", "quorum", "core", "log", "lease/rules", "database", "monitor", "network"],
@@ -396,6 +396,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "client",
       "monitor",
       "monitor/*",
+      "witness",
       "launcher",
       "host",
       "lab",

@@ -74,7 +74,8 @@ export function commandToAdd(nodes: readonly DisksOfNode[], wish: DiskWish): Com
   return { ...command, fileSystem: kept, uuid: content.uuid };
 }
 
-function findShared(all: readonly SharedDisk[], wanted: string): SharedDisk {
+/** @param wanted an id, or the path of a device on a node. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function findShared(all: readonly SharedDisk[], wanted: string): SharedDisk {
   const byId = all.filter(({ id }) => id === wanted);
   const found =
     byId.length > 0

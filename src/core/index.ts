@@ -127,3 +127,4 @@ export { watchSettings } from "./answers/setting-changes.ts";
 export { runningAddressOf } from "./state/started-values.ts";
 export { withAdvice } from "./answers/advice.ts";
 export { withWholeFields } from "./commands/list-fields.ts";
+export { ONLY } from "./state/state.ts";

@@ -10,6 +10,7 @@ import type { MonitorHost } from "../monitor/contract.ts";
 import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { Secrets } from "../security/secrets.ts";
+import { writeDatabaseCopy } from "../witness/disk/database.ts";
 import { openResource } from "./admission/secret-values.ts";
 import type { AlertSender } from "./alerts/sender.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
@@ -33,6 +34,7 @@ import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
 import { OperationRunner } from "./storage/operation-runner.ts";
 import { Replicas } from "./storage/replicas.ts";
+import { WitnessCopy } from "./witness-copy.ts";
 
 /** A part of the service that lives as long as one incarnation. Times are monotonic milliseconds. */
 interface Subsystem {
@@ -99,6 +101,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const operations = new OperationRunner({ nodeName: self.name, node, starting });
   const list: readonly (Subsystem | null)[] = [
     watchWitness(options, incarnation),
+    lease && copyToWitness(incarnation),
     disk,
     lease && createFencing(options, incarnation),
     lease && watchLease(options, incarnation, lease),
@@ -146,6 +149,14 @@ function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): Read
       monitor.inventory().some((one) => originalId(one.resource) === originalId(id) && one.state !== "failed"),
     valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
     report: (report) => incarnation.over || node.reportReadiness(report),
+  });
+}
+
+function copyToWitness({ node: { replica, machine } }: Parts): WitnessCopy {
+  const isOrderer = (): boolean => replica.status.phase === "active" && replica.isOrderer;
+  return new WitnessCopy({
+    source: () => (isOrderer() ? { state: machine.state, lineage: replica.lineage } : null),
+    write: writeDatabaseCopy,
   });
 }
 

@@ -5,6 +5,8 @@ const LIMIT_MS = 30_000;
 /** Signatures of file systems, RAID, LVM and partition tables are this near the beginning or the end. */
 const EDGE_BYTES = 4 * 1_048_576;
 const BLKID = { found: 0, nothing: 2 };
+/** The first bytes of the disk of a witness. blkid does not know them. */
+export const WITNESS_SIGNATURE = "Muster witness";
 
 /**
  * What is on a device. It is empty only if that is proven: blkid also finds nothing on a device that it cannot read.
@@ -19,7 +21,9 @@ export async function contentOf(device: string): Promise<DiskContent> {
   if (code === BLKID.found && (field("TYPE") || table) !== "")
     return { kind: "signature", type: field("TYPE") || table, uuid: field("UUID") };
   const isBare = code === BLKID.nothing || code === BLKID.found;
-  return isBare && (await hasEmptyEdges(device)) ? { kind: "empty" } : { kind: "unknown" };
+  if (isBare && (await hasEmptyEdges(device))) return { kind: "empty" };
+  const head = await runTool("head", [`--bytes=${WITNESS_SIGNATURE.length}`, device], LIMIT_MS);
+  return head.output === WITNESS_SIGNATURE ? { kind: "signature", type: "a witness", uuid: "" } : { kind: "unknown" };
 }
 
 async function hasEmptyEdges(device: string): Promise<boolean> {

@@ -1,12 +1,10 @@
-import { changesBackTo, describeBackup, describeNodes, fork } from "../../core/index.ts";
+import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { BACKUP_FORMAT } from "../../model/backup.ts";
-import type { ClusterBackup } from "../../model/backup.ts";
 import { mapSealed } from "../../model/secrets.ts";
-import { version } from "../../model/version.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { backupOf } from "../../service/witness-copy.ts";
 import { runnerOf } from "../callers.ts";
 import { ClusterBackupSchema, RestorePlanSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
@@ -29,13 +27,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async () => {
       await beforeReading(facade, { consistent: "true" });
-      return mutable({
-        format: BACKUP_FORMAT,
-        version,
-        clusterId: facade.configuration.clusterId,
-        madeAt: new Date().toISOString(),
-        ...describeBackup(facade.state()),
-      } satisfies ClusterBackup);
+      return mutable(backupOf(facade.state()));
     },
   );
 

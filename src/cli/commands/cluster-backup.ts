@@ -24,6 +24,7 @@ export function backupCommands(cluster: Program): void {
     .description("make the cluster what it was when a backup was made; what is as it was runs on")
     .option("--delete", "also delete what the backup does not name, and end what runs of it")
     .option("--key <file>", "of a backup of another cluster: the file 'key' from the directory of one of its nodes")
+    .option("--from-witness", "<file> is the disk of a witness on this machine: its id or its device")
     .action(restore);
 }
 
@@ -42,11 +43,12 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
 
 interface RestoreOptions extends ChangeOptions, DeleteOptions {
   readonly key?: string;
+  readonly fromWitness?: true;
 }
 
 async function restore(file: string, options: RestoreOptions): Promise<void> {
   const limitMs = timeoutMs(options);
-  const given = parse(readInput(file), file);
+  const given = parse(options.fromWitness === true ? await readWitness(file) : readInput(file), file);
   const client = await connect(options);
   const { id } = await client.ask("cluster show");
   if (given.clusterId !== id && options.key === undefined && holdsSecrets(given))
@@ -67,6 +69,15 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   else for (const { words } of plan.commands) data(words);
   const isSame = plan.commands.length + plan.obstacles.length === 0;
   talk(isSame ? "The cluster is as the backup says." : "Nothing was changed.");
+}
+
+async function readWitness(disk: string): Promise<string> {
+  const { readDatabaseCopy } = await import("../../witness/disk/database.ts");
+  const copy = await readDatabaseCopy(disk).catch((error: Error) => {
+    throw invalid("--from-witness", error.message);
+  });
+  talk(`The witness has a copy of the database of cluster '${copy.document.name}', made at ${copy.madeAt}.`);
+  return JSON.stringify(copy);
 }
 
 function parse(text: string, file: string): ClusterBackup {

@@ -13,6 +13,7 @@ import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { duration, json, table, talk } from "../output.ts";
 import { readSecret } from "../secrets.ts";
+import { withDiskId } from "../witness-disk.ts";
 
 interface WitnessOptions extends ChangeOptions {
   readonly primaryKeyFile?: string;
@@ -55,8 +56,9 @@ export function quorumCommands(program: Program): void {
   );
 }
 
-async function setWitness(witness: NewWitness | null, options: ChangeOptions): Promise<void> {
+async function setWitness(given: NewWitness | null, options: ChangeOptions): Promise<void> {
   const client = await connect(options);
+  const witness = given?.kind === "disk" ? await withDiskId(client, given) : given;
   const limit = { timeoutMs: timeoutMs(options), dryRun: options.dryRun === true };
   const done = await client.command({ verb: "quorum.set", witness }, limit);
   if (done.plan !== null) return printPlan(options, done.plan);

@@ -30,6 +30,7 @@ import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
 import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
+import { refuseSharedWitnessDisk } from "./witness-disk.ts";
 
 /** What carries out each command. The compiler asks for a handler for every verb there is. */
 const handlers: Handlers = {
@@ -84,6 +85,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const reactions = commandsFor(configuring.state, withWholeFields(configuring.state, command as Command)).map((one) =>
     handler(configuring, one as CommandOf<Verb>),
   );
+  refuseSharedWitnessDisk(configuring.state);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   forgetCheckpoints(configuring.state);

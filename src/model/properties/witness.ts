@@ -9,7 +9,7 @@ export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
       type: "string",
       default: "",
       required: true,
-      description: "Path of the shared disk, the same on every node.",
+      description: "Id of an empty shared SCSI disk with persistent reservations. See: muster disk list --available",
     },
   ],
   fileShare: [

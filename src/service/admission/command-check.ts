@@ -26,7 +26,7 @@ import { readApiCertificate } from "../../security/api-certificate.ts";
 import { endpointOf } from "../../witness/s3.ts";
 import type { BucketAddress } from "../../witness/s3.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
-import { bucketOf, CONNECTABLE, proveWitness } from "../engines/witnesses.ts";
+import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";
 import { checkNewAddresses, checkUnlink } from "./link-check.ts";
 
@@ -152,10 +152,10 @@ function checkWitness(
       kind: String(kind),
       reason: "it runs on one machine, with the embedded engine, and its nodes alone decide",
     });
-  if (!CONNECTABLE.includes(kind))
-    throw new MusterError("MUSTER_NO_WITNESS_CLIENT", {
-      kind: String(kind),
-      reason: `this release asks ${CONNECTABLE.join(" and ")} only`,
+  if (kind === "disk" && String(properties?.["Device"] ?? "") === "")
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: "Device",
+      problem: "the id of a disk is required. See: muster disk list --available",
     });
   if (kind === "cloud") checkBucket(bucketOf(properties ?? {}));
   if (kind !== "daemon") return;

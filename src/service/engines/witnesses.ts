@@ -5,7 +5,6 @@ import type { WitnessRecord } from "../../model/objects.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { mapSecrets } from "../../model/secrets.ts";
-import type { WitnessKind } from "../../model/states.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { derivedKeys } from "../../platform/key-ring.ts";
 import type { KeySource } from "../../platform/key-ring.ts";
@@ -13,12 +12,11 @@ import type { Witness } from "../../quorum/witness.ts";
 import { Secrets } from "../../security/secrets.ts";
 import { cloudStore, proveCloud } from "../../witness/cloud.ts";
 import { daemonStore } from "../../witness/daemon.ts";
+import { proveDisk } from "../../witness/disk/head.ts";
+import { diskStore } from "../../witness/disk/store.ts";
 import { fileShareStore, proveShare } from "../../witness/file-share.ts";
 import { createRecordWitness } from "../../witness/record-store.ts";
 import type { BucketAddress } from "../../witness/s3.ts";
-
-/** Kinds that a cluster of machines can ask. */
-export const CONNECTABLE: readonly WitnessKind[] = ["fileShare", "cloud", "daemon"];
 
 /**
  * Ways to the witness: one for each configuration of it, and the same one each time, because it takes one question at a
@@ -39,6 +37,8 @@ function connect({ id, kind, properties }: WitnessRecord, clusterId: string, key
   // The id of a configuration is a place in the log, "8.68": a new one begins with new records.
   const place = `witness-${id}`;
   switch (kind) {
+    case "disk":
+      return createRecordWitness(diskStore(text("Device"), clusterId, place));
     case "fileShare":
       return createRecordWitness(fileShareStore(text("SharePath"), `muster-${clusterId}/${place}`));
     case "cloud":
@@ -106,6 +106,10 @@ async function proveDirectory(path: string): Promise<void> {
  */
 export async function proveWitness({ witness }: CommandOf<"quorum.set">, clusterId: string): Promise<void> {
   if (witness?.kind === "fileShare") return proveDirectory(String(witness.properties["SharePath"]));
+  if (witness?.kind === "disk")
+    return proveDisk(String(witness.properties["Device"]), clusterId).catch((error: Error) => {
+      throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "Device", problem: error.message }, { cause: error });
+    });
   if (witness?.kind !== "cloud") return;
   try {
     await proveCloud(bucketOf(witness.properties ?? {}), `muster-${clusterId}`);

@@ -5,12 +5,8 @@ import { connect } from "node:net";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, test } from "node:test";
+import { after, before, test } from "node:test";
 import type { MusterError } from "../../../src/model/errors.ts";
-import { CLAIMS_KEPT } from "../../../src/quorum/claims.ts";
-import type { ClaimRecord, ClaimRequest } from "../../../src/quorum/claims.ts";
-import { claim } from "../../../src/quorum/witness.ts";
-import type { ClaimOutcome, Witness, WitnessAnswer, WitnessWrite } from "../../../src/quorum/witness.ts";
 import { createIdentity, fingerprint } from "../../../src/security/certificates.ts";
 import { proveWitness } from "../../../src/service/engines/witnesses.ts";
 import { createWitnessDaemon } from "../../../src/witness/daemon-server.ts";
@@ -18,6 +14,7 @@ import { daemonStore } from "../../../src/witness/daemon.ts";
 import { fileShareStore } from "../../../src/witness/file-share.ts";
 import { createRecordWitness, nameOf } from "../../../src/witness/record-store.ts";
 import type { RecordStore } from "../../../src/witness/record-store.ts";
+import { append, initialise, read, record, testWitness } from "../../support/witness-contract.ts";
 
 const base = mkdtempSync(join(tmpdir(), "muster-witness-"));
 let daemon: Server;
@@ -53,94 +50,12 @@ function daemonOf(witness: string, changed: Partial<Parameters<typeof daemonStor
   });
 }
 
-function record(position: number, node = 1): ClaimRecord {
-  return {
-    position,
-    epoch: 10 + position,
-    lineage: 0,
-    claimant: { node, incarnation: node },
-    voters: [{ node, store: `s${node}` }],
-  };
-}
-
-function request(node: number, epoch: number): ClaimRequest {
-  const voter = { node, store: `s${node}` };
-  return {
-    epoch,
-    lineage: 0,
-    claimant: { node, incarnation: node },
-    voters: [voter],
-    bestAccepted: epoch - 1,
-    confirmed: epoch - 1,
-  };
-}
-
-const initialise = (witness: Witness): Promise<WitnessWrite> =>
-  new Promise((resolve) => witness.initialise({ ...record(0), epoch: 0, voters: [] }, resolve));
-const read = (witness: Witness): Promise<WitnessAnswer> => new Promise((resolve) => witness.read(resolve));
-const append = (witness: Witness, one: ClaimRecord): Promise<WitnessWrite> =>
-  new Promise((resolve) => witness.append(one, resolve));
-const ask = (witness: Witness, asked: ClaimRequest): Promise<ClaimOutcome> =>
-  new Promise((resolve) => claim(witness, asked, resolve));
-
 const kinds: Readonly<Record<string, (name: string) => RecordStore>> = {
   "file share": (name) => fileShareStore(base, `share/${name}`),
   daemon: (name) => daemonOf(name),
 };
 
-for (const [kind, storeOf] of Object.entries(kinds)) {
-  describe(kind, () => {
-    test("has nothing until it is initialised, and keeps its first record", async () => {
-      const witness = createRecordWitness(storeOf("first"));
-      assert.deepEqual(await read(witness), { kind: "missing" });
-      assert.equal((await ask(witness, request(1, 5))).kind, "failed");
-      assert.deepEqual(await initialise(witness), { kind: "created" });
-      assert.deepEqual(await append(witness, { ...record(0), claimant: { node: 2, incarnation: 2 } }), {
-        kind: "exists",
-      });
-      const answer = await read(witness);
-      assert.equal(answer.kind === "records" && answer.records[0]?.claimant.node, 1);
-    });
-
-    test("of halves that claim at the same moment one wins, however often", async () => {
-      const [left, right] = [createRecordWitness(storeOf("halves")), createRecordWitness(storeOf("halves"))];
-      await initialise(left);
-      for (let round = 0; round < 10; round++) {
-        const epoch = 20 + 3 * round;
-        // Both know of all the rounds before; who is so slow that it sees the other's claim of this round is refused.
-        const outcomes = await Promise.all([
-          ask(left, request(1, epoch)),
-          ask(right, { ...request(2, epoch), epoch: epoch + 1 }),
-        ]);
-        assert.equal(outcomes.filter((outcome) => outcome.kind === "won").length, 1, JSON.stringify(outcomes));
-      }
-    });
-
-    test("old records go, the newest stay", async () => {
-      const witness = createRecordWitness(storeOf("old"));
-      await initialise(witness);
-      for (let position = 1; position <= CLAIMS_KEPT + 5; position++)
-        assert.deepEqual(await append(witness, record(position)), { kind: "created" });
-      const answer = await read(witness);
-      assert.ok(answer.kind === "records");
-      assert.equal(answer.records.length, CLAIMS_KEPT);
-      assert.equal(Math.max(...answer.records.map((one) => one.position)), CLAIMS_KEPT + 5);
-    });
-
-    test("what a listing does not show yet is found by its name", async () => {
-      const store = storeOf("late");
-      const witness = createRecordWitness({
-        ...store,
-        list: async () => ((await store.list()) === null ? null : [nameOf(0)]),
-      });
-      await initialise(witness);
-      await append(witness, record(1));
-      await append(witness, record(2));
-      const answer = await read(witness);
-      assert.deepEqual(answer.kind === "records" && answer.records.map((one) => one.position), [0, 1, 2]);
-    });
-  });
-}
+for (const [kind, storeOf] of Object.entries(kinds)) testWitness(kind, storeOf);
 
 test("file share: a share that is not there answers with a reason; a torn record is not built upon", async () => {
   const gone = createRecordWitness(fileShareStore(join(base, "nowhere"), "w"));

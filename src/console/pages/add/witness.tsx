@@ -17,6 +17,7 @@ const kinds: Readonly<Partial<Record<WitnessKind, string>>> = {
   daemon: "Witness daemon on another machine",
   fileShare: "File share that every node has mounted",
   cloud: "S3-compatible object store",
+  disk: "Shared disk with SCSI-3 reservations",
 };
 
 /** Where the deciding vote lies. It gets the vote only once it has answered. */

@@ -7,6 +7,8 @@ export type Key = bigint;
 
 /** Write Exclusive, Registrants Only: every registered path may write, so the owner can use all of its paths. */
 export const REGISTRANTS_ONLY = 5;
+/** Write Exclusive: only the path that holds the reservation may write. */
+export const WRITE_EXCLUSIVE = 1;
 
 export interface Reservation {
   /** 0 for the types in which all registrants are holders. */
@@ -35,8 +37,13 @@ export function printKey(key: Key): string {
   return `0x${key.toString(16)}`;
 }
 
+/** Whether two keys have the same mark. */
+export function isOfCluster(key: Key, own: Key): boolean {
+  return key >> GENERATION_BITS === own >> GENERATION_BITS;
+}
+
 function kindOf(key: Key, own: Key): "own" | "older" | "newer" | "stranger" {
-  if (key >> GENERATION_BITS !== own >> GENERATION_BITS) return "stranger";
+  if (!isOfCluster(key, own)) return "stranger";
   if (key === own) return "own";
   return key < own ? "older" : "newer";
 }

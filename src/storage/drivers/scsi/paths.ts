@@ -91,10 +91,7 @@ async function askMultipathd(device: BlockDevice, verb: string): Promise<void> {
  * @throws Error unless the device now flushes if the disk needs it
  */
 export async function refreshCacheMode(device: BlockDevice, paths: readonly string[]): Promise<void> {
-  for (const path of paths) {
-    const rescan = writeFile(`/sys/block/${path}/device/rescan`, "1").then(() => true);
-    if (!(await withinMs(rescan, LIMIT_MS, false))) throw new Error(`/dev/${path} does not answer. Check the path`);
-  }
+  for (const path of paths) await rescanPath(path);
   const flushes = (name: string): boolean => attributeOf(name, "queue/write_cache") === "write back";
   if (flushes(device.name) || !paths.some(flushes)) return;
   // A multipath device takes the mode from its paths only when its table is loaded.
@@ -102,4 +99,10 @@ export async function refreshCacheMode(device: BlockDevice, paths: readonly stri
   await resume(device);
   if (!flushes(device.name))
     throw new Error(`the disk has a write cache, but ${device.path} does not flush it. Run: multipath -r`);
+}
+
+/** Has the kernel ask for the cache mode again: see {@link refreshCacheMode}. */
+export async function rescanPath(path: string): Promise<void> {
+  const rescan = writeFile(`/sys/block/${path}/device/rescan`, "1").then(() => true);
+  if (!(await withinMs(rescan, LIMIT_MS, false))) throw new Error(`/dev/${path} does not answer. Check the path`);
 }

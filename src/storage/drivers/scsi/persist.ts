@@ -18,7 +18,6 @@ const PREEMPT_LIMIT_MS = 60_000;
 const EXIT = { illegalRequest: 5, unitAttention: 6, conflict: 24 };
 /** A disk reports each pending unit attention once, instead of executing a command. */
 const ATTEMPTS = 8;
-const TYPE = `--prout-type=${REGISTRANTS_ONLY}`;
 
 async function send(path: string, words: readonly string[], limitMs = LIMIT_MS): Promise<ToolResult> {
   for (let attempt = 1; ; attempt++) {
@@ -42,6 +41,10 @@ async function read(path: string, action: string): Promise<string> {
 function isAccepted(path: string, result: ToolResult): boolean {
   if (result.code !== 0 && result.code !== EXIT.conflict) throw failure(path, result);
   return result.code === 0;
+}
+
+function typeWord(type: number): string {
+  return `--prout-type=${type}`;
 }
 
 function keyWords(own: Key, other: Key): string[] {
@@ -84,17 +87,18 @@ export function changeKey(path: string, from: Key, to: Key): Promise<boolean> {
   return sendRegistration(path, ["--register", ...keyWords(from, to)]);
 }
 
-export async function reserve(path: string, own: Key): Promise<boolean> {
-  return isAccepted(path, await send(path, ["--out", "--reserve", TYPE, `--param-rk=${printKey(own)}`]));
+export async function reserve(path: string, own: Key, type = REGISTRANTS_ONLY): Promise<boolean> {
+  return isAccepted(path, await send(path, ["--out", "--reserve", typeWord(type), `--param-rk=${printKey(own)}`]));
 }
 
 /** Removes a key from all other paths, and takes its reservation. Writes that are under way may still land. */
 export async function preempt(path: string, own: Key, other: Key): Promise<boolean> {
-  return isAccepted(path, await send(path, ["--out", "--preempt", TYPE, ...keyWords(own, other)]));
+  return isAccepted(path, await send(path, ["--out", "--preempt", typeWord(REGISTRANTS_ONLY), ...keyWords(own, other)]));
 }
 
 /** The same, and returns only when no write of that key is under way. */
-export async function preemptAndAbort(path: string, own: Key, other: Key): Promise<boolean | "unsupported"> {
-  const result = await send(path, ["--out", "--preempt-abort", TYPE, ...keyWords(own, other)], PREEMPT_LIMIT_MS);
+export async function preemptAndAbort(path: string, own: Key, other: Key, type = REGISTRANTS_ONLY): Promise<boolean | "unsupported"> {
+  const words = ["--out", "--preempt-abort", typeWord(type), ...keyWords(own, other)];
+  const result = await send(path, words, PREEMPT_LIMIT_MS);
   return result.code === EXIT.illegalRequest ? "unsupported" : isAccepted(path, result);
 }
