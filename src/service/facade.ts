@@ -2,6 +2,7 @@ import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
 import type { GrownDisk, SeenDisk } from "../model/disks.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
+import type { FenceTest } from "../model/fence-test.ts";
 import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
@@ -105,6 +106,9 @@ export interface ServiceFacade {
   growDisk(name: string, dryRun: boolean, sizeBytes?: number): Promise<GrownDisk>;
   /** Has a node create or inspect a Ceph image; null when it does not answer. */
   imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
+  growDisk(name: string, dryRun: boolean): Promise<GrownDisk>;
+  /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */
+  testFence(name: string, dryRun: boolean): Promise<FenceTest>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
   loadTypes(nodeName: string): Promise<NodeTypes | null>;
   /** Kills the service of a node, to see what comes of it; null when it does not answer. */

@@ -4,6 +4,7 @@ import type { FailoverQuery } from "../history/waterfall.ts";
 import type { AgentName } from "../model/agents.ts";
 import type { ImageOrder } from "../model/rbd.ts";
 import type { Secrets } from "../security/secrets.ts";
+import type { FenceStep } from "../storage/fence-steps.ts";
 import { growFileSystem, rescanDisk } from "../storage/grow.ts";
 import type { GrowOrder } from "../storage/grow.ts";
 import { describeAgent } from "./admission/agent-types.ts";
@@ -17,6 +18,7 @@ import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import type { PastRequest, ServiceHistory } from "./events/history.ts";
 import { readOutput } from "./events/role-log.ts";
 import type { OutputRequest } from "./events/role-log.ts";
+import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { informationOf } from "./information.ts";
 import { askNode } from "./peers/rpc.ts";
@@ -77,6 +79,7 @@ export class RpcHandlers implements Rpc {
       growDisk: async (_life, order) => ({ problem: await growFileSystem(order as GrowOrder) }),
       rbdImage: async (_life, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order as ImageOrder),
+      fenceStep: (_life, step) => fenceStepHere(step as FenceStep),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),
       events: (_life, about) => history().events.known(about as EventQuery),

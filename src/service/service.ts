@@ -42,6 +42,7 @@ import { DatabaseWatch } from "./events/database-watch.ts";
 import { ServiceHistory } from "./events/history.ts";
 import { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
+import { testFence } from "./fence-test.ts";
 import { growDisk } from "./grow-disk.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
@@ -335,6 +336,8 @@ export class ClusterService implements ServiceFacade {
   readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.#rpc, ...request);
 
   readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
+
+  readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.#rpc, name, dryRun);
 
   readinessAgeMs(): number | null {
     return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;

@@ -5,6 +5,7 @@ import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { DisksOfNodeSchema } from "../schemas/disks.ts";
 import { rbdRoutes } from "./rbd.ts";
+import { fenceTestRoute } from "./fence-test.ts";
 
 /** These start programs and read devices on every node, so they are not for users who may only read. */
 export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
@@ -26,6 +27,7 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
       );
     },
   );
+  fenceTestRoute(server, facade);
   server.post(
     "/disks/:resource/grow",
     {

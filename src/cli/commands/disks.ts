@@ -19,6 +19,8 @@ import { addDisk, findDisk } from "./disk-add.ts";
 import { addImage, sizeOf, withCephOptions } from "./disk-create-rbd.ts";
 import type { CephOptions } from "./disk-create-rbd.ts";
 import { createCommand } from "./disk-create.ts";
+import { settle } from "../settle.ts";
+import { fenceTestCommand } from "./fence-test.ts";
 
 /** The nodes read every device. */
 const DISCOVERY_LIMIT_MS = 130_000;
@@ -48,6 +50,7 @@ export function diskCommands(program: Program): void {
   changing(disk.command("remove").argument("<name>"))
     .description("Take an offline disk out of the cluster; its data stay on it")
     .action(remove);
+  fenceTestCommand(disk);
   declaredCommands(disk);
 }
 

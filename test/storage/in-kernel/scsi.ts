@@ -14,6 +14,7 @@ import { growFileSystem, rescanDisk } from "../../../src/storage/grow.ts";
 import { releaseVolume, takeVolume, unblockVolume } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { take, testDriver } from "./every-driver.ts";
+import { trial } from "./fence-test.ts";
 import { BACKING, failPath, intercept, logIn, persistScript, PORTALS, resetNodes, restorePath } from "./iscsi-rig.ts";
 import { startTarget, takeScript } from "./iscsi-rig.ts";
 import { nextClaimant, readWord, sh, succeeds, until, volumeOf, work, writeScript, writeWord } from "./support.ts";
@@ -104,6 +105,29 @@ describe("scsi: reservations", () => {
     assert.equal(mode(), "write through");
     await take(a);
     assert.equal(mode(), "write back");
+  });
+});
+
+describe("fence-test", () => {
+  afterEach(reset);
+
+  test("it passes with reservations, fails without a fence, and changes no data", async () => {
+    await sh(`dd if=/dev/urandom of=${a.disk.id} bs=4096 count=2 oflag=direct status=none`);
+    const content = () => sh(`dd if=${b.disk.id} bs=4096 count=2 iflag=direct status=none | cksum`);
+    const before = await content();
+    assert.equal(await trial(asPlain(a), asPlain(b)), "accepted a wrote while b had the disk");
+    assert.equal(await trial(a, b), "refused");
+    assert.equal(await content(), before);
+  });
+
+  test("it proves nothing if no node can write, and leaves a mounted disk alone", async () => {
+    await sh(takeScript(b.paths[0], "0xabc"));
+    assert.match(await trial(asPlain(a), asPlain(b)), /^unknown a could not write/);
+    await reset();
+    const claimant = nextClaimant(a, { format: "force" });
+    await takeVolume(volumeOf(a, "ext4"), claimant, work);
+    assert.match(await trial(a, b), /^unknown a could not take.*in use/);
+    assert.equal(await scsiDriver.check(a.disk, claimant), null);
   });
 });
 
