@@ -28,6 +28,8 @@ export const diskDrivers = {
   drbd: { fences: true },
   /** A Ceph RBD image: former owners are put on Ceph's blocklist. */
   rbd: { fences: true },
+  /** NVMe reservations. */
+  nvme: { fences: true },
   /** A device that all nodes see and that nothing protects. */
   plain: { fences: false },
 } as const satisfies Record<string, DriverTraits>;

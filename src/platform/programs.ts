@@ -13,6 +13,7 @@ export const programs = {
   scriptHost: "resources/script/script-host-main",
   typeDescriber: "resources/describe-types-main",
   diskRelease: "storage/release-main",
+  reservationIoctl: "storage/drivers/nvme/ioctl-main",
   databaseWorker: "database/worker",
   historyWorker: "history/worker",
   leaseWorker: "lease/thread/worker",

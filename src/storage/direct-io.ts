@@ -21,7 +21,7 @@ export class NoAnswerError extends Error {}
 /** @throws Error with a clause */
 export async function readDirect(device: string, offset: number, length: number): Promise<Buffer> {
   const words = [`if=${device}`, "iflag=direct,skip_bytes,count_bytes", `skip=${offset}`, `count=${length}`];
-  const data = await run("dd", [...words, "bs=1M", "status=none"], `${device} cannot be read`);
+  const data = await runForBytes("dd", [...words, "bs=1M", "status=none"], `${device} cannot be read`);
   if (data.length !== length) throw new Error(`${device} is too small`);
   return data;
 }
@@ -34,16 +34,21 @@ export async function readDirect(device: string, offset: number, length: number)
  */
 export async function writeDirect(device: FileHandle, offset: number, data: Buffer): Promise<void> {
   const words = [`of=/dev/fd/${INHERITED}`, "iflag=fullblock", "oflag=direct,seek_bytes", `seek=${offset}`];
-  await run("dd", [...words, "bs=1M", "conv=notrunc,nocreat,fsync", "status=none"], "a write failed", device, data);
+  await runForBytes("dd", [...words, "bs=1M", "conv=notrunc,nocreat,fsync", "status=none"], "a write failed", device, data);
 }
 
 /** Takes the BSD lock of the device. It lasts until `device` is closed and all writes through it are over. */
 export async function lockDevice(device: FileHandle, waitSeconds: number): Promise<void> {
   const words = ["--exclusive", `--wait=${waitSeconds}`, String(INHERITED)];
-  await run("flock", words, "an earlier write of this node is still under way", device);
+  await runForBytes("flock", words, "an earlier write of this node is still under way", device);
 }
 
-function run(program: string, words: string[], failure: string, device?: FileHandle, input?: Buffer): Promise<Buffer> {
+/**
+ * Runs a program whose output is binary.
+ *
+ * @param failure the clause for an exit code other than 0
+ */
+export function runForBytes(program: string, words: string[], failure: string, device?: FileHandle, input?: Buffer): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const env = { PATH: TOOL_PATH, LC_ALL: "C" };
     const child = spawn(program, words, { cwd: "/", env, stdio: ["pipe", "pipe", "pipe", device?.fd ?? "ignore"] });

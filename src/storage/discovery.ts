@@ -2,6 +2,7 @@ import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
 import { contentOf } from "./content.ts";
 import { blockDevices, deviceLinks, findWritableDevice, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
+import { hasNvmeReservations } from "./drivers/nvme/driver.ts";
 import { supportsReservations } from "./drivers/scsi/driver.ts";
 import { initiatorsOf } from "./drivers/scsi/paths.ts";
 import { isInUse } from "./mounts.ts";
@@ -33,5 +34,6 @@ async function inspect(device: BlockDevice, all: BlockDevice[]): Promise<SeenDis
 
 /** The safest first. */
 async function driversFor(device: BlockDevice): Promise<DiskDriverName[]> {
+  if (await hasNvmeReservations(device)) return ["nvme", "plain"];
   return (await supportsReservations(device)) ? ["scsi", "plain"] : ["plain"];
 }

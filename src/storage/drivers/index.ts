@@ -1,6 +1,7 @@
 import type { DiskDriverName } from "../../model/disks.ts";
 import type { DiskDriver } from "../contract.ts";
 import { drbdDriver } from "./drbd/driver.ts";
+import { nvmeDriver } from "./nvme/driver.ts";
 import { plainDriver } from "./plain.ts";
 import { rbdDriver } from "./rbd/driver.ts";
 import { scsiDriver } from "./scsi/driver.ts";
@@ -12,3 +13,4 @@ export const drivers: Readonly<Record<DiskDriverName, DiskDriver>> = {
   rbd: rbdDriver,
   plain: plainDriver,
 };
+export const drivers: Readonly<Record<DiskDriverName, DiskDriver>> = { scsi: scsiDriver, nvme: nvmeDriver, plain: plainDriver };

@@ -1,15 +1,17 @@
 import { fenced } from "../../contract.ts";
-import type { Claimant, DiskDriver, DiskProblem, Work } from "../../contract.ts";
+import type { DiskDriver, DiskProblem } from "../../contract.ts";
 import { devicesWithId, findDevice, findWritableDevice, isMultipath, pathOfDevice } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
 import { isInstalled } from "../../tools.ts";
-import { intruders, keyOf, nextStep, printKey, whyLost } from "./keys.ts";
-import type { Key, Registrations, Step } from "./keys.ts";
+import { firstHolder, removeIntruders, takeReservation } from "./arbitration.ts";
+import type { ReservationCommands } from "./arbitration.ts";
+import { keyOf, whyLost } from "./keys.ts";
+import type { Key } from "./keys.ts";
 import { allPathsOf, isScsi, isSuspended, pathsOf, refreshCacheMode } from "./paths.ts";
 import { restoreQueueing, resume, stopQueueing, suspend } from "./paths.ts";
 import type { Paths } from "./paths.ts";
 import { changeKey, hasReservations, preempt, preemptAndAbort, readHolder, readKeys } from "./persist.ts";
-import { readRegistrations, register, reserve, SG_PERSIST } from "./persist.ts";
+import { register, reserve, SG_PERSIST } from "./persist.ts";
 
 /** A disk with SCSI-3 persistent reservations: iSCSI, Fibre Channel or SAS (docs/safety.md, "Cluster disks"). */
 export const scsiDriver: DiskDriver = {
@@ -23,7 +25,7 @@ export const scsiDriver: DiskDriver = {
 
   async acquire({ id }, claimant, work) {
     const { device, connected } = await reach(id);
-    await refreshCacheMode(device, await takeReservation(connected, claimant, work));
+    await refreshCacheMode(device, await takeReservation(commands, connected, claimant, work));
     if (isMultipath(device.name)) await restoreQueueing(device);
     return fenced(device.path);
   },
@@ -33,18 +35,15 @@ export const scsiDriver: DiskDriver = {
     const { usable, connected } = await pathsOf(device);
     if (connected.length === 0) return warning(noPath(device));
     const own = keyOf(claimant);
-    const { path: first, holder } = await firstHolder(connected);
+    const { path: first, holder } = await firstHolder(commands, connected);
     const lost = whyLost(holder, own);
     if (lost !== null) return { text: lost, isLost: true };
     const answers = await Promise.all(connected.map((path) => isRegistered(path, own)));
     const unregistered = connected.filter((_, index) => answers[index] === false);
     const refused = unregistered.length === 0 ? null : await registerAgain(device, unregistered, own);
     if (refused !== null) return { text: refused, isLost: true };
-    const strays = intruders(await readKeys(first), own);
-    for (const key of strays)
-      if ((await preemptAndAbort(first, own, key)) === "unsupported") await preempt(first, own, key);
-    if (strays.length > 0)
-      return warning(`another machine had registered on the disk (key ${printKey(strays[0]!)}), and was removed`);
+    const removed = await removeIntruders(commands, first, own);
+    if (removed !== null) return removed;
     const down = allPathsOf(device).filter(
       (path) => !usable.includes(path) || answers[connected.indexOf(path)] === null,
     );
@@ -68,13 +67,20 @@ export const scsiDriver: DiskDriver = {
     if (connected.length === 0) throw new Error(noPath(device));
     const own = keyOf(claimant);
     // Without a reservation every node may write, also one that was fenced and still has the disk mounted.
-    if ((await firstHolder(connected)).holder?.key === own) return;
+    if ((await firstHolder(commands, connected)).holder?.key === own) return;
     await Promise.all(connected.map((path) => changeKey(path, own, 0n)));
   },
 };
 
-/** Each step removes a key, or has lost a race. */
-const STEPS_MAX = 64;
+const commands: ReservationCommands = {
+  readHolder,
+  readKeys,
+  register,
+  reserve,
+  preempt,
+  preemptAndAbort,
+  showCommand: (path) => `sg_persist --read-full-status /dev/${path}`,
+};
 
 /** Whether `scsi` can be used for the device. Only reads. */
 export async function supportsReservations(device: BlockDevice): Promise<boolean> {
@@ -105,69 +111,6 @@ function warning(text: string): DiskProblem {
   return { text, isLost: false };
 }
 
-/** Asks on all paths, so that one which has just gone silent costs no time. */
-function firstHolder(paths: readonly string[]) {
-  return Promise.any(paths.map(async (path) => ({ path, holder: await readHolder(path) }))).catch(
-    (error: AggregateError) => Promise.reject(error.errors[0] ?? new Error("no path to the disk works")),
-  );
-}
-
-/**
- * Returns when a read after the last registration shows that this node is the holder and that no other key is left.
- *
- * @returns the paths that are registered. One that fails now is registered by the check when it is back
- */
-async function takeReservation(paths: readonly string[], claimant: Claimant, work: Work): Promise<string[]> {
-  const own = keyOf(claimant);
-  const { path, holder } = await firstHolder(paths);
-  let seen: Registrations = { holder, keys: await readKeys(path) };
-  let registered: string[] | null = null;
-  for (let steps = 0; steps < STEPS_MAX; steps++, seen = await readRegistrations(path)) {
-    const step = nextStep(seen, own, claimant.consent.takeOver === true);
-    work.signal.throwIfAborted();
-    if (step.kind === "refuse") throw new Error(refusal(step, path, claimant));
-    if (step.kind === "done" && registered !== null) return registered;
-    registered ??= await registerAll(paths, path, own);
-    if (step.kind === "done") continue;
-    const isAccepted = await (step.kind === "preempt" ? fence(path, step.key, claimant, work) : reserve(path, own));
-    // After a conflict this node's key may be gone. Preempting 0 or the own key removes it from the other paths.
-    if (!isAccepted || (step.kind === "preempt" && [0n, own].includes(step.key))) registered = null;
-  }
-  throw new Error(`other machines keep changing the reservation. See: sg_persist --read-full-status /dev/${path}`);
-}
-
-/** @throws Error if the path `needed` fails */
-async function registerAll(paths: readonly string[], needed: string, own: Key): Promise<string[]> {
-  const results = await Promise.all(
-    paths.map((path) => (path === needed ? register(path, own) : register(path, own).catch(() => false))),
-  );
-  return paths.filter((_, index) => results[index]);
-}
-
-async function fence(path: string, key: Key, claimant: Claimant, work: Work): Promise<boolean> {
-  work.progress("its former owner is being fenced");
-  const result = await preemptAndAbort(path, keyOf(claimant), key);
-  if (result === true) work.log(`the key ${printKey(key)} was preempted, and its writes were aborted`);
-  if (result !== "unsupported") return result;
-  if (claimant.consent.takeOver === true) return preempt(path, keyOf(claimant), key);
-  throw new Error(
-    "the storage refuses PREEMPT AND ABORT, so a write of the former owner could still land. Use the driver plain " +
-      `for this storage. When the former owner is powered off: ${takeOverCommand(claimant)}`,
-  );
-}
-
-function refusal({ key, whose }: Extract<Step, { kind: "refuse" }>, path: string, claimant: Claimant): string {
-  const who = whose === "newer" ? "a later owner in this cluster" : "a machine outside this cluster";
-  return (
-    `the disk is reserved by ${who} (key ${printKey(key)}; see: sg_persist --read-full-status /dev/${path}). ` +
-    `If that machine no longer uses it: ${takeOverCommand(claimant)}`
-  );
-}
-
-function takeOverCommand({ diskName }: Claimant): string {
-  return `muster disk take-over ${diskName}`;
-}
-
 /** Changing a key to itself tests a path without ever registering it. null = the path fails. */
 function isRegistered(path: string, own: Key): Promise<boolean | null> {
   return changeKey(path, own, own).catch(() => null);
@@ -195,7 +138,7 @@ async function registerAgain(device: BlockDevice, paths: readonly string[], own:
 async function confirmOrWithdraw(paths: readonly string[], own: Key): Promise<string | null> {
   let lost: string | null | undefined;
   try {
-    lost = whyLost((await firstHolder(paths)).holder, own);
+    lost = whyLost((await firstHolder(commands, paths)).holder, own);
     return lost;
   } finally {
     if (lost !== null) await Promise.allSettled(paths.map((path) => changeKey(path, own, 0n)));
