@@ -128,3 +128,4 @@ export { runningAddressOf } from "./state/started-values.ts";
 export { withAdvice } from "./answers/advice.ts";
 export { withWholeFields } from "./commands/list-fields.ts";
 export { ONLY } from "./state/state.ts";
+export { unguardedDisks } from "./storage/watchdogs.ts";

@@ -68,6 +68,7 @@ function remarksOf(state: LogState, { install, waits }: Installing): Partial<Vie
     ...(departures.length === 0 ? {} : { departures }),
     ...(install.claim === null ? {} : { claimed: true }),
     ...(install.forced ? { forced: true } : {}),
+    ...(install.lineage === 0 ? {} : { lineage: install.lineage }),
     ...(install.discarded.length === 0 ? {} : { discarded: install.discarded }),
     ...(waits.length === 0 ? {} : { holds: waits }),
     ...(install.runtime === null && takeoverWaitMs > 0

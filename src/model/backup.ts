@@ -12,6 +12,8 @@ export interface ClusterBackup {
   readonly clusterId: string;
   readonly madeAt: string;
   readonly document: ClusterDocument;
+  /** The names of all its nodes; absent in older backups. */
+  readonly nodes?: readonly string[];
   /** The free part of the database. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }

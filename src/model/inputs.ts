@@ -50,6 +50,8 @@ export interface ViewInput {
   readonly claimed?: boolean;
   /** An administrator forced it (docs/safety.md, rule 13); the cluster stays forced until a majority is up. */
   readonly forced?: boolean;
+  /** Which forced start the log descends from; absent = none. */
+  readonly lineage?: number;
   /** Members whose copies held what the forced one does not: that is lost. */
   readonly discarded?: readonly NodeId[];
   /** The build that the orderer runs. */
@@ -273,7 +275,7 @@ export interface DueInput {
  * A command that the state itself gives rise to; the service of the orderer sends it. Asked again in every view until
  * it is done. The release of a claim on a disk is not: the claim then stays in the log, which is the safe side.
  */
-export type CoreRequest = CommandOf<"core.record"> | CommandOf<"cluster.release"> | CommandOf<"disk.record">;
+export type CoreRequest = CommandOf<"core.record"> | CommandOf<"cluster.release"> | CommandOf<"disk.record"> | CommandOf<"disk.await">;
 
 /** An order to one node. Only that node carries it out; its monitor is idempotent by id (rule 14). */
 export interface Effect {

@@ -163,8 +163,9 @@ export class Incarnations {
     const remove = graceful && hasStopped && engines.isAddressLeft?.() === false;
     await incarnation.subsystems.close();
     await incarnation.connections.close();
+    const isClear = isEmpty(incarnation.monitor) && !incarnation.subsystems.watchdog.isPromised;
     await incarnation.lease
-      ?.close({ remove, isEmpty: isEmpty(incarnation.monitor), keep })
+      ?.close({ remove, isEmpty: isClear, keep })
       .catch((error: unknown) => log(`the lease did not end: ${String(error)}`));
     await incarnation.engine.stop().catch(() => {});
     await incarnation.database.close().catch((error: unknown) => log(`the database did not close: ${String(error)}`));

@@ -7,6 +7,7 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { NodeInformation, NodeTypes } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
+import { hasRemainder } from "../monitor/processes/remainders.ts";
 import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { Secrets } from "../security/secrets.ts";
@@ -95,6 +96,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const readiness = watchReadiness(options, incarnation);
   const transfers = engines.ports && watchTransfers(options, incarnation, engines.ports.datagrams);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
+  const watchdog = followWatchdog(options);
   const certificate = new CertificateWatch();
   const starting = (): string[] =>
     incarnation.monitor.inventory().flatMap(({ resource, state }) => (state === "onlinePending" ? [resource] : []));
@@ -104,7 +106,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     lease && copyToWitness(incarnation),
     disk,
     lease && createFencing(options, incarnation),
-    lease && watchLease(options, incarnation, lease),
+    lease && watchLease(options, incarnation, lease, watchdog),
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
     readiness,
@@ -130,6 +132,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     readiness,
     separate,
     operations,
+    watchdog,
     tick: (): void => list.forEach((one) => one?.tick?.(monotonicMs())),
     findings: (): readonly NodeFinding[] => list.flatMap((one) => one?.findings?.(monotonicMs()) ?? []),
     close: async (): Promise<void> => void (await Promise.all(list.map(async (one) => one?.close?.()))),
@@ -170,14 +173,19 @@ function watchTransfers({ node: self }: SubsystemOptions, { node, engine }: Part
   });
 }
 
+function followWatchdog({ directory, node, log }: SubsystemOptions): WatchdogFollower {
+  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource);
+  return new WatchdogFollower({ self: node.id, file: clusterPaths.watchdog(directory), mayBeOpen, log });
+}
+
 function watchLease(
-  { directory, node: self, engines, log }: SubsystemOptions,
+  { node: self, engines }: SubsystemOptions,
   incarnation: Parts,
   lease: LeaseHost,
+  watchdog: WatchdogFollower,
 ): Subsystem {
-  const watchdog = new WatchdogFollower(self.id, clusterPaths.watchdog(directory), log);
   return {
-    tick: () => watchdog.tick(incarnation),
+    tick: (nowMs) => watchdog.tick(incarnation, nowMs),
     findings: (nowMs) => [
       ...finding("watchdog", watchdogProblem(self.name, lease.watchdog), `muster node show ${self.name}`),
       ...leaseFindings(

@@ -301,6 +301,7 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     { verb: "resource.rollback", resource: "idle-program", ...given },
   ]),
   "disk.add": fc.record({ name: fresh, id: fresh }).map((given) => [{ verb: "disk.add", driver: "plain", ...given }]),
+  "disk.await": fresh.map((node) => [{ verb: "disk.await", nodes: [node] }]),
   "disk.consent": fc.constant([
     { verb: "disk.add", name: "data", id: "data", driver: "plain" },
     { verb: "disk.consent", resource: "data", format: true },

@@ -91,5 +91,6 @@ export function* inWords(
 }
 
 function wordsOf(command: Command): string {
+  if (command.verb === "disk.await") return `let disks without a fence wait for ${command.nodes.join(", ")}`;
   return command.verb === "database.batch" ? `set ${command.operations.length} keys of the database` : command.verb;
 }

@@ -124,6 +124,7 @@ export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
       clusterId: Type.String(),
       madeAt: Type.String(),
       document: ref(ClusterDocumentSchema),
+      nodes: Type.Optional(Type.Array(Type.String())),
       database: Type.Record(Type.String({ maxLength: 256 }), Type.Unsafe<DatabaseValue>(DATABASE_VALUE_SCHEMA)),
     },
     closed,

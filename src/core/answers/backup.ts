@@ -1,9 +1,13 @@
 import { OWN_KEYS } from "../../model/backup.ts";
 import type { ClusterBackup } from "../../model/backup.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
+import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/disks.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
+import { foldName } from "../state/order.ts";
+import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { databaseKeys, databaseValue } from "./describe.ts";
+import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
 import { isSame } from "./document-values.ts";
@@ -11,18 +15,21 @@ import { describeDocument } from "./document.ts";
 
 /** What a backup holds of the state, and the way back to it: commands, so that what runs and is as it was runs on. */
 
-type Kept = Pick<ClusterBackup, "document" | "database">;
+type Kept = Pick<ClusterBackup, "document" | "database" | "nodes">;
+type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
 
 /** One request carries 64 KiB. */
 const BATCH_CHARACTERS_MAX = 32 * 1024;
 
 export function describeBackup(state: ClusterState): Kept {
-  return { document: describeDocument(state, true), database: freeKeys(state) };
+  const nodes = state.nodeIds().map((id) => nodeName(state, id));
+  return { document: describeDocument(state, true), nodes, database: freeKeys(state) };
 }
 
 /** @param deletes also what the backup does not name */
-export function changesBackTo(state: ClusterState, { document, database }: Kept, deletes: boolean): Changes {
+export function changesBackTo(state: ClusterState, backup: Restored, deletes: boolean): Changes {
+  const { document, database } = backup;
   const { commands, others } = changesTo(state, document, deletes, true);
   const is = freeKeys(state);
   const set = Object.entries(database)
@@ -31,9 +38,24 @@ export function changesBackTo(state: ClusterState, { document, database }: Kept,
   const gone = Object.keys(is).filter((key) => !(key in database));
   const operations = [...set, ...(deletes ? gone.map((key): Operation => ({ operation: "delete", key })) : [])];
   return {
-    commands: [...batches(operations), ...commands],
+    commands: [...awaitFormerNodes(state, backup, commands), ...batches(operations), ...commands],
     others: [...others, ...gone.map((key) => `database key ${key}`)],
   };
+}
+
+/** A backup has no claims, so any node of the cluster that made it may still be writing to its disks without a fence. */
+function awaitFormerNodes(state: ClusterState, { clusterId, nodes = [] }: Restored, commands: Changes["commands"]) {
+  const addsDisk = commands.some(
+    (one) => one.verb === "resource.create" && one.type === PHYSICAL_DISK && !hasFence(one.privateProperties ?? {}),
+  );
+  if (!addsDisk || clusterId === state.tables.cluster.get(ONLY)?.id) return [];
+  const up = state.nodeIds().filter((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
+  const absent = nodes.filter((name) => !up.some((id) => foldName(nodeName(state, id)) === foldName(name)));
+  return absent.length === 0 ? [] : [{ verb: "disk.await", nodes: absent } as const];
+}
+
+function hasFence(values: PropertyBag): boolean {
+  return diskDrivers[diskSpecOf(values).driver]?.fences === true;
 }
 
 function freeKeys(state: ClusterState): ClusterBackup["database"] {

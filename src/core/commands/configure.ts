@@ -8,6 +8,7 @@ import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
 import { diskCopiesHandlers, followCopies } from "./disk-copies.ts";
+import { diskClaimsHandlers, followWatchdogs } from "./disk-claims.ts";
 import { disksHandlers, forgetDisks } from "./disks.ts";
 import { faultDomainsHandlers } from "./fault-domains.ts";
 import { groupSetsHandlers } from "./group-sets.ts";
@@ -45,6 +46,7 @@ const handlers: Handlers = {
   ...disksHandlers,
   ...diskCopiesHandlers,
   ...operationsHandlers,
+  ...diskClaimsHandlers,
   ...nodesHandlers,
   ...faultDomainsHandlers,
   ...affinityRulesHandlers,
@@ -88,12 +90,14 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   refuseSharedWitnessDisk(configuring.state);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
+  const forgetPromises = followWatchdogs(configuring.state);
   forgetCheckpoints(configuring.state);
   forgetDisks(configuring.state);
   followCopies(configuring.state);
   forgetMemos(configuring.state);
   return (context) => {
     noteStartedValues(context);
+    forgetPromises(context);
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
     return notes.includes(null) ? null : (notes[0] ?? null);

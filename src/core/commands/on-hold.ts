@@ -14,10 +14,12 @@ import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsUnderWay, startAgain } f
 import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { recoverAfterHold } from "../roles/reported-status.ts";
 import { awayOnHold, clusterHold, overEverywhereMs, roleOnHold } from "../state/on-hold.ts";
+import { foldName } from "../state/order.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { endClaims } from "../storage/claims.ts";
+import { endClaims, touchUnfencedRoles } from "../storage/claims.ts";
+import { isAwaited, stopAwaiting } from "../storage/lost-claims.ts";
 import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { leaveForbiddenNode } from "./resources.ts";
@@ -118,7 +120,19 @@ function sayWhoIsMissing(context: StepContext): string | null {
 
 /** An administrator answers for it that the machine is off. */
 function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff">): Reaction {
+  const name = String(command.node);
+  // The nodes of a restored backup need not be nodes of this cluster.
+  if (isAwaited(state, name) && !state.nodeIds().some((id) => isCalled(state, id, name))) {
+    stopAwaiting(state, [name]);
+    return (context) => {
+      touchUnfencedRoles(context);
+      sayChanged(context, null, `An administrator states that ${name} is off.`);
+      return null;
+    };
+  }
   const node = findNode(state, command.node);
+  const wasAwaited = isAwaited(state, node.name);
+  stopAwaiting(state, [node.name]);
   const cluster = clusterOf(state);
   const { hold } = cluster;
   const isAsked = hold?.unheard?.includes(node.id) === true;
@@ -127,11 +141,16 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     if (context.node(node.id).state !== "Down") return `${node.name} is up: nothing was changed.`;
     const hadCopies = forgetCopies(context, node.id);
     const hadClaims = endClaims(context, node.id);
-    if (!isAsked && !hadCopies && !hadClaims) return `Nothing waits for ${node.name}.`;
+    if (wasAwaited) touchUnfencedRoles(context);
+    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited) return `Nothing waits for ${node.name}.`;
     const cause = sayChanged(context, null, `An administrator states that ${node.name} is off.`);
     if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;
   };
+}
+
+function isCalled(state: ClusterState, node: NodeId, name: string): boolean {
+  return foldName(state.tables.nodes.get(String(node))!.name) === foldName(name);
 }
 
 /** Nodes that run nothing any more that the hold had left to them. */

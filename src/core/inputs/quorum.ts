@@ -24,6 +24,7 @@ export function noteQuorum(context: StepContext, input: ViewInput): void {
     stores,
     claimed: input.claimed === true,
     forced: forced && !majority,
+    ...(input.lineage !== undefined && { lineage: input.lineage }),
     witness: before?.witness ?? null,
     sinceMs: context.now,
   };

@@ -15,6 +15,8 @@ import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { clusterHold, mayRunOn, roleOnHold } from "../state/on-hold.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { ONLY } from "../state/state.ts";
+import { recordForcedStart } from "../storage/lost-claims.ts";
+import { startResetTimes } from "../storage/watchdogs.ts";
 import { lookAtNetworksAgain } from "./connectivity.ts";
 import { forgetFindings } from "./findings.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
@@ -73,9 +75,11 @@ export function reactToView(context: StepContext, input: ViewInput): void {
   // All states of nodes are settled before the first group is placed.
   for (const node of lost) {
     const { id } = node;
+    startResetTimes(context, id);
     rolesLost(context, node);
     if (!context.state.tables.nodes.has(String(id))) context.state.tables.nodeRuntime.remove(String(id));
   }
+  recordForcedStart(context);
   forgetFindings(context);
   touchRolesWithCopies(context);
   lookAtNetworksAgain(context);

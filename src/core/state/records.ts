@@ -64,6 +64,8 @@ export interface QuorumRow {
   readonly claimed: boolean;
   /** Started by force, and a majority of the configured nodes has not been there since (FixQuorum). */
   readonly forced: boolean;
+  /** Which forced start the log descends from; absent = none. */
+  readonly lineage?: number;
   /** null = nobody has looked after it yet. */
   readonly witness: WitnessRow | null;
   readonly sinceMs: number;
@@ -345,6 +347,23 @@ export interface UnmanagedCopiesRow {
 export interface CopyCheckRow {
   /** The entry that requested it. */
   readonly asked: Generation;
+}
+
+/** The holder of a disk without a fence keeps its watchdog running until the disk is closed. */
+export interface WatchdogPromiseRow {
+  readonly node: NodeId;
+  /** The number of the claim. */
+  readonly claims: number;
+  readonly timeoutMs: number;
+  /** Cluster time by which the node has closed the disk or was reset; null = it has not been lost. */
+  readonly resetAtMs: number | null;
+}
+
+/** The nodes that disks without a fence wait for after a forced start or a restore. */
+export interface AwaitedNodesRow {
+  /** Of the last forced start that is recorded here; 0 = none. */
+  readonly lineage: number;
+  readonly names: readonly string[];
 }
 
 export interface EndedClaimRow {

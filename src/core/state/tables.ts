@@ -24,6 +24,7 @@ import type {
   AuditCountedRow,
   AuditRangeRow,
   AuditRow,
+  AwaitedNodesRow,
   AwayRow,
   ConnectivityRow,
   CopyCheckRow,
@@ -55,6 +56,7 @@ import type {
   UnmanagedCopiesRow,
   UnrecordedRow,
   ViewRow,
+  WatchdogPromiseRow,
 } from "./records.ts";
 import type { Table, TableKind } from "./table.ts";
 
@@ -125,6 +127,9 @@ export interface Rows {
   readonly unmanagedCopies: UnmanagedCopiesRow;
   /** By the id of the disk: its claim is over, although the durable table may not say so yet. */
   readonly endedClaims: EndedClaimRow;
+  /** By the id of the disk. */
+  readonly watchdogPromises: WatchdogPromiseRow;
+  readonly awaitedNodes: AwaitedNodesRow;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -193,6 +198,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   readiness: "volatile",
   unmanagedCopies: "volatile",
   endedClaims: "volatile",
+  watchdogPromises: "volatile",
+  awaitedNodes: "durable",
   copyChecks: "volatile",
   audit: "durable",
   auditRange: "durable",

@@ -6,13 +6,15 @@ import type { StepContext } from "../context/context.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
 import { titleOf } from "../state/instances.ts";
 import type { ClusterState } from "../state/state.ts";
-import { runsOn } from "../state/unmanaged-copies.ts";
+import { isToBeStarted, runsOn } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
+import { awaitedNodes, noteReturn, recordForcedStart } from "./lost-claims.ts";
+import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
 
 /**
  * Disks without a fence (docs/safety.md, "Cluster disks"). The end of a lease kills processes, but the kernel goes on
  * writing what they left in its cache. So a node's claim on such a disk is made durable before it mounts the disk, and
- * no other node gets a claim before that one is known to be over. No timeout ends a claim.
+ * no other node gets a claim before that one is known to be over. Time ends a claim only through a watchdog.
  */
 
 /** A request can get lost with the orderer's queue. */
@@ -35,11 +37,20 @@ export function hasClaim(context: StepContext, group: GroupRecord, resource: Res
   if (id === null) return true;
   const holder = openClaim(context.state, id);
   const wanted = claimFor(context, resource);
-  if (holder !== null && isSame(holder, wanted)) return true;
+  if (holder !== null && isSame(holder, wanted)) {
+    forgetPromise(context, id);
+    return true;
+  }
   // Its role is pending from now on, not offline.
   if (context.resource(resource.id).waitsFor !== "copy") context.setResource(resource.id, { waitsFor: "copy" });
   // On the holder's own node, the exclusive open of the device proves that it is free.
-  if (holder !== null && holder.node !== wanted.node && !hasStopped(context, holder)) {
+  const resetAtMs = resetTimeOf(context.state, id) ?? Number.POSITIVE_INFINITY;
+  const isHeld = holder !== null && holder.node !== wanted.node && !hasStopped(context, holder);
+  if ((isHeld && context.now < resetAtMs) || awaitedNodes(context.state).length > 0) {
+    recordForcedStart(context);
+    const { lookAtMs } = context.group(group.id);
+    if (context.now < resetAtMs && resetAtMs < (lookAtMs ?? Number.POSITIVE_INFINITY))
+      context.setGroup(group.id, { lookAtMs: resetAtMs });
     sayWaiting(context, group, resource);
     return false;
   }
@@ -84,6 +95,7 @@ export function settleClaims(context: StepContext, group: GroupRecord): void {
 
 /** A node has reported what it runs: the claims that it held before it restarted may be over. */
 export function reviewClaims(context: StepContext, node: NodeId): void {
+  noteReturn(context, node);
   for (const [id, holder] of claimsOf(context.state, node))
     if (holder.incarnation !== context.node(node).incarnation && hasStopped(context, holder)) release(context, id);
 }
@@ -111,6 +123,7 @@ function release(context: StepContext, id: string): void {
   const { claims } = diskRecord(context.state, id);
   context.state.tables.endedClaims.put(id, { claims });
   context.requests.push({ verb: "disk.record", id, claims, holder: null });
+  forgetPromise(context, id);
   touchRolesOf(context, id);
 }
 
@@ -119,6 +132,13 @@ export function touchRolesOf(context: StepContext, id: string): void {
   const { resources } = context.state.tables;
   for (const key of resources.keys())
     if (diskOf(resources.get(key)!)?.id === id) context.touched.add(resources.get(key)!.group);
+}
+
+/** The roles with a disk without a fence look again. */
+export function touchUnfencedRoles(context: StepContext): void {
+  const { resources } = context.state.tables;
+  for (const key of resources.keys())
+    if (unfencedDiskId(resources.get(key)!) !== null) context.touched.add(resources.get(key)!.group);
 }
 
 /** A disk has come online. The consent was for this start only. */
@@ -132,13 +152,21 @@ export function noteDiskOnline(context: StepContext, resource: ResourceRecord): 
 /** Why the role cannot start its disk: another node may still be writing. null = that is not so. */
 export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | null {
   const { disks, groupRuntime, nodeRuntime, nodes, resources } = state.tables;
-  if (disks.size === 0) return null;
+  const awaited = awaitedNodes(state);
+  if (disks.size + awaited.length === 0) return null;
   for (const resource of state.resourceIdsOf(group.id).map((key) => resources.get(key)!)) {
     const id = unfencedDiskId(resource);
-    const holder = id === null || !resourceWantedOnline(group, resource) ? null : openClaim(state, id);
+    if (id === null || !isToBeStarted(state, group, resource)) continue;
+    if (awaited.length > 0) return waitForNodes(resource, awaited);
+    const holder = openClaim(state, id);
     if (holder === null || holder.node === groupRuntime.get(group.id)?.owner) continue;
     if (nodeRuntime.get(String(holder.node))?.state === "Up") continue;
     const name = nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
+    if (resetTimeOf(state, id) !== null)
+      return {
+        text: `Disk '${resource.name}' has no fence. The role starts when the watchdog of ${name} has certainly reset it.`,
+        command: `muster why ${name}`,
+      };
     return {
       text:
         `Disk '${resource.name}' has no fence, and ${name} may still be writing to it. The role starts when ${name} ` +
@@ -148,6 +176,16 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | 
     };
   }
   return null;
+}
+
+function waitForNodes({ name }: ResourceRecord, nodes: readonly string[]): DiskWait {
+  return {
+    text:
+      `Disk '${name}' has no fence, and after a forced start or a restore it is not known which node had it. ` +
+      `The role starts when these nodes are up or declared off: ${nodes.join(", ")}. Declare a node off only after ` +
+      "you have checked that the machine is powered off, or the file system may be destroyed.",
+    command: `muster node declare-off ${nodes.join(" ")}`,
+  };
 }
 
 function sayWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {

@@ -1,5 +1,6 @@
 import { alertCommands } from "./alerts.ts";
 import { clusterCommands } from "./cluster.ts";
+import { diskClaimCommands } from "./disk-claims.ts";
 import { diskCommands } from "./disks.ts";
 import type { ValuesOf } from "./field.ts";
 import { nodeCommands } from "./nodes.ts";
@@ -17,6 +18,7 @@ export const commands = {
   ...resourceCommands,
   ...diskCommands,
   ...operationCommands,
+  ...diskClaimCommands,
   ...nodeCommands,
   ...placementCommands,
   ...clusterCommands,

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 
@@ -49,6 +49,11 @@ export function noteRemainder({ directory, ...owner }: Owner, remedy: Remedy | n
     mode: 0o600,
   });
   renameSync(`${path}.next`, path);
+}
+
+/** Whether something of the resource is noted that has not been proven gone. */
+export function hasRemainder(directory: string, resource: string): boolean {
+  return existsSync(pathOf(directory, resource));
 }
 
 /**

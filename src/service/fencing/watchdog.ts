@@ -1,5 +1,6 @@
 import { rm, writeFile } from "node:fs/promises";
-import { nodeText } from "../../core/index.ts";
+import { nodeText, unguardedDisks } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
 import type { LeaseHost } from "../../lease/thread/host.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { WatchdogView } from "../../model/views.ts";
@@ -7,38 +8,85 @@ import type { MonitorHost } from "../../monitor/contract.ts";
 import type { ClusterNode } from "../../node/node.ts";
 
 interface Guarded {
-  readonly node: ClusterNode;
+  readonly node: { readonly machine: { readonly state: ClusterState } } & Pick<ClusterNode, "command" | "commandsWaiting">;
   readonly monitor: Pick<MonitorHost, "inventory">;
-  readonly lease: Pick<LeaseHost, "watch"> | null;
+  readonly lease: Pick<LeaseHost, "watch" | "watchdog"> | null;
 }
 
+export interface WatchdogFollowerOptions {
+  readonly self: NodeId;
+  /** Names the device for systemd, which stops it when it has killed what a crashed service left. */
+  readonly file: string;
+  /** Whether the disk of this resource may be open on this machine. */
+  readonly mayBeOpen: (resource: string) => boolean;
+  readonly log: (line: string) => void;
+}
+
+const PROMISE_EVERY_MS = 1_000;
+/** Without a view, promises must not fill the queue of commands. */
+const COMMANDS_WAITING_MAX = 16;
+
 /**
- * Has the lease's thread feed the watchdog that the property Watchdog names, while something of a role runs here. A
- * file names it for systemd: when it has ended everything that a crashed service left, the machine need not be reset.
+ * Has the lease's thread feed the watchdog that the property Watchdog names, while something of a role runs here. For
+ * each disk without a fence it promises the cluster to keep the watchdog running until that disk is closed. Killing
+ * processes closes no disk, so systemd must not stop the watchdog then, and the file is removed first.
  */
 export class WatchdogFollower {
-  readonly #self: NodeId;
-  readonly #file: string;
-  readonly #log: (line: string) => void;
+  readonly #options: WatchdogFollowerOptions;
+  /** The resources of the disks for which a promise is made, or about to be. */
+  readonly #promised = new Set<string>();
+  /** What the file is to say; "" = it is to be absent. */
   #named: string | null = null;
+  #writing: Promise<void> = Promise.resolve();
+  #isFileGone = false;
+  #promiseAtMs = 0;
 
-  constructor(self: NodeId, file: string, log: (line: string) => void) {
-    this.#self = self;
-    this.#file = file;
-    this.#log = log;
+  constructor(options: WatchdogFollowerOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a promise forbids stopping the watchdog. A monitor that has died no longer lists its disks. */
+  get isPromised(): boolean {
+    for (const resource of this.#promised) if (!this.#options.mayBeOpen(resource)) this.#promised.delete(resource);
+    return this.#promised.size > 0;
   }
 
   /** To be called often. */
-  tick({ node, monitor, lease }: Guarded): void {
-    const device = nodeText(node.machine.state, this.#self, "Watchdog");
-    if (device !== this.#named) this.#name(device);
-    lease?.watch({ device: device === "" ? null : device, isNeeded: !isEmpty(monitor) });
+  tick(guarded: Guarded, nowMs: number): void {
+    const device = nodeText(guarded.node.machine.state, this.#options.self, "Watchdog");
+    if (device !== "" && nowMs >= this.#promiseAtMs) {
+      this.#promiseAtMs = nowMs + PROMISE_EVERY_MS;
+      this.#promise(guarded, device);
+    }
+    const { isPromised } = this;
+    this.#name(isPromised ? "" : device);
+    guarded.lease?.watch({ device: device === "" ? null : device, isNeeded: isPromised || !isEmpty(guarded.monitor) });
+  }
+
+  #promise({ node, lease }: Guarded, device: string): void {
+    const { self, mayBeOpen } = this.#options;
+    const view = lease?.watchdog ?? null;
+    if (view?.device !== device || !view.isCounting || view.problem !== null || view.timeoutMs === null) return;
+    for (const { id, start, resource } of unguardedDisks(node.machine.state, self)) {
+      if (!mayBeOpen(resource)) continue;
+      this.#promised.add(resource);
+      if (this.#isFileGone && node.commandsWaiting < COMMANDS_WAITING_MAX)
+        node.command({ verb: "disk.promise", id, node: self, start, device, timeoutMs: view.timeoutMs }, () => undefined);
+    }
   }
 
   #name(device: string): void {
+    if (device === this.#named) return;
+    const { file, log } = this.#options;
     this.#named = device;
-    const written = device === "" ? rm(this.#file, { force: true }) : writeFile(this.#file, `${device}\n`);
-    written.catch((error: unknown) => this.#log(`the file ${this.#file} could not be changed: ${String(error)}`));
+    this.#isFileGone = false;
+    const writing = this.#writing
+      .then(() => (device === "" ? rm(file, { force: true }) : writeFile(file, `${device}\n`)))
+      .then(
+        () => void (this.#isFileGone = device === "" && this.#writing === writing),
+        (error: unknown) => log(`the file ${file} could not be changed: ${String(error)}`),
+      );
+    this.#writing = writing;
   }
 }
 

@@ -1,0 +1,83 @@
+import type { CommandOf } from "../../model/commands/index.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { StepContext } from "../context/context.ts";
+import { nodeText } from "../state/cluster-properties.ts";
+import { diskRecord, openClaim } from "../state/disks.ts";
+import { mayRunOn } from "../state/on-hold.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/**
+ * A claim on a disk without a fence also ends when the watchdog of its node has reset that node (docs/safety.md,
+ * "Cluster disks"). That is known only if the node has promised, for this start of the disk, to keep the watchdog
+ * running until the disk is closed.
+ */
+
+/** A promise without the watchdog's figures. */
+export type UnguardedDisk = Pick<CommandOf<"disk.promise">, "id" | "start"> & { readonly resource: string };
+
+/** The watchdog's timeout follows the permit, and is never longer: this, or 1.5 tokens. */
+const PERMIT_MIN_MS = 5_000;
+/** Two timeouts, because the last feed may be delayed by one, and a quarter more for the two clocks. */
+const TIMEOUTS = 2.5;
+
+/** The disks that are online on this node, and for which it has made no promise. */
+export function unguardedDisks(state: ClusterState, node: NodeId): UnguardedDisk[] {
+  const { disks, resourceRuntime, watchdogPromises } = state.tables;
+  if (disks.size === 0 || mayRunOn(state, node)) return [];
+  return disks.keys().flatMap((id) => {
+    const holder = watchdogPromises.has(id) ? null : openClaim(state, id);
+    const row = holder?.node === node ? resourceRuntime.get(holder.resource) : undefined;
+    return row?.state === "Online" ? [{ id, start: row.lastEffect ?? "", resource: row.id }] : [];
+  });
+}
+
+/** A promise that comes late, after another start or with another device, does not count. */
+export function notePromise({ state }: StepContext, promise: CommandOf<"disk.promise">): void {
+  const { id, node, start, device, timeoutMs } = promise;
+  const isCurrent = unguardedDisks(state, node).some((disk) => disk.id === id && disk.start === start);
+  if (!isCurrent || device === "" || device !== nodeText(state, node, "Watchdog")) return;
+  state.tables.watchdogPromises.put(id, { node, claims: diskRecord(state, id).claims, timeoutMs, resetAtMs: null });
+}
+
+/** Between two starts the node stops its watchdog, and it may fail to start it again. */
+export function forgetPromise({ state }: StepContext, id: string): void {
+  state.tables.watchdogPromises.remove(id);
+}
+
+/** Keeps those of a node that was lost: it acts on no later entry. */
+export function forgetPromisesOf(context: StepContext, node: NodeId): void {
+  for (const id of promisedBy(context.state, node)) forgetPromise(context, id);
+}
+
+/** The node has left the view. It feeds its watchdog until its permit expires, or for as long as a hold lasts. */
+export function startResetTimes(context: StepContext, node: NodeId): void {
+  const { state } = context;
+  const { holds, votes, watchdogPromises } = state.tables;
+  const promised = promisedBy(state, node);
+  if (promised.length === 0) return;
+  if (mayRunOn(state, node)) return forgetPromisesOf(context, node);
+  const waits = holds.keys().map((key) => holds.get(key)!);
+  const fedUntilMs = Math.max(context.now, ...waits.filter((one) => one.node === node).map((one) => one.permitUntilMs));
+  const { tokenMs = 0, formerTokenMs = 0 } = votes.get(ONLY) ?? {};
+  for (const id of promised) {
+    const promise = watchdogPromises.get(id)!;
+    // The heartbeat may have been lengthened since the promise.
+    const timeoutMs = Math.max(promise.timeoutMs, PERMIT_MIN_MS, 1.5 * tokenMs, 1.5 * formerTokenMs);
+    watchdogPromises.put(id, { ...promise, resetAtMs: fedUntilMs + Math.ceil(TIMEOUTS * timeoutMs) });
+  }
+}
+
+/** The cluster time by which the lost holder of the disk has closed it or was reset; null = there is no such time. */
+export function resetTimeOf(state: ClusterState, id: string): number | null {
+  const promise = state.tables.watchdogPromises.get(id);
+  return promise?.claims === diskRecord(state, id).claims ? promise.resetAtMs : null;
+}
+
+/** The promises of a node that has not been lost since. */
+function promisedBy({ tables: { watchdogPromises } }: ClusterState, node: NodeId): string[] {
+  return watchdogPromises.keys().filter((id) => {
+    const promise = watchdogPromises.get(id)!;
+    return promise.node === node && promise.resetAtMs === null;
+  });
+}

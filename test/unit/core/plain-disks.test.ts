@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { changesBackTo, checkLoss, describeBackup, describeResource, unguardedDisks } from "../../../src/core/index.ts";
+import type { Command, ViewInput } from "../../../src/model/inputs.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { Driver } from "./driver.ts";
+
+const HOUR_MS = 3_600_000;
+const WATCHDOG = "/dev/watchdog";
+
+function withDisk(): Driver {
+  const driver = Driver.started(3);
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "plain" });
+  driver.do({ verb: "group.create", name: "db", preferredOwners: ["node2", "node1"] });
+  driver.do({ verb: "resource.move", resource: "data", group: "db" });
+  return driver;
+}
+
+/** Starts the role, and answers the checks for mounts that it asks for. */
+function start(driver: Driver, command: Command = { verb: "group.online", group: "db" }): void {
+  driver.do(command);
+  pass(driver, 0);
+}
+
+function pass(driver: Driver, ms: number): void {
+  driver.wait(ms);
+  const checked = Number.MAX_SAFE_INTEGER;
+  for (const node of driver.up) driver.step({ kind: "copies", from: driver.member(node), copies: [], checked });
+  driver.settle();
+}
+
+function view(driver: Driver, up: readonly number[], remarks: Partial<ViewInput>): void {
+  driver.up.clear();
+  for (const node of up) driver.up.add(node);
+  [driver.epoch, driver.index] = [driver.epoch + 1, -1];
+  driver.step({ kind: "view", members: up.map((node) => driver.member(node)), learners: [], orderer: 1, ...remarks });
+}
+
+const setWatchdog = (Watchdog: string): Command => ({ verb: "node.set", node: "node2", properties: { Watchdog } });
+const staysOffline = (driver: Driver): void =>
+  checkSafety("two owners", () => assert.equal(driver.resourceState("data"), "Offline"));
+
+/** The disk is online on node2, which has a watchdog. @returns also the promise that it would make */
+function guarded(): { readonly driver: Driver; readonly promise: Command } {
+  const driver = withDisk();
+  driver.do(setWatchdog(WATCHDOG));
+  start(driver);
+  const { id, start: order } = unguardedDisks(driver.state, 2)[0]!;
+  return { driver, promise: { verb: "disk.promise", id, start: order, node: 2, device: WATCHDOG, timeoutMs: 20_000 } };
+}
+
+const loseOwner = (driver: Driver): void =>
+  view(driver, [1, 3], { holds: [{ node: 2, incarnation: 1, leaseMs: 1_000, permitMs: 7_000 }] });
+
+test("a promised watchdog ends the claim after the permit and two timeouts, and the risk is not listed", () => {
+  const { driver, promise } = guarded();
+  assert.match(checkLoss(driver.state, 2).stranded[0]!.why, /no fence/);
+  driver.do(promise);
+  assert.deepEqual(checkLoss(driver.state, 2).stranded, []);
+  loseOwner(driver);
+  pass(driver, 7_000 + 2 * 20_000);
+  staysOffline(driver);
+  assert.match(describeResource(driver.state, "data").reason.text, /watchdog/);
+  pass(driver, 20_000);
+  assert.equal(driver.resourceState("data"), "Online");
+});
+
+const restart: Command = { verb: "resource.restart", resource: "data" };
+const spoiled: Readonly<Record<string, (promise: Command) => readonly Command[]>> = {
+  "without a promise": () => [],
+  "after another start of the disk": (promise) => [promise, restart],
+  "with the promise of an earlier start": (promise) => [restart, promise],
+  "after the watchdog was stopped": (promise) => [promise, setWatchdog(""), setWatchdog(WATCHDOG)],
+  "with the promise for another device": (promise) => [setWatchdog("/dev/watchdog1"), promise],
+  "if the node was lost on hold": (promise) => [promise, { verb: "cluster.hold", lastsMs: 60_000 }],
+};
+
+for (const [name, commandsFor] of Object.entries(spoiled))
+  test(`no time ends the claim ${name}`, () => {
+    const { driver, promise } = guarded();
+    for (const command of commandsFor(promise)) start(driver, command);
+    assert.equal(driver.resourceState("data"), "Online");
+    loseOwner(driver);
+    pass(driver, HOUR_MS);
+    checkSafety("two owners", () => assert.notEqual(driver.resourceState("data"), "Online"));
+  });
+
+test("after a forced start the disk waits until each absent node is back or declared off", () => {
+  const driver = withDisk();
+  // The record of the absent nodes is lost, as in a crash.
+  driver.sends = false;
+  view(driver, [1], { forced: true, lineage: 1 });
+  driver.sends = true;
+  start(driver);
+  pass(driver, HOUR_MS);
+  staysOffline(driver);
+  assert.match(describeResource(driver.state, "data").reason.text, /node2, node3/);
+  view(driver, [1, 3], { lineage: 1 });
+  driver.inventory(3, []);
+  pass(driver, HOUR_MS);
+  staysOffline(driver);
+  view(driver, [1], { lineage: 1 });
+  start(driver, { verb: "node.declareOff", node: "node2" });
+  assert.equal(driver.resourceState("data"), "Online");
+});
+
+test("after a restore into another cluster the disk waits for the nodes that this one does not have", () => {
+  const backup = { ...describeBackup(withDisk().state), clusterId: "former" };
+  const driver = Driver.started(2);
+  for (const command of changesBackTo(driver.state, backup, false).commands) driver.do(command);
+  start(driver);
+  pass(driver, HOUR_MS);
+  staysOffline(driver);
+  start(driver, { verb: "node.declareOff", node: "node3" });
+  assert.equal(driver.resourceState("data"), "Online");
+  assert.deepEqual(changesBackTo(driver.state, backup, false).commands, []);
+});

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { unguardedDisks } from "../../../src/core/index.ts";
+import type { Command } from "../../../src/model/inputs.ts";
+import { sleepMs } from "../../../src/platform/clock.ts";
+import { WatchdogFollower } from "../../../src/service/fencing/watchdog.ts";
+import { Driver } from "../core/driver.ts";
+
+test("a node promises only a counting watchdog that systemd cannot stop, and keeps it until the disk is closed", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "muster-promise-"));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const [file, device] = [join(directory, "watchdog"), "/dev/watchdog"];
+  const driver = Driver.started(1);
+  driver.do({ verb: "node.set", node: "node1", properties: { Watchdog: device } });
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "plain" });
+  driver.do({ verb: "resource.online", resource: "data" });
+  let [isOpen, isNeeded, nowMs] = [true, false, 0];
+  const fileAtPromise: boolean[] = [];
+  const follower = new WatchdogFollower({ self: 1, file, mayBeOpen: () => isOpen, log: assert.fail });
+  const command = (one: Command): number => (driver.do(one), fileAtPromise.push(existsSync(file)));
+  const lease = {
+    watchdog: { device, isCounting: false, timeoutMs: 5_000, problem: null },
+    watch: (order: { readonly isNeeded: boolean }) => void (isNeeded = order.isNeeded),
+  };
+  // The inventory is empty, as after the death of a monitor.
+  const guarded = { node: { machine: driver, command, commandsWaiting: 0 }, monitor: { inventory: () => [] }, lease };
+  const until = async (isReached: () => boolean): Promise<void> => {
+    for (let turns = 0; !isReached(); turns++, await sleepMs(10)) {
+      assert.ok(turns < 3_000);
+      follower.tick(guarded, (nowMs += 1_000));
+    }
+  };
+  await until(() => existsSync(file));
+  assert.deepEqual([fileAtPromise, isNeeded], [[], false]);
+  lease.watchdog.isCounting = true;
+  await until(() => unguardedDisks(driver.state, 1).length === 0);
+  assert.deepEqual([fileAtPromise, isNeeded], [[false], true]);
+  isOpen = false;
+  await until(() => existsSync(file));
+  assert.equal(isNeeded, false);
+});
