@@ -14,6 +14,7 @@ export type ObjectName =
   | "ResourceGroup"
   | "Resource"
   | "ResourceType"
+  | "Disk"
   | "Network"
   | "NetInterface";
 
@@ -145,6 +146,7 @@ const Cluster: ObjectDeclaration = {
       deletes: "Delete",
     },
     ResourceTypes: { words: "The types that resources can have", object: "ResourceType", lists: "type list" },
+    Disks: { words: "All cluster disks", object: "Disk", lists: "disk list", deletes: "Delete" },
     Networks: { words: "The subnets that nodes share", object: "Network", lists: "network list" },
     NetInterfaces: { words: "The adapters of all nodes", object: "NetInterface", lists: "interface list" },
   },
@@ -208,6 +210,7 @@ const ResourceGroup: ObjectDeclaration = {
       creates: { command: "resource create", fields: ["name", "type", ...PROPERTIES_OF_NEW] },
       deletes: "Delete",
     },
+    Disks: { words: "Its disks", object: "Disk", lists: "disk list", where: "role" },
     PreferredOwnerNodes: {
       words: "The nodes it prefers, best first",
       object: "Node",
@@ -303,6 +306,36 @@ const ResourceType: ObjectDeclaration = {
   methods: {},
 };
 
+const Disk: ObjectDeclaration = {
+  words: "A cluster disk",
+  asks: "disk list",
+  field: "resource",
+  failure: "MUSTER_RESOURCE_FAILED",
+  values: {
+    Name: { words: "Its name", reads: "name" },
+    DiskId: { words: "What identifies it on every node", reads: "id" },
+    Driver: { words: "How a former owner is kept from writing", reads: "driver" },
+    State: { words: "The state of its resource", reads: "state" },
+    Reason: { words: "Why it is in this state, as a sentence", reads: "reason" },
+    FileSystem: { words: "ext4 or xfs", reads: "fileSystem" },
+    MountPoint: { words: "Where its owner mounts it; empty = nowhere", reads: "mountPoint" },
+    Resource: { words: "Its resource, which starts, stops and moves it", reads: "name", object: "Resource" },
+    Group: { words: "Its role", reads: "role", object: "ResourceGroup" },
+    OwnerNode: { words: "The node that has it", reads: "ownerNode", object: "Node", isOptional: true },
+  },
+  bags: {},
+  collections: {
+    ReachedBy: { words: "The nodes that reach it", object: "Node", lists: "node list", reads: "reachedBy" },
+  },
+  methods: {
+    Format: { command: "disk format", fields: ["force"] },
+    TakeOver: { command: "disk take-over", fields: [] },
+    Suspend: { command: "disk maintenance", fields: [] },
+    Resume: { command: "disk resume", fields: [] },
+    Delete: { words: "Take it out of the cluster; its data stay", command: "resource delete", fields: [] },
+  },
+};
+
 const Network: ObjectDeclaration = {
   words: "A network: a subnet that nodes share",
   asks: "network show",
@@ -350,6 +383,7 @@ export const objects: Readonly<Record<ObjectName, ObjectDeclaration>> = {
   ResourceGroup,
   Resource,
   ResourceType,
+  Disk,
   Network,
   NetInterface,
 };

@@ -153,7 +153,7 @@ Set-ClusterGroupSet | order set ORDER StartupCount=1
 Set-ClusterLog | cluster set ClusterLogSize=300 | Kept, and without effect yet.
 Set-ClusterOwnerNode | role set ROLE --preferred-owners NODES; resource set RESOURCE --possible-owners NODES
 Set-ClusterParameter | resource set RESOURCE NAME=VALUE
-Set-ClusterQuorum | witness set fileShare SharePath=PATH; witness remove
+Set-ClusterQuorum | witness set fileShare SharePath=PATH; witness set disk Device=DEVICE; witness remove
 Set-ClusterResourceDependency | resource depend RESOURCE --needs '[a] and ([b] or [c])'
 Set-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Set-ClusterStorageSpacesDirectDisk | - | ${WINDOWS}
@@ -168,7 +168,7 @@ Stop-ClusterNode | node stop
 Stop-ClusterResource | resource stop RESOURCE
 Suspend-ClusterNode | node drain NODE; node pause NODE | The first one moves its roles away.
 Suspend-ClusterResource | disk maintenance DISK
-Test-Cluster | status | A validation of its own comes with a later release.
+Test-Cluster | status; disk fence-test DISK | Of the validation tests, only that of reservations exists.
 Test-ClusterResourceFailure | resource fail RESOURCE
 Test-WorkgroupCluster | status | A validation of its own comes with a later release.
 Test-WorkgroupClusterRemoting | - | ${WINDOWS}

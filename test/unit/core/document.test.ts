@@ -135,3 +135,19 @@ test("a backup has where alerts go as it is kept, and brings it back", () => {
     { verb: "alert.create", name: "chat", to: sealed, level: "warning" },
   ]);
 });
+
+test("a role with a disk is exported and applied to another cluster, which keeps the file system", () => {
+  const driver = Driver.started(2);
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi", fileSystem: "xfs" });
+  driver.role("db", { online: false });
+  driver.do({ verb: "resource.move", resource: "data", group: "db" });
+  driver.do({ verb: "resource.set", resource: "data", privateProperties: { MountPoint: "/srv/db" } });
+  driver.do({ verb: "resource.depend", resource: "db-program", dependency: "[data]" });
+  const document = describeDocument(driver.state);
+  assert.match(JSON.stringify(document.roles?.["db"]), /"FileSystemUuid":"[\da-f-]{36}"/);
+  assert.deepEqual(changesTo(driver.state, document, true), { commands: [], others: [] });
+  const other = Driver.started(2);
+  assert.deepEqual(apply(other, document, false), []);
+  assert.deepEqual(describeDocument(other.state), document);
+  assert.deepEqual(other.state.tables.disks.get("lun")?.consent ?? {}, {}, "nothing allows formatting the disk");
+});
