@@ -17,9 +17,8 @@ export async function restartPending(
   limitMs: number,
 ): Promise<void> {
   const names = [...new Set(changes.map(({ resource }) => resource))];
-  const views = await Promise.all(names.map((name) => client.ask("resource show", name)));
   // A restart includes the dependents, which then need none of their own.
-  for (const { name } of views.sort((one, other) => other.dependents.length - one.dependents.length)) {
+  for (const name of providersFirst(names, await client.ask("resource list"))) {
     const { restartPending: left, group } = await client.ask("resource show", name);
     if (left === undefined) continue;
     talk(`muster resource restart ${quoteWord(name)}`);
@@ -29,4 +28,18 @@ export async function restartPending(
     await settle(client, { ...sent, noun: "resource", name }, untilMs, talk);
     talk(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, talk)}.`);
   }
+}
+
+/** Each resource comes before all that depend on it, directly or through others. */
+export function providersFirst(
+  names: readonly string[],
+  resources: readonly { readonly name: string; readonly dependents: readonly string[] }[],
+): string[] {
+  const direct = new Map(resources.map(({ name, dependents }) => [name, dependents]));
+  const reach = (name: string): number => {
+    const found = new Set([name]);
+    for (const one of found) for (const dependent of direct.get(one) ?? []) found.add(dependent);
+    return found.size;
+  };
+  return names.toSorted((one, other) => reach(other) - reach(one));
 }

@@ -93,7 +93,7 @@ export {
 } from "./state/cluster-properties.ts";
 export { clusterHold, heldResourcesOn, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
 export { copiesOnNode, isCheckedForCopies, newestCopyCheck, runsOn } from "./state/unmanaged-copies.ts";
-export { describeReadiness, isCheckedOn, pathsThatFollow } from "./answers/readiness.ts";
+export { describeReadiness, isCheckedOn, pathsOfRole, pathsThatFollow } from "./answers/readiness.ts";
 export { readinessDigestOf } from "./state/readiness-digest.ts";
 export { nodesStillChecking } from "./state/readiness.ts";
 export { versionsOf } from "./state/checkpoint-versions.ts";

@@ -1,6 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 import { LabError } from "./errors.ts";
+import { SYSTEM_PATH } from "../platform/executables.ts";
 
 /** Programs the lab needs, and the Debian packages that have them. */
 const PROGRAMS: Readonly<Record<string, string>> = {
@@ -13,7 +14,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
 };
 
 /** Administrators' programs are not in the path of every shell. */
-export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+export { SYSTEM_PATH };
 
 /** @throws LabError naming the first thing that is missing */
 export function checkRequirements(): void {

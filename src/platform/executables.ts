@@ -1,6 +1,9 @@
 import { accessSync, constants, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 
+/** The PATH that systemd gives to services. */
+export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 /** Where execvp(3) would find the program; null = nowhere. */
 export function findExecutable(command: string, currentDirectory: string, path: string | undefined): string | null {
   if (command === "") return null;

@@ -433,14 +433,13 @@ export class ClusterService implements ServiceFacade {
     const plan = await run(
       whatIfSliced(this.state(), complete, (state, command) => {
         check(state, command);
-        if (mayExamine) proposals.set(command, proposedBy(state, command));
+        if (!mayExamine) return;
+        if (/^(alert|node|cluster|quorum)\./.test(command.verb))
+          this.#check(openCommand(state, this.secrets, command), state);
+        proposals.set(command, proposedBy(state, command));
       }),
     );
-    for (const [command, proposed] of proposals) {
-      if (/^(alert|node|cluster|quorum)\./.test(command.verb))
-        this.#check(openCommand(this.state(), this.secrets, command));
-      await this.#examine(proposed);
-    }
+    for (const proposed of proposals.values()) await this.#examine(proposed);
     return plan;
   }
 

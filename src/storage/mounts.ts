@@ -22,9 +22,14 @@ export interface Mount {
 
 /** The mounts that a process sees, oldest first. */
 export function mountsOf(processId: number | "self"): Mount[] {
+  return parseMounts(attempt(() => readFileSync(`/proc/${processId}/mountinfo`, "utf8"), ""));
+}
+
+/** @param table as in /proc/self/mountinfo, where blanks are written \040 */
+export function parseMounts(table: string): Mount[] {
   const unescaped = (path: string): string =>
     path.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8)));
-  return attempt(() => readFileSync(`/proc/${processId}/mountinfo`, "utf8"), "")
+  return table
     .split("\n")
     .map((line) => line.split(" "))
     .flatMap(([, , number, , path]) =>

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { findExecutable } from "../platform/executables.ts";
+import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
 
 /** Runs the programs that storage needs. */
 
@@ -11,7 +11,7 @@ export interface ToolResult {
   readonly errors: string;
 }
 
-export const TOOL_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+export const TOOL_PATH = SYSTEM_PATH;
 const OUTPUT_MAX = 1_048_576;
 const ERRORS_MAX = 400;
 

@@ -107,15 +107,20 @@ const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
  * follow the role, its disks, or any path ("/") if the resource may need a file system that is mounted with the role.
  */
 export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): string[] {
-  const { groups, resources } = state.tables;
+  const { groups } = state.tables;
   const isKnown = (one: ResourceRecord): boolean =>
     WITHOUT_FILES.test(one.type) || ADDRESS_AGENT.test(one.type) || diskOf(one) !== null;
   if (!allProviders(state, resource).every(isKnown)) return ["/"];
   const group = groups.get(resource.group)!;
   const isTied = peersOf(state, group).some(({ type, hard }) => hard && type === "SameNode");
   if (isTied && startsAfter(state, group).length > 0) return ["/"];
-  return state.resourceIdsOf(group.id).flatMap((id) => {
-    const other = resources.get(id)!;
+  return pathsOfRole(state, group.id);
+}
+
+/** The files that follow a role, and the mount points of its disks. */
+export function pathsOfRole(state: ClusterState, group: string): string[] {
+  return state.resourceIdsOf(group).flatMap((id) => {
+    const other = state.tables.resources.get(id)!;
     const mountPoint = diskOf(other) === null ? "" : String(other.privateProperties["MountPoint"] ?? "");
     return [...(other.checkpoints ?? []), ...(mountPoint === "" ? [] : [mountPoint])];
   });

@@ -1,13 +1,14 @@
 import type { AgentName } from "../../model/agents.ts";
 import { AgentProperty } from "../../model/agents.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { SYSTEM_PATH } from "../../platform/executables.ts";
 
 /** What an agent is given: this, and nothing of the environment of the service. */
 
 /** As Pacemaker knows it; some distributions have another one. */
 export const OCF_ROOT = process.env["OCF_ROOT"] ?? "/usr/lib/ocf";
 /** Agents need what only administrators have in theirs. */
-export const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+export const PATH = SYSTEM_PATH;
 /** Some agents take all the time that they are given, and then some. */
 const SHARE = 2 / 3;
 

@@ -3,6 +3,7 @@ import type { AgentName } from "../../model/agents.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { openSockets } from "../../platform/listening-ports.ts";
 import type { ListeningSocket } from "../../platform/listening-ports.ts";
+import { parseMounts } from "../../storage/mounts.ts";
 
 /** What a service may leave behind beside processes, and how to see it without its agent. */
 
@@ -55,15 +56,7 @@ function readMounts(): string {
   return readFileSync("/proc/self/mountinfo", "utf8");
 }
 
-/** @param table as in /proc/self/mountinfo, where blanks are written \040 */
+/** @param table as in /proc/self/mountinfo */
 export function isMounted(directory: string, table: string): boolean {
-  return table
-    .split("\n")
-    .some(
-      (line) =>
-        line
-          .split(" ")[4]
-          ?.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8))) ===
-        directory,
-    );
+  return parseMounts(table).some(({ path }) => path === directory);
 }

@@ -12,9 +12,8 @@ import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
 import type { Beside, UnitView } from "./unit-view.ts";
 import { besideCluster, isDown, unitNameOf } from "./unit-view.ts";
+import { SYSTEM_PATH } from "../../platform/executables.ts";
 
-/** Where systemd looks for a program that a unit names without a directory. */
-const SYSTEMD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const UNIT_DIRECTORIES = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map((one) => `${one}/systemd/system`);
 const FAMILIES_MAX = 10_000;
 
@@ -74,7 +73,7 @@ async function whyUnitFails({ name, commands, needs }: UnitView, place: Examinin
   if (fragment !== "" && (await probe.file(fragment)) === null) return `the unit file of ${name} was deleted`;
   for (const { path, words, flags } of [...commands, ...needs.hooks]) {
     if (flags.includes("ignore-failure")) continue;
-    const problem = await whyNoWords([path, ...words.slice(1)], place, directory ?? "/", SYSTEMD_PATH);
+    const problem = await whyNoWords([path, ...words.slice(1)], place, directory ?? "/", SYSTEM_PATH);
     if (problem !== null) return problem;
   }
   for (const file of files) if ((await probe.whyNoFile(file)) !== null) return `there is no file ${file}`;

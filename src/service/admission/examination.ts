@@ -1,10 +1,10 @@
 import {
   agentTypeOf,
-  describeDisks,
   describeNodes,
   describeResources,
   describeResourceTypes,
   keptProperties,
+  pathsOfRole,
   pathsThatFollow,
   valuesAfter,
   resourceOfDisk,
@@ -97,7 +97,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
       ...typeOf(state, type.name),
       nodes: nodesOf(state, command.possibleOwners ?? null),
       excluded: excludedBy(state, command.group, null),
-      ...mountPointsOf(state, command.group),
+      following: pathsOfRole(state, state.groupIdNamed(String(command.group)) ?? ""),
       ...scored,
       before: null,
       after: valuesAfter(state, command),
@@ -124,11 +124,6 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
     before: hasNewOwners ? null : kept,
     after: valuesAfter(state, command),
   };
-}
-
-function mountPointsOf(state: ClusterState, role: string): Pick<Examination, "following"> {
-  const disks = describeDisks(state).filter((disk) => isCalled(disk.role, role) && disk.mountPoint !== "");
-  return disks.length === 0 ? {} : { following: disks.map(({ mountPoint }) => mountPoint) };
 }
 
 function typeOf(state: ClusterState, type: string): Pick<Examination, "type" | "record"> {

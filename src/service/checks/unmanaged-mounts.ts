@@ -3,16 +3,18 @@ import type { ClusterState } from "../../core/index.ts";
 import { unfencedDiskId } from "../../model/disks.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
-import { devicesWithId } from "../../storage/devices.ts";
+import { blockDevices, devicesWithId } from "../../storage/devices.ts";
+import type { BlockDevice } from "../../storage/devices.ts";
 import { hasFileSystemMounted } from "../../storage/mounts.ts";
 
 /** The cluster disks without a fence that are mounted on this node, and not by the cluster. Reads only sysfs. */
 export function unmanagedMounts(state: ClusterState, self: NodeId): UnmanagedCopy[] {
   const { resources } = state.tables;
+  let all: BlockDevice[] | undefined;
   return resources.keys().flatMap((resource) => {
     const id = unfencedDiskId(resources.get(resource)!);
     if (id === null || runsOn(state, resource, self)) return [];
-    const device = devicesWithId(id).find(({ name }) => hasFileSystemMounted(name));
+    const device = devicesWithId(id, (all ??= blockDevices())).find(({ name }) => hasFileSystemMounted(name));
     return device === undefined ? [] : [{ resource, name: `a mount of ${device.path}` }];
   });
 }
