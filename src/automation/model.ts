@@ -52,6 +52,8 @@ export interface Cluster extends Everything {
     Indexed<Resource>;
   /** The types that resources can have. */
   readonly ResourceTypes: Collection<ResourceType> & Indexed<ResourceType>;
+  /** All cluster disks. */
+  readonly Disks: Collection<Disk> & Deletes & Indexed<Disk>;
   /** The subnets that nodes share. */
   readonly Networks: Collection<Network> & Indexed<Network>;
   /** The adapters of all nodes. */
@@ -124,6 +126,8 @@ export interface ResourceGroup {
     > &
     Deletes &
     Indexed<Resource>;
+  /** Its disks. */
+  readonly Disks: Collection<Disk> & Indexed<Disk>;
   /** The nodes it prefers, best first. */
   readonly PreferredOwnerNodes: Collection<Node> & Changes<Node> & Indexed<Node>;
   /**
@@ -204,6 +208,47 @@ export interface ResourceType {
   readonly CommonProperties: Promise<Properties>;
   /** The resources of this type. */
   readonly Resources: Collection<Resource> & Indexed<Resource>;
+}
+
+/** A cluster disk. */
+export interface Disk {
+  /** The cluster it belongs to. */
+  readonly Cluster: Cluster;
+  /** Its name. */
+  readonly Name: Promise<AnswerOf<"disk list">[number]["name"]>;
+  /** What identifies it on every node. */
+  readonly DiskId: Promise<AnswerOf<"disk list">[number]["id"]>;
+  /** How a former owner is kept from writing. */
+  readonly Driver: Promise<AnswerOf<"disk list">[number]["driver"]>;
+  /** The state of its resource. */
+  readonly State: Promise<AnswerOf<"disk list">[number]["state"]>;
+  /** Why it is in this state, as a sentence. */
+  readonly Reason: Promise<AnswerOf<"disk list">[number]["reason"]>;
+  /** ext4 or xfs. */
+  readonly FileSystem: Promise<AnswerOf<"disk list">[number]["fileSystem"]>;
+  /** Where its owner mounts it; empty = nowhere. */
+  readonly MountPoint: Promise<AnswerOf<"disk list">[number]["mountPoint"]>;
+  /** Its resource, which starts, stops and moves it. */
+  readonly Resource: Promise<Resource>;
+  /** Its role. */
+  readonly Group: Promise<ResourceGroup>;
+  /** The node that has it; null = there is none. */
+  readonly OwnerNode: Promise<Node | null>;
+  /** The nodes that reach it. */
+  readonly ReachedBy: Collection<Node> & Indexed<Node>;
+  /**
+   * Create the file system of a cluster disk that lacks it, at its next start. `force`: format it even if it is not
+   * empty.
+   */
+  Format(force?: FieldsOf<"disk format">["force"]): Promise<void>;
+  /** Take a cluster disk from whatever holds it, at its next start. */
+  TakeOver(): Promise<void>;
+  /** Put the role of a disk on hold, so that the disk can be unmounted and repaired on its owner. */
+  Suspend(): Promise<void>;
+  /** End the maintenance of a disk. */
+  Resume(): Promise<void>;
+  /** Take it out of the cluster; its data stay. */
+  Delete(): Promise<void>;
 }
 
 /** A network: a subnet that nodes share. */

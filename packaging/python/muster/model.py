@@ -82,6 +82,11 @@ class Cluster(Root):
         return Collection(self, ResourceType, "type list")
 
     @property
+    def Disks(self):
+        """All cluster disks."""
+        return Collection(self, Disk, "disk list", deletes="Delete")
+
+    @property
     def Networks(self):
         """The subnets that nodes share."""
         return Collection(self, Network, "network list")
@@ -212,6 +217,11 @@ class ResourceGroup(Thing):
             creates=["resource create", ["name", "type", "privateProperties", "dependency"]],
             deletes="Delete",
         )
+
+    @property
+    def Disks(self):
+        """Its disks."""
+        return Collection(self, Disk, "disk list", where="role")
 
     @property
     def PreferredOwnerNodes(self):
@@ -400,6 +410,91 @@ class ResourceType(Thing):
     def Resources(self):
         """The resources of this type."""
         return Collection(self, Resource, "resource list", where="type")
+
+
+class Disk(Thing):
+    """A cluster disk."""
+
+    _asks = "disk list"
+    _field = "resource"
+    _failure = "MUSTER_RESOURCE_FAILED"
+
+    @property
+    def Name(self):
+        """Its name."""
+        return self._read("name")
+
+    @property
+    def DiskId(self):
+        """What identifies it on every node."""
+        return self._read("id")
+
+    @property
+    def Driver(self):
+        """How a former owner is kept from writing."""
+        return self._read("driver")
+
+    @property
+    def State(self):
+        """The state of its resource."""
+        return self._read("state")
+
+    @property
+    def Reason(self):
+        """Why it is in this state, as a sentence."""
+        return self._read("reason")
+
+    @property
+    def FileSystem(self):
+        """ext4 or xfs."""
+        return self._read("fileSystem")
+
+    @property
+    def MountPoint(self):
+        """Where its owner mounts it; empty = nowhere."""
+        return self._read("mountPoint")
+
+    @property
+    def Resource(self):
+        """Its resource, which starts, stops and moves it."""
+        return self._one(Resource, "name")
+
+    @property
+    def Group(self):
+        """Its role."""
+        return self._one(ResourceGroup, "role")
+
+    @property
+    def OwnerNode(self):
+        """The node that has it; None = there is none."""
+        return self._one(Node, "ownerNode")
+
+    @property
+    def ReachedBy(self):
+        """The nodes that reach it."""
+        return Collection(self, Node, "node list", reads="reachedBy")
+
+    def Format(self, force=None):
+        """Create the file system of a cluster disk that lacks it, at its next start. `force`:
+        format it even if it is not empty."""
+        self._run("disk format", {"force": force})
+
+    def TakeOver(self):
+        """Take a cluster disk from whatever holds it, at its next start."""
+        self._run("disk take-over", {})
+
+    def Suspend(self):
+        """Put the role of a disk on hold, so that the disk can be unmounted and repaired on its
+        owner."""
+        self._run("disk maintenance", {})
+
+    def Resume(self):
+        """End the maintenance of a disk."""
+        self._run("disk resume", {})
+
+    def Delete(self):
+        """Take it out of the cluster; its data stay."""
+        self._run("resource delete", {})
 
 
 class Network(Thing):

@@ -25,7 +25,7 @@ function start(driver: Driver, command: Command = { verb: "group.online", group:
 function pass(driver: Driver, ms: number): void {
   driver.wait(ms);
   const checked = Number.MAX_SAFE_INTEGER;
-  for (const node of driver.up) driver.step({ kind: "copies", from: driver.member(node), copies: [], checked });
+  for (const node of driver.up) driver.step({ kind: "copies", from: driver.member(node), units: [], exited: [], checked });
   driver.settle();
 }
 
@@ -113,5 +113,6 @@ test("after a restore into another cluster the disk waits for the nodes that thi
   staysOffline(driver);
   start(driver, { verb: "node.declareOff", node: "node3" });
   assert.equal(driver.resourceState("data"), "Online");
-  assert.deepEqual(changesBackTo(driver.state, backup, false).commands, []);
+  const again = changesBackTo(driver.state, backup, false).commands;
+  assert.ok(!again.some(({ verb }) => verb === "disk.await"), "a repeated restore does not wait again");
 });
