@@ -12,8 +12,8 @@ const REQUEST = { register: 0x401870c8, reserve: 0x401070c9, preempt: 0x401870cb
 /** PR_WRITE_EXCLUSIVE_REG_ONLY. */
 const REGISTRANTS_ONLY = 3;
 const IGNORE_KEY = 1;
-/** Linux 6.1 passes NVMe's own status on. Later versions use SCSI's for both. */
-const CONFLICTS = [0x18, 0x83];
+/** Linux 6.1 returns 0x83 for NVMe and 0x118 for SCSI. Later versions return 0x18 for both. */
+const CONFLICTS = [0x18, 0x83, 0x118];
 const STATUS_MASK = 0x7ff;
 /** A SCSI disk reports a pending unit attention in this way, instead of executing the command. */
 const CHECK_CONDITION = 2;
