@@ -40,7 +40,6 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       if (input.command.verb === "disk.record" || input.command.verb === "disk.ledger")
         return "The cluster recorded which node may write to a disk.";
       if (input.command.verb === "disk.promise") return "A node promised to keep its watchdog running for a disk.";
-      if (input.command.verb === "disk.record") return "The cluster recorded which node may write to a disk.";
       if (input.command.verb === "keys.record") return "A node recorded a step of the rotation of keys.";
       return `${typed(input.command)} was carried out.`;
     case "report":

@@ -1,11 +1,12 @@
 import { describeDisks, describeNodes, describeResource } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import { diskDrivers, diskSpecOf } from "../model/disks.ts";
-import type { DiskView } from "../model/disks.ts";
+import type { DiskDriverName, DiskView } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { FenceTest, FenceTrial } from "../model/fence-test.ts";
 import { generationAt } from "../model/identifiers.ts";
 import { quoteWord } from "../model/quote.ts";
+import type { ClusterNode } from "../node/node.ts";
 import type { Work } from "../storage/contract.ts";
 import { runFenceStep } from "../storage/fence-steps.ts";
 import type { FenceStep, FenceStepResult } from "../storage/fence-steps.ts";
@@ -19,7 +20,7 @@ type Service = Pick<ServiceFacade, "state" | "command" | "read" | "configuration
 
 const LIMIT_MS = 30_000;
 /** Why the fence of a driver cannot be tested between two nodes that are up. */
-const UNTESTABLE: Readonly<Record<string, string>> = {
+const UNTESTABLE: Readonly<Partial<Record<DiskDriverName, string>>> = {
   drbd: "each node has its own copy, and fencing a node that is up would leave its copy incomplete",
 };
 
@@ -38,7 +39,7 @@ export async function testFence(service: Service, rpc: Rpc, wanted: string, dryR
     return { name, driver, isProven, trials, summary };
   };
   if (!diskDrivers[disk.driver].fences) return result([], withoutFence(service.state(), name));
-  if (driver in UNTESTABLE) throw invalid("disk", `a ${driver} disk cannot be tested: ${UNTESTABLE[driver]}`);
+  if (driver in UNTESTABLE) throw invalid("disk", `a ${driver} disk cannot be tested: ${UNTESTABLE[disk.driver]}`);
   const all = describeNodes(service.state()).map((node) => node.name);
   await service.checkReadiness(all, LIMIT_MS);
   const { reachedBy } = requireOffline(service.state(), name);
@@ -68,9 +69,15 @@ export async function testFence(service: Service, rpc: Rpc, wanted: string, dryR
 }
 
 /** One step of a test, on this node. */
-export function fenceStepHere(step: FenceStep): Promise<FenceStepResult> {
+export function fenceStepHere(node: ClusterNode, step: FenceStep): Promise<FenceStepResult> {
   const signal = AbortSignal.timeout(ANSWER_LIMITS_MS.fenceStep);
-  const work: Work = { signal, progress: () => undefined, log: () => undefined };
+  const ledger: Work["ledger"] = (change) =>
+    new Promise((resolve, reject) =>
+      node.changeDiskLedger(step.disk.id, change, (answer) =>
+        typeof answer === "string" ? reject(new Error(answer)) : resolve(answer),
+      ),
+    );
+  const work: Work = { signal, ledger, progress: () => undefined, log: () => undefined };
   return runFenceStep(step, work);
 }
 

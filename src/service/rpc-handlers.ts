@@ -80,6 +80,7 @@ export class RpcHandlers implements Rpc {
       rbdImage: async (_life, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order as ImageOrder),
       fenceStep: (_life, step) => fenceStepHere(step as FenceStep),
+      fenceStep: ({ node }, step) => fenceStepHere(node, step as FenceStep),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),
       events: (_life, about) => history().events.known(about as EventQuery),

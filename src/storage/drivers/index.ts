@@ -9,8 +9,8 @@ import { scsiDriver } from "./scsi/driver.ts";
 /** The code for each driver that `model/disks.ts` declares. */
 export const drivers: Readonly<Record<DiskDriverName, DiskDriver>> = {
   scsi: scsiDriver,
+  nvme: nvmeDriver,
   drbd: drbdDriver,
   rbd: rbdDriver,
   plain: plainDriver,
 };
-export const drivers: Readonly<Record<DiskDriverName, DiskDriver>> = { scsi: scsiDriver, nvme: nvmeDriver, plain: plainDriver };
