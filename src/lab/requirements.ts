@@ -1,7 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
-import { LabError } from "./errors.ts";
 import { SYSTEM_PATH } from "../platform/executables.ts";
+import { LabError } from "./errors.ts";
 
 /** Programs the lab needs, and the Debian packages that have them. */
 const PROGRAMS: Readonly<Record<string, string>> = {

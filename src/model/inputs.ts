@@ -275,7 +275,11 @@ export interface DueInput {
  * A command that the state itself gives rise to; the service of the orderer sends it. Asked again in every view until
  * it is done. The release of a claim on a disk is not: the claim then stays in the log, which is the safe side.
  */
-export type CoreRequest = CommandOf<"core.record"> | CommandOf<"cluster.release"> | CommandOf<"disk.record"> | CommandOf<"disk.await">;
+export type CoreRequest =
+  | CommandOf<"core.record">
+  | CommandOf<"cluster.release">
+  | CommandOf<"disk.record">
+  | CommandOf<"disk.await">;
 
 /** An order to one node. Only that node carries it out; its monitor is idempotent by id (rule 14). */
 export interface Effect {

@@ -34,7 +34,13 @@ export async function readDirect(device: string, offset: number, length: number)
  */
 export async function writeDirect(device: FileHandle, offset: number, data: Buffer): Promise<void> {
   const words = [`of=/dev/fd/${INHERITED}`, "iflag=fullblock", "oflag=direct,seek_bytes", `seek=${offset}`];
-  await runForBytes("dd", [...words, "bs=1M", "conv=notrunc,nocreat,fsync", "status=none"], "a write failed", device, data);
+  await runForBytes(
+    "dd",
+    [...words, "bs=1M", "conv=notrunc,nocreat,fsync", "status=none"],
+    "a write failed",
+    device,
+    data,
+  );
 }
 
 /** Takes the BSD lock of the device. It lasts until `device` is closed and all writes through it are over. */
@@ -48,7 +54,13 @@ export async function lockDevice(device: FileHandle, waitSeconds: number): Promi
  *
  * @param failure the clause for an exit code other than 0
  */
-export function runForBytes(program: string, words: string[], failure: string, device?: FileHandle, input?: Buffer): Promise<Buffer> {
+export function runForBytes(
+  program: string,
+  words: string[],
+  failure: string,
+  device?: FileHandle,
+  input?: Buffer,
+): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const env = { PATH: TOOL_PATH, LC_ALL: "C" };
     const child = spawn(program, words, { cwd: "/", env, stdio: ["pipe", "pipe", "pipe", device?.fd ?? "ignore"] });

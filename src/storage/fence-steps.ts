@@ -7,8 +7,8 @@ import { drivers } from "./drivers/index.ts";
 import { isInUse } from "./mounts.ts";
 
 /**
- * What one node does in a fence test. A write puts back the bytes that the first block has, so the test changes no data,
- * also if it is interrupted or the fence does not hold.
+ * What one node does in a fence test. A write puts back the bytes that the first block has, so the test changes no
+ * data, also if it is interrupted or the fence does not hold.
  */
 
 export interface FenceStep {

@@ -14,7 +14,11 @@ const BUNDLE = "/tmp/tests.mjs";
  *
  * @param sample matches the names of the tests that CI runs; default: all
  */
-export async function runInKernel(file: string, { environment = {}, ...options }: WithKernelOptions & { readonly environment?: Readonly<Record<string, string>> }, sample?: RegExp): Promise<void> {
+export async function runInKernel(
+  file: string,
+  { environment = {}, ...options }: WithKernelOptions & { readonly environment?: Readonly<Record<string, string>> },
+  sample?: RegExp,
+): Promise<void> {
   // In user-mode Linux, a Node process that has loaded its type stripper takes three times as long to fork.
   const entryPoints = [fileURLToPath(new URL(`in-kernel/${file}`, import.meta.url))];
   const { outputFiles } = await build({ entryPoints, bundle: true, write: false, platform: "node", format: "esm" });
@@ -23,7 +27,9 @@ export async function runInKernel(file: string, { environment = {}, ...options }
   await withKernel(options, async (host) => {
     await host.run(["sh", "-c", `cat > ${BUNDLE}`], { input: outputFiles[0]!.text });
     const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
-    const { code, stdout, stderr } = await host.run([...env, process.execPath, ...words, BUNDLE], { timeoutMs: LIMIT_MS });
+    const { code, stdout, stderr } = await host.run([...env, process.execPath, ...words, BUNDLE], {
+      timeoutMs: LIMIT_MS,
+    });
     process.stdout.write(stdout + stderr);
     assert.equal(code, 0, `tests of ${file} failed`);
     assert.match(stdout, /pass [1-9]/);

@@ -99,4 +99,3 @@ export function testWitness(kind: string, storeOf: (name: string) => RecordStore
     });
   });
 }
-

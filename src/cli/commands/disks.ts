@@ -144,7 +144,9 @@ async function add(
   for (const { node } of nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true))
     talk(`Warning: ${node} does not see this disk, and cannot run a role that uses it.`);
   if (!diskDrivers[command.driver].fences)
-    talk("This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent or a watchdog.");
+    talk(
+      "This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent or a watchdog.",
+    );
   talk(
     `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
       `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,

@@ -24,7 +24,10 @@ export function awaitedNodes(state: ClusterState): string[] {
     const row = state.tables.nodeRuntime.get(String(id));
     return row?.state === "Up" && row.inventoryKnown;
   });
-  return withoutNames([...new Set(all)], present.map((id) => nameOf(state, id)));
+  return withoutNames(
+    [...new Set(all)],
+    present.map((id) => nameOf(state, id)),
+  );
 }
 
 /** Has the nodes that a forced start left out recorded, unless that is done. */

@@ -3,6 +3,7 @@ import { DATA_DIRECTORY } from "../../model/references.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { claimOf, claimedUnits, hasSystemd } from "../../monitor/processes/role-units.ts";
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
+import { SYSTEM_PATH } from "../../platform/executables.ts";
 import type { Probe } from "../../platform/probe.ts";
 import { about, text, whyNoCommand, whyNoWords, whyPortIsTaken } from "../application-place.ts";
 import type { UnitManager } from "./manager.ts";
@@ -12,7 +13,6 @@ import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
 import type { Beside, UnitView } from "./unit-view.ts";
 import { besideCluster, isDown, unitNameOf } from "./unit-view.ts";
-import { SYSTEM_PATH } from "../../platform/executables.ts";
 
 const UNIT_DIRECTORIES = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map((one) => `${one}/systemd/system`);
 const FAMILIES_MAX = 10_000;

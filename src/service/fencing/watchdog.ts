@@ -8,7 +8,10 @@ import type { MonitorHost } from "../../monitor/contract.ts";
 import type { ClusterNode } from "../../node/node.ts";
 
 interface Guarded {
-  readonly node: { readonly machine: { readonly state: ClusterState } } & Pick<ClusterNode, "command" | "commandsWaiting">;
+  readonly node: { readonly machine: { readonly state: ClusterState } } & Pick<
+    ClusterNode,
+    "command" | "commandsWaiting"
+  >;
   readonly monitor: Pick<MonitorHost, "inventory">;
   readonly lease: Pick<LeaseHost, "watch" | "watchdog"> | null;
 }
@@ -71,7 +74,10 @@ export class WatchdogFollower {
       if (!mayBeOpen(resource)) continue;
       this.#promised.add(resource);
       if (this.#isFileGone && node.commandsWaiting < COMMANDS_WAITING_MAX)
-        node.command({ verb: "disk.promise", id, node: self, start, device, timeoutMs: view.timeoutMs }, () => undefined);
+        node.command(
+          { verb: "disk.promise", id, node: self, start, device, timeoutMs: view.timeoutMs },
+          () => undefined,
+        );
     }
   }
 

@@ -57,7 +57,9 @@ export async function proveDisk(id: string, clusterId: string): Promise<void> {
   if (!isInstalled(SG_PERSIST))
     throw new Error(`there is no program '${SG_PERSIST}'. On Debian: apt install sg3-utils`);
   if (!(await supportsReservations(device)))
-    throw new Error(`${device.path} reports no persistent reservations, so two nodes could both get its vote. ${other}`);
+    throw new Error(
+      `${device.path} reports no persistent reservations, so two nodes could both get its vote. ${other}`,
+    );
   if (device.sizeBytes < DISK_BYTES_MIN) throw new Error(`${device.path} is smaller than ${writeSize(DISK_BYTES_MIN)}`);
   if (await isInUse(device.path)) throw new Error(`${device.path} is in use. See: lsblk ${device.path}`);
   const head = await readHead(id);

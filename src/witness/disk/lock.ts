@@ -82,7 +82,7 @@ function newKey(clusterId: string): Key {
 async function take(path: string, own: Key, clusterId: string): Promise<void> {
   let isRegistered = false;
   let seen = { key: 0n, sinceMs: 0 };
-  for (const untilMs = monotonicMs() + TAKE_LIMIT_MS; monotonicMs() < untilMs; ) {
+  for (const untilMs = monotonicMs() + TAKE_LIMIT_MS; monotonicMs() < untilMs;) {
     const holder = await readHolder(path);
     const foreign = whyForeign(holder, clusterId, path);
     if (foreign !== null) throw new Error(foreign);

@@ -103,6 +103,10 @@ describe("disk witness", () => {
     assert.equal((await append(witness, record(3))).kind, "unknown");
     assert.deepEqual(await initialise(witnessOf(a, "new")), { kind: "created" });
   });
+});
+
+describe("disk witness: its disk", () => {
+  beforeEach(reset);
 
   test("it works on either path, and keeps the records of its former configuration", async () => {
     await initialise(witnessOf(a));

@@ -41,7 +41,13 @@ export class FacadeOfCore implements ServiceFacade {
   lease = async (): Promise<null> => null;
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
     planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });
-  testFence: ServiceFacade["testFence"] = async (name) => ({ name, driver: "plain", isProven: false, trials: [], summary: "" });
+  testFence: ServiceFacade["testFence"] = async (name) => ({
+    name,
+    driver: "plain",
+    isProven: false,
+    trials: [],
+    summary: "",
+  });
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
   readonly progressOf: ServiceFacade["progressOf"] = async () => ({});
 

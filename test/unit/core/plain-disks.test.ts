@@ -25,7 +25,8 @@ function start(driver: Driver, command: Command = { verb: "group.online", group:
 function pass(driver: Driver, ms: number): void {
   driver.wait(ms);
   const checked = Number.MAX_SAFE_INTEGER;
-  for (const node of driver.up) driver.step({ kind: "copies", from: driver.member(node), units: [], exited: [], checked });
+  for (const node of driver.up)
+    driver.step({ kind: "copies", from: driver.member(node), units: [], exited: [], checked });
   driver.settle();
 }
 

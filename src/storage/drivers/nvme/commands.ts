@@ -24,7 +24,11 @@ const LIMIT_MS = 60_000;
 /** @param name such as "nvme0n1" */
 export async function readReport(name: string): Promise<Registrations> {
   const report = (...words: string[]): Promise<Buffer> =>
-    runForBytes(NVME_CLI, ["resv-report", `/dev/${name}`, "--raw-binary", ...words], `/dev/${name} gives no reservation report`);
+    runForBytes(
+      NVME_CLI,
+      ["resv-report", `/dev/${name}`, "--raw-binary", ...words],
+      `/dev/${name} gives no reservation report`,
+    );
   // A controller refuses the form that does not fit its host identifier.
   const extended = await report("--eds").catch(() => null);
   return extended === null ? parseReport(await report(), "short") : parseReport(extended, "extended");

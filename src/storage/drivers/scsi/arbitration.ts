@@ -32,7 +32,12 @@ export function firstHolder(commands: ReservationCommands, paths: readonly strin
  *
  * @returns the paths that are registered. One that fails now is registered by the check when it is back
  */
-export async function takeReservation(commands: ReservationCommands, paths: readonly string[], claimant: Claimant, work: Work): Promise<string[]> {
+export async function takeReservation(
+  commands: ReservationCommands,
+  paths: readonly string[],
+  claimant: Claimant,
+  work: Work,
+): Promise<string[]> {
   const own = keyOf(claimant);
   const { path, holder } = await firstHolder(commands, paths);
   let seen: Registrations = { holder, keys: await commands.readKeys(path) };
@@ -46,7 +51,9 @@ export async function takeReservation(commands: ReservationCommands, paths: read
     if (step.kind === "done" && registered !== null) return registered;
     registered ??= await registerAll(commands, paths, path, own);
     if (step.kind === "done") continue;
-    const isAccepted = await (step.kind === "preempt" ? fence(commands, path, step.key, claimant, work) : commands.reserve(path, own));
+    const isAccepted = await (step.kind === "preempt"
+      ? fence(commands, path, step.key, claimant, work)
+      : commands.reserve(path, own));
     // After a conflict this node's key may be gone. Preempting 0 or the own key removes it from the other paths.
     if (!isAccepted || (step.kind === "preempt" && [0n, own].includes(step.key))) registered = null;
   }
@@ -54,14 +61,25 @@ export async function takeReservation(commands: ReservationCommands, paths: read
 }
 
 /** @throws Error if the path `needed` fails */
-async function registerAll({ register }: ReservationCommands, paths: readonly string[], needed: string, own: Key): Promise<string[]> {
+async function registerAll(
+  { register }: ReservationCommands,
+  paths: readonly string[],
+  needed: string,
+  own: Key,
+): Promise<string[]> {
   const results = await Promise.all(
     paths.map((path) => (path === needed ? register(path, own) : register(path, own).catch(() => false))),
   );
   return paths.filter((_, index) => results[index]);
 }
 
-async function fence({ preempt, preemptAndAbort }: ReservationCommands, path: string, key: Key, claimant: Claimant, work: Work): Promise<boolean> {
+async function fence(
+  { preempt, preemptAndAbort }: ReservationCommands,
+  path: string,
+  key: Key,
+  claimant: Claimant,
+  work: Work,
+): Promise<boolean> {
   work.progress("its former owner is being fenced");
   const result = await preemptAndAbort(path, keyOf(claimant), key);
   if (result === true) work.log(`the key ${printKey(key)} was preempted, and its writes were aborted`);
@@ -86,10 +104,17 @@ function takeOverCommand({ diskName }: Claimant): string {
 }
 
 /** For the holder: removes the keys of other machines, which could write. @returns a warning; null = there were none */
-export async function removeIntruders(commands: ReservationCommands, path: string, own: Key): Promise<DiskProblem | null> {
+export async function removeIntruders(
+  commands: ReservationCommands,
+  path: string,
+  own: Key,
+): Promise<DiskProblem | null> {
   const keys = intruders(await commands.readKeys(path), own);
   for (const key of keys)
     if ((await commands.preemptAndAbort(path, own, key)) === "unsupported") await commands.preempt(path, own, key);
   if (keys.length === 0) return null;
-  return { text: `another machine had registered on the disk (key ${printKey(keys[0]!)}), and was removed`, isLost: false };
+  return {
+    text: `another machine had registered on the disk (key ${printKey(keys[0]!)}), and was removed`,
+    isLost: false,
+  };
 }

@@ -93,11 +93,19 @@ export async function reserve(path: string, own: Key, type = REGISTRANTS_ONLY): 
 
 /** Removes a key from all other paths, and takes its reservation. Writes that are under way may still land. */
 export async function preempt(path: string, own: Key, other: Key): Promise<boolean> {
-  return isAccepted(path, await send(path, ["--out", "--preempt", typeWord(REGISTRANTS_ONLY), ...keyWords(own, other)]));
+  return isAccepted(
+    path,
+    await send(path, ["--out", "--preempt", typeWord(REGISTRANTS_ONLY), ...keyWords(own, other)]),
+  );
 }
 
 /** The same, and returns only when no write of that key is under way. */
-export async function preemptAndAbort(path: string, own: Key, other: Key, type = REGISTRANTS_ONLY): Promise<boolean | "unsupported"> {
+export async function preemptAndAbort(
+  path: string,
+  own: Key,
+  other: Key,
+  type = REGISTRANTS_ONLY,
+): Promise<boolean | "unsupported"> {
   const words = ["--out", "--preempt-abort", typeWord(type), ...keyWords(own, other)];
   const result = await send(path, words, PREEMPT_LIMIT_MS);
   return result.code === EXIT.illegalRequest ? "unsupported" : isAccepted(path, result);
