@@ -22,7 +22,7 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   13: /NodeWeight=0/,
   14: /votes/,
   15: /witness/,
-  16: /diskStore/,
+  16: /disk witness/,
   17: /fileShare/,
   18: /cloudStore|proveCloud/,
   19: /--force-quorum/,

@@ -145,7 +145,7 @@ async function add(
     talk(`Warning: ${node} does not see this disk, and cannot run a role that uses it.`);
   if (!diskDrivers[command.driver].fences)
     talk(
-      "This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent or a watchdog.",
+      "This disk has no fence. It moves away from a lost node only if that node has a fence agent or a watchdog.",
     );
   talk(
     `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +

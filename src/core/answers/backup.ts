@@ -43,7 +43,7 @@ export function changesBackTo(state: ClusterState, backup: Restored, deletes: bo
   };
 }
 
-/** A backup has no claims, so any node of the cluster that made it may still be writing to its disks without a fence. */
+/** A backup has no claims, so any node of its cluster may still be writing to a disk without a fence. */
 function awaitFormerNodes(state: ClusterState, { clusterId, nodes = [] }: Restored, commands: Changes["commands"]) {
   const addsDisk = commands.some(
     (one) => one.verb === "resource.create" && one.type === PHYSICAL_DISK && !hasFence(one.privateProperties ?? {}),

@@ -132,7 +132,7 @@ function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): Str
   const isAccepted = numberPropertyOf(groupProperties, role.properties, "AcceptedRisk") === 1;
   if (diskWaitOf(after, role) !== null) {
     const name = nodeName(after, lost);
-    const why = `its disk has no fence, so it waits until you declare ${name} off; a fence agent or a watchdog would do that`;
+    const why = `its disk has no fence, so it waits until you declare ${name} off; use a fence agent or a watchdog`;
     return { name: role.name, isAccepted, why, command: `muster node set ${name} --help` };
   }
   // If instances are left, it is their primary that has no node.

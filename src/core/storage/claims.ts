@@ -164,7 +164,7 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | 
     const name = nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
     if (resetTimeOf(state, id) !== null)
       return {
-        text: `Disk '${resource.name}' has no fence. The role starts when the watchdog of ${name} has certainly reset it.`,
+        text: `Disk '${resource.name}' has no fence. The role starts when the watchdog of ${name} has reset it.`,
         command: `muster why ${name}`,
       };
     return {

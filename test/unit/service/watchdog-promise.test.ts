@@ -9,7 +9,7 @@ import { sleepMs } from "../../../src/platform/clock.ts";
 import { WatchdogFollower } from "../../../src/service/fencing/watchdog.ts";
 import { Driver } from "../core/driver.ts";
 
-test("a node promises only a counting watchdog that systemd cannot stop, and keeps it until the disk is closed", async (t) => {
+test("a promised watchdog is counting, out of reach of systemd, and kept until the disk is closed", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "muster-promise-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   const [file, device] = [join(directory, "watchdog"), "/dev/watchdog"];
