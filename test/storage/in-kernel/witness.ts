@@ -129,7 +129,7 @@ describe("disk witness: its disk", () => {
     await take(a);
     await refuses(/reserved for another purpose/);
     await reset();
-    await sh(`mkfs.ext4 -q ${RAW}`);
+    await sh(`mkfs.ext4 -q ${a.disk.id}`);
     await refuses(/holds ext4/);
     await reset();
     await initialise(witnessOf(a));
