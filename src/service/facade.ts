@@ -106,7 +106,6 @@ export interface ServiceFacade {
   growDisk(name: string, dryRun: boolean, sizeBytes?: number): Promise<GrownDisk>;
   /** Has a node create or inspect a Ceph image; null when it does not answer. */
   imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
-  growDisk(name: string, dryRun: boolean): Promise<GrownDisk>;
   /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */
   testFence(name: string, dryRun: boolean): Promise<FenceTest>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */

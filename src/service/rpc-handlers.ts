@@ -79,7 +79,6 @@ export class RpcHandlers implements Rpc {
       growDisk: async (_life, order) => ({ problem: await growFileSystem(order as GrowOrder) }),
       rbdImage: async (_life, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order as ImageOrder),
-      fenceStep: (_life, step) => fenceStepHere(step as FenceStep),
       fenceStep: ({ node }, step) => fenceStepHere(node, step as FenceStep),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),

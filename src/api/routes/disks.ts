@@ -4,8 +4,8 @@ import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { DisksOfNodeSchema } from "../schemas/disks.ts";
-import { rbdRoutes } from "./rbd.ts";
 import { fenceTestRoute } from "./fence-test.ts";
+import { rbdRoutes } from "./rbd.ts";
 
 /** These start programs and read devices on every node, so they are not for users who may only read. */
 export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {

@@ -51,7 +51,7 @@ export async function addDisk(
   if (options.json === true || options.output === "name") print(options, view, () => view.name);
   for (const warning of warnings) talk(`Warning: ${warning}.`);
   if (!diskDrivers[command.driver].fences)
-    talk("This disk has no fence. After the loss of a node it moves by itself only if that node has a fence agent.");
+    talk("This disk has no fence. It moves away from a lost node only if that node has a fence agent or a watchdog.");
   talk(
     `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
       `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,

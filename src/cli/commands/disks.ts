@@ -19,7 +19,6 @@ import { addDisk, findDisk } from "./disk-add.ts";
 import { addImage, sizeOf, withCephOptions } from "./disk-create-rbd.ts";
 import type { CephOptions } from "./disk-create-rbd.ts";
 import { createCommand } from "./disk-create.ts";
-import { settle } from "../settle.ts";
 import { fenceTestCommand } from "./fence-test.ts";
 
 /** The nodes read every device. */
@@ -117,40 +116,6 @@ async function add(
   const absent = nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true);
   const warnings = absent.map(({ node }) => `${node} does not see this disk, and cannot run a role that uses it`);
   return addDisk(client, command, options, untilMs, warnings);
-  const start: Command = { verb: "resource.online", resource: name };
-  // A start that would be refused, as on hold, must not leave the disk half added.
-  const plan = await client.whatIf([command, start].map((one) => ({ what: "command", command: one })));
-  const isFormatted = command.uuid === undefined;
-  if (options.dryRun === true) {
-    talk(`${command.id} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`);
-    return printPlan(options, plan);
-  }
-  await client.command(command);
-  // One start formats the disk and proves that it can be taken.
-  for (const [one, settled] of [
-    [start, "online"],
-    [{ verb: "resource.offline", resource: name }, "offline"],
-  ] as const) {
-    const { at } = await client.command(one);
-    const sent = { settled, noun: "resource", name, node: null, before: [], at };
-    await settle(client, sent, untilMs, talk).catch(async (error: unknown) => {
-      await client.command({ verb: "resource.offline", resource: name }).catch(() => undefined);
-      talk(`The disk stays in ${AVAILABLE_STORAGE}, offline. To take it out: muster disk remove ${quoteWord(name)}`);
-      throw error;
-    });
-  }
-  const view = await findDisk(client, name);
-  if (options.json === true || options.output === "name") print(options, view, () => view.name);
-  for (const { node } of nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true))
-    talk(`Warning: ${node} does not see this disk, and cannot run a role that uses it.`);
-  if (!diskDrivers[command.driver].fences)
-    talk(
-      "This disk has no fence. It moves away from a lost node only if that node has a fence agent or a watchdog.",
-    );
-  talk(
-    `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
-      `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,
-  );
 }
 
 async function grow(name: string, options: ChangeOptions & { readonly size?: string }): Promise<void> {
