@@ -7,11 +7,13 @@ import { supportsReservations } from "../../storage/drivers/scsi/driver.ts";
 import { allPathsOf, isScsi } from "../../storage/drivers/scsi/paths.ts";
 import { readHolder, SG_PERSIST } from "../../storage/drivers/scsi/persist.ts";
 import { isInUse } from "../../storage/mounts.ts";
-import { isInstalled } from "../../storage/tools.ts";
+import { isInstalled, runTool } from "../../storage/tools.ts";
 import { decodeLabel, DISK_BYTES_MIN, HEAD_BYTES } from "./layout.ts";
 import { clearCommand, whyForeign } from "./lock.ts";
 
 /** The beginning of a witness's disk, and whether the disk may be used as one. Nothing here writes. */
+
+const FLUSH_LIMIT_MS = 20_000;
 
 export interface Head {
   /** The path through which it was read, such as "sdb". */
@@ -42,6 +44,8 @@ export async function requireOwnOrEmpty({ path, bytes, clusterId: owner }: Head,
       `the disk is the witness of another cluster (${owner}). If that cluster no longer exists, and you no longer ` +
         `need the copy of its database, erase the disk: ${erase}`,
     );
+  // A multipath device keeps its paths open, so their page cache outlasts what other nodes write.
+  await runTool("blockdev", ["--flushbufs", `/dev/${path}`], FLUSH_LIMIT_MS);
   const content = await contentOf(`/dev/${path}`);
   if (content.kind === "empty" && bytes.equals(Buffer.alloc(bytes.length))) return;
   const what = describeContent(content.kind === "empty" ? { kind: "unknown" } : content);
