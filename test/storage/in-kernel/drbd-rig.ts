@@ -13,7 +13,7 @@ import type { TestNode } from "./support.ts";
 
 /** Both sides of a replicated disk in one kernel, each with the keeper that the service would run. */
 
-const TICK_MS = 50;
+const TICK_MS = 100;
 const DM = "DM_DISABLE_UDEV=1 dmsetup";
 export const SECTORS = (310 * 1_048_576) / 512;
 
@@ -47,7 +47,7 @@ export class Side implements TestNode {
 
   restartService(): void {
     const commit = async (change: CopyChange): Promise<boolean> => log.change(this.name, change).refusal === null;
-    this.keeper = new CopyKeeper({ names: this.names, commit, log: () => undefined });
+    this.keeper = new CopyKeeper({ names: this.names, commit, log: (line) => console.log(`${this.name}: ${line}`) });
     this.isRunning = true;
   }
 

@@ -17,6 +17,8 @@ const POLL_MS = 50;
 const RETRY_MS = 300;
 /** For the service to attach the copy, and for the peer to connect after both have started. */
 const PROMOTE_LIMIT_MS = 30_000;
+/** A new copy gets its metadata first. */
+const FIRST_PROMOTE_LIMIT_MS = 120_000;
 /** A peer that has just released the disk needs a moment to say so. */
 const PEER_GRACE_MS = 200;
 /** For a verdict that is on its way, and for a local disk to answer. */
@@ -77,7 +79,7 @@ export const drbdDriver: DiskDriver = {
 };
 
 async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForced: boolean): Promise<void> {
-  const untilMs = monotonicMs() + PROMOTE_LIMIT_MS;
+  const untilMs = monotonicMs() + (isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
   let isOurs = false;
   for (let problem = ""; ; await sleepMs(RETRY_MS)) {
     work.signal.throwIfAborted();
