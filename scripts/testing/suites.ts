@@ -176,6 +176,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "simulation of disks",
+    covers: "5000 seeds of whole clusters with shared and replicated disks",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "disks", "--seeds", "5000", "--from", "1"],
+    processorSecondsMax: 4_000,
+    isComputing: true,
+  },
+  {
     name: "simulation of the lease",
     covers: "1000 seeds, and deliberate bugs that must be found",
     command: ["node", `${SIMULATION}/lease/main.ts`, "--seeds", "1000", "--bugs", "4000"],

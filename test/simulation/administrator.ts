@@ -1,10 +1,9 @@
-import { DISK_DRIVER_NAMES } from "../../src/model/disks.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import type { AffinityRuleType, FaultDomainType, WitnessKind } from "../../src/model/states.ts";
 import { UNSET } from "../../src/model/states.ts";
 import type { Random } from "./random.ts";
-import { aDiskCommand, giveDisk } from "./shared-disks.ts";
+import { aDiskCommand, giveDisk, SHARED_DRIVERS } from "./shared-disks.ts";
 
 /** The administrators of a simulated cluster: they use everything there is, each seed with a mixture of its own. */
 
@@ -328,7 +327,7 @@ export function firstCommands(random: Random, nodes: number): Command[] {
   // Only where no node has room for everything anybody must be pushed out.
   for (let node = 1; isTight && node <= nodes; node++)
     commands.push({ verb: "node.set", node: `n${node}`, properties: { NodeCapacity: random.integer(1, 2) } });
-  const drivers = random.shuffle(DISK_DRIVER_NAMES.filter(() => random.chance(0.5)));
+  const drivers = random.shuffle(SHARED_DRIVERS.filter(() => random.chance(0.5)));
   for (const name of GROUPS) {
     if (random.chance(0.25)) continue;
     commands.push({ verb: "group.create", name });

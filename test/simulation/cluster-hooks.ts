@@ -96,7 +96,7 @@ function replaceSwitch(world: World, cluster: SimulatedCluster): void {
 }
 
 /** Random faults seldom hit that node while the rest of the cluster works. @param asked any node */
-function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: Slot): void {
+export function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: Slot): void {
   const state = cluster.nodes.get(asked.node)?.machine.state;
   const disks = state === undefined ? [] : describeDisks(state).filter((disk) => disk.state === "Online");
   if (disks.length === 0) return;
@@ -108,7 +108,7 @@ function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: Slot): 
 }
 
 /** @returns whether there is anybody to ask */
-function askAnybody(world: World, cluster: SimulatedCluster, commands: readonly Command[]): boolean {
+export function askAnybody(world: World, cluster: SimulatedCluster, commands: readonly Command[]): boolean {
   const slot = world.slots.find(
     (candidate) => candidate.process?.status.phase === "active" && candidate.backlog === null,
   );

@@ -135,10 +135,18 @@ export class SimulatedCluster {
     const reporter = this.#world.random.pick(this.#world.slots);
     if (slot.process !== null || reporter.member === null || this.kept.has(slot.node)) return;
     this.#world.trace.add(this.#world.scheduler.nowMs, slot.node, "fenced", `by n${reporter.node}`);
-    this.machine.disks.unmountAll(slot.node);
+    this.powerOff(slot);
     this.#world.run(reporter, reporter.member, () =>
       this.nodes.get(reporter.node)!.onReleased({ node: slot.node, incarnation }),
     );
+  }
+
+  /** The machine of a node without a service loses its power. */
+  powerOff({ node }: Slot): void {
+    const { disks } = this.machine;
+    const side = disks.replicated?.sideOf(node);
+    if (side !== undefined) disks.replicated!.drbd.powerOff(side);
+    disks.unmountAll(node);
   }
 
   /** The monitor dies with all it runs; another one takes its place. */
@@ -189,6 +197,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     this.node = new ClusterNode(options, durable, weights, this.#surroundings(environment));
     this.#checkReadiness();
     this.#answerCopyCheck();
+    cluster.machine.disks.replicated?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
   }
 
   #checkReadiness(): void {

@@ -43,13 +43,28 @@ const EXPECTED_RULES = [
   "prevented from forming",
   "holds in ACTIVE",
   "holds of everybody who is not there",
-  "disk: mounted without a fence",
-  "disk: late writes",
-  "disk: preempted",
   "disk hangs",
   "disk full",
   "disk errors",
 ] as const;
+
+const DISK_EVENTS = ["DiskCopyIncomplete", "DiskCopiesComplete", "OperationSucceeded", "OperationFailed"];
+
+const EXPECTED_OF_DISKS: readonly string[] = [
+  "disk: mounted without a fence",
+  "disk: late writes",
+  "disk: preempted",
+  "disk: blocklisted",
+  "disk: all paths lost",
+  "drbd: a device fails",
+  "drbd: a Primary continues alone",
+  "drbd: promoted alone",
+  "drbd: held writes failed",
+  "drbd: resynchronized",
+  "drbd: both copies complete in the end",
+  "forced start",
+  ...DISK_EVENTS.map((name) => `event ${name}`),
+];
 
 const EXPECTED_FROM_SEEDS = 300;
 
@@ -85,6 +100,7 @@ const RAREST: readonly string[] = [
  */
 const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
+  ...DISK_EVENTS,
   "ClusterStarting",
   "ClusterStopping",
   "DuplicateAddress",
@@ -135,6 +151,7 @@ const EXPECTED_OF_CLUSTERS: readonly string[] = [
 ];
 
 export function expectedOf(kind: Kind): readonly string[] {
+  if (kind === "disks") return EXPECTED_OF_DISKS;
   return kind === "cluster" ? [...EXPECTED_RULES, ...EXPECTED_OF_CLUSTERS] : EXPECTED_RULES;
 }
 

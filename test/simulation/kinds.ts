@@ -1,6 +1,7 @@
 import type { Command } from "../../src/model/inputs.ts";
 import { clusterHooks } from "./cluster-hooks.ts";
 import { SimulatedCluster, genesisRows } from "./cluster-process.ts";
+import { diskHooks } from "./disk-hooks.ts";
 import type { Kind } from "./kind.ts";
 import { logProcessFactory } from "./log-process.ts";
 import { quorumModeOf } from "./quorum-mode.ts";
@@ -14,7 +15,7 @@ const LOG_FAULTS_MS = 15_000;
 
 /** Plays one seed: two to nine nodes, faults, recovery, checks after every step. */
 export function play(kind: Kind, seed: number, trace: boolean): RunResult {
-  return run(kind, seed, quorumModeOf(seed), trace);
+  return run(kind, seed, quorumModeOf(seed, kind === "disks" ? [3, 2, 3, 4] : undefined), trace);
 }
 
 /** A failure written down as configuration and faults, so that it does not depend on what a seed draws. */
@@ -37,13 +38,11 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
   if (kind === "log")
     return runSeed({ seed, nodes, mode, rows: [], factory: logProcessFactory }, trace, LOG_FAULTS_MS, { script });
   const clusters = new WeakMap<World, SimulatedCluster>();
-  const factory = (world: World) => {
-    const cluster = new SimulatedCluster(world);
-    clusters.set(world, cluster);
-    return cluster.factory();
+  const clusterOf = (world: World): SimulatedCluster => {
+    if (!clusters.has(world)) clusters.set(world, new SimulatedCluster(world));
+    return clusters.get(world)!;
   };
-  return runSeed({ seed, nodes, mode, rows: genesisRows(mode), factory }, trace, CLUSTER_FAULTS_MS, {
-    ...clusterHooks((world) => clusters.get(world)!, scenario?.commands),
-    script,
-  });
+  const options = { seed, nodes, mode, rows: genesisRows(mode), factory: (world: World) => clusterOf(world).factory() };
+  const hooks = kind === "disks" ? diskHooks(clusterOf) : clusterHooks(clusterOf, scenario?.commands);
+  return runSeed(options, trace, CLUSTER_FAULTS_MS, { ...hooks, script });
 }

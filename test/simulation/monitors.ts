@@ -1,3 +1,4 @@
+import type { LedgerAnswer } from "../../src/model/disk-ledger.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import { compareOrdinalIds, generationOfEffect } from "../../src/model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../../src/model/inputs.ts";
@@ -6,6 +7,7 @@ import type { MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts"
 import { BrokenInvariant } from "./checker.ts";
 import type { Installations } from "./installations.ts";
 import { SharedDisks } from "./shared-disks.ts";
+import type { DriverWay } from "./shared-disks.ts";
 import type { Slot, World } from "./world.ts";
 
 /** What takes longer to end is killed. */
@@ -142,6 +144,10 @@ export class SimulatedMonitor {
   #member: Member;
   #report: (report: MonitorReport) => void;
   readonly #levels = new Map<string, Level>();
+  /** Starts that wait for their disk. */
+  readonly #acquiring = new Map<string, Copy>();
+  readonly #ledgerRequests = new Map<string, (answer: LedgerAnswer | string) => void>();
+  #ledgerNumber = 0;
   #permitUntilMs = 0;
   #ended = false;
 
@@ -180,6 +186,7 @@ export class SimulatedMonitor {
     if (order.kind === "permit")
       this.#permitUntilMs = order.replaces === true ? order.untilMs : Math.max(this.#permitUntilMs, order.untilMs);
     if (order.kind === "online") this.#online(order);
+    if (order.kind === "ledgerChanged") this.#later(1, () => this.#ledgerRequests.get(order.id)?.(order.answer));
     if (order.kind === "offline")
       this.#offline(order.resource, order.generation, order.effect, 1 + this.#world.random.next() * 30);
     if (order.kind === "terminate") this.#offline(order.resource, order.generation, order.effect, 0);
@@ -229,6 +236,7 @@ export class SimulatedMonitor {
   /** The monitor is killed, and what it runs with it; its successor knows of nothing. */
   die(): void {
     for (const level of this.#levels.values()) if (level.copy !== null) this.#machine.end(level.copy);
+    for (const resource of this.#acquiring.keys()) this.#giveUp(resource);
     this.#levels.clear();
   }
 
@@ -254,6 +262,7 @@ export class SimulatedMonitor {
         "the order is too old",
       );
     if (known?.copy != null) this.#machine.end(known.copy);
+    this.#giveUp(resource.id);
     const level: Level = {
       resource: resource.id,
       generation,
@@ -279,16 +288,34 @@ export class SimulatedMonitor {
         slot: this.#slot,
         ended: () => this.#set(level, "failed", "ended by the new owner"),
       };
-      const refusal = this.#machine.disks.acquire(copy) ?? (this.#machine.start(copy) ? null : "superseded");
-      if (refusal !== null) {
-        this.#machine.disks.release(copy);
-        return this.#set(level, "failed", refusal);
-      }
+      this.#acquire(level, copy, order.diskConsent ?? {});
+    });
+  }
+
+  #acquire(level: Level, copy: Copy, consent: DriverWay["consent"]): void {
+    const isWanted = (): boolean => !this.#ended && this.#acquiring.get(level.resource) === copy;
+    const ledger: DriverWay["ledger"] = (change, done) => {
+      const id = String(++this.#ledgerNumber);
+      this.#ledgerRequests.set(id, (answer) => isWanted() && done(answer));
+      this.#report({ kind: "ledger", id, disk: String(copy.resource.privateProperties["DiskId"]), change });
+    };
+    this.#acquiring.set(level.resource, copy);
+    this.#machine.disks.acquire(copy, { consent, ledger }, (problem) => {
+      if (!isWanted()) return;
+      const refusal = problem ?? (this.#machine.start(copy) ? null : "superseded");
+      if (refusal !== null) return this.#set(level, "failed", refusal);
+      this.#acquiring.delete(level.resource);
       level.copy = copy;
       level.processId = 1_000 + this.#world.random.integer(0, 999);
       if (this.#world.isCalm || this.#world.random.chance(0.5)) level.status = WELL;
       this.#set(level, "online", "");
     });
+  }
+
+  #giveUp(resource: string): void {
+    const copy = this.#acquiring.get(resource);
+    if (copy !== undefined) this.#machine.disks.release(copy);
+    this.#acquiring.delete(resource);
   }
 
   #offline(resource: string, generation: number, effect: string, delayMs: number): void {
@@ -311,6 +338,7 @@ export class SimulatedMonitor {
     if (end.permitEnded === true) level.permitEnded = true;
     else delete level.permitEnded;
     if (state === "failed" || state === "offline") {
+      this.#giveUp(level.resource);
       if (level.copy !== null) this.#machine.end(level.copy);
       level.copy = null;
       level.processId = null;
@@ -334,8 +362,11 @@ export class SimulatedMonitor {
     this.#later(100, () => {
       if (this.#world.clockOf(this.#slot).nowMs > this.#permitUntilMs) {
         for (const level of this.#levels.values())
-          if (level.copy !== null) this.#set(level, "offline", "the permit ran out", { permitEnded: true });
+          if (level.copy !== null || this.#acquiring.has(level.resource))
+            this.#set(level, "offline", "the permit ran out", { permitEnded: true });
       }
+      for (const level of this.#levels.values())
+        if (level.state === "online" && this.#machine.disks.isLost(level.copy!)) this.#set(level, "failed", "it is lost");
       this.#watchPermit();
     });
   }

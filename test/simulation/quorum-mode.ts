@@ -16,9 +16,9 @@ export interface QuorumMode {
 
 const SIZES = [3, 4, 5, 2, 3, 4, 5, 2, 3, 7, 4, 5, 2, 3, 4, 6, 2, 3, 5, 9] as const;
 
-export function quorumModeOf(seed: number): QuorumMode {
+export function quorumModeOf(seed: number, sizes: readonly number[] = SIZES): QuorumMode {
   const random = new Random(seed ^ 0x51ed270b);
-  const nodes = SIZES[seed % SIZES.length]!;
+  const nodes = sizes[seed % sizes.length]!;
   const witness = random.chance(0.55) ? random.pick(WitnessKinds) : null;
   const dynamicQuorum = random.chance(0.75);
   const withoutWeight = nodes > 2 && random.chance(0.2) ? [random.integer(1, nodes)] : [];

@@ -35,6 +35,12 @@ export interface RunHooks {
   readonly script?: ((world: World) => void) | undefined;
   /** How long to wait between two updates at most. */
   readonly updateEveryMaxMs?: number;
+  /** Few updates and reads: the run is about something else than the log. */
+  readonly isLoadLight?: boolean;
+  /** Mean times between two faults; each seed draws one. */
+  readonly faultPacesMs?: readonly number[];
+  /** How long the cluster gets before `settled` is called. */
+  readonly settleMs?: number;
   /** Called when all faults have ended. */
   readonly calm?: (world: World) => void;
   /** Throws when the cluster is not as it should be once it has recovered. */
@@ -79,30 +85,17 @@ function disturb(world: World, faultsMs: number, hooks: RunHooks): void {
       again(delayMs, action);
     });
   };
-  again(
-    () => world.random.integer(1, hooks.updateEveryMaxMs ?? 60),
-    () => updateSomewhere(world),
-  );
-  again(
-    () => world.random.integer(1, 150),
-    () => readSomewhere(world),
-  );
-  again(
-    () => world.random.integer(1, 6_000),
-    () => {
-      for (let count = world.random.integer(10, BURST_MAX); count > 0; count--) updateSomewhere(world);
-    },
-  );
-  again(
-    () => world.random.integer(1, 6_000),
-    () => writeInLoop(world, world.random.integer(10, BURST_MAX)),
-  );
-  again(
-    () => world.random.integer(1, 40),
-    () => deliverLate(world),
-  );
+  const load = (everyMaxMs: number, action: () => void): void =>
+    again(() => world.random.integer(1, everyMaxMs * (hooks.isLoadLight === true ? 50 : 1)), action);
+  load(hooks.updateEveryMaxMs ?? 60, () => updateSomewhere(world));
+  load(150, () => readSomewhere(world));
+  load(6_000, () => {
+    for (let count = world.random.integer(10, BURST_MAX); count > 0; count--) updateSomewhere(world);
+  });
+  load(6_000, () => writeInLoop(world, world.random.integer(10, BURST_MAX)));
+  load(40, () => deliverLate(world));
   if (hooks.script !== undefined) return hooks.script(world);
-  const pace = world.random.pick([100, 400, 1_500]);
+  const pace = world.random.pick(hooks.faultPacesMs ?? [100, 400, 1_500]);
   const inflictFault = createFaults(world.random);
   again(
     () => world.random.integer(1, 2 * pace),
@@ -171,7 +164,7 @@ function recover(world: World, faultsMs: number, hooks: RunHooks): void {
   for (const slot of world.slots)
     if (!acknowledged.has(slot.node)) throw new BrokenInvariant(`node ${slot.node} got no answer in a healthy cluster`);
   if (hooks.settled !== undefined) {
-    world.runUntil(answeredMs + 27_000);
+    world.runUntil(answeredMs + (hooks.settleMs ?? 27_000));
     hooks.settled(world);
     untilWhole(world, world.scheduler.nowMs);
   }

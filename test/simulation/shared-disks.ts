@@ -1,11 +1,13 @@
 import type { ClusterState } from "../../src/core/index.ts";
+import type { DriverChange, LedgerAnswer } from "../../src/model/disk-ledger.ts";
 import { DISK_DRIVER_NAMES, PHYSICAL_DISK } from "../../src/model/disks.ts";
-import type { DiskDriverName } from "../../src/model/disks.ts";
+import type { DiskConsent, DiskDriverName } from "../../src/model/disks.ts";
 import type { Member, NodeId } from "../../src/model/identifiers.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { Random } from "./random.ts";
+import { ReplicatedDisk } from "./replicated-disk.ts";
 import type { World } from "./world.ts";
 
 /** Cluster disks in the simulator: a fake of each driver, kernels that write late, and what administrators do. */
@@ -20,6 +22,16 @@ export interface Started {
   readonly startGeneration: number;
   readonly owner: Member;
 }
+
+/** What a driver needs of its monitor. */
+export interface DriverWay {
+  readonly consent: DiskConsent;
+  /** `done` is not called if the start was given up meanwhile. */
+  ledger(change: DriverChange, done: (answer: LedgerAnswer | string) => void): void;
+}
+
+/** Those that `disk add` takes. */
+export const SHARED_DRIVERS = DISK_DRIVER_NAMES.filter((name) => name !== "drbd");
 
 interface Mount {
   readonly started: Started;
@@ -37,17 +49,59 @@ export class SharedDisks {
   #mounts: Mount[] = [];
   /** By the id of the disk. A node that is lost leaves its reservation behind. */
   readonly #reservations = new Map<unknown, Started>();
+  /** Of Ceph: the clients that have mounted the image and are not barred, and those that are. */
+  readonly #clients = new Set<string>();
+  readonly #barred = new Set<string>();
+  /** The nodes whose service is gone, and whose kernel may still have its disks. */
+  readonly #late = new Set<NodeId>();
   #isForced = false;
+  /** The nodes that have lost all paths to the SCSI storage. */
+  readonly withoutPaths = new Set<NodeId>();
+  replicated: ReplicatedDisk | null = null;
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** @returns why the driver refuses the disk; null = it is mounted, or the resource is no disk */
-  acquire(started: Started): string | null {
-    const driver = driverOf(started.resource);
-    if (driver === null) return null;
-    return driver === "plain" ? this.#mountWithoutFence(started) : this.#preempt(started);
+  /** @param done gets why the driver refuses the disk; null = it is mounted, or the resource is no disk */
+  acquire(started: Started, way: DriverWay, done: (refusal: string | null) => void): void {
+    const driver: string | null = driverOf(started.resource);
+    if (driver === null) return done(null);
+    if (driver === "plain") return done(this.#mountWithoutFence(started));
+    if (driver === "scsi")
+      return done(this.withoutPaths.has(started.owner.node) ? "it has no path" : this.#preempt(started));
+    way.ledger({ kind: "take", generation: started.startGeneration }, (answer) => {
+      if (typeof answer === "string" || answer.refusal !== null) done("the log has refused it");
+      else if (driver === "rbd") this.#mapImage(started, answer.ledger.clients, way, done);
+      else this.replicated!.acquire(started.owner.node, started, answer.ledger, way.consent.takeOver === true, done);
+    });
+  }
+
+  /** Ceph bars only the clients that it is asked to, and one that is not barred may write at any later time. */
+  #mapImage(started: Started, fenced: readonly string[], way: DriverWay, done: (refusal: string | null) => void): void {
+    for (const client of fenced) if (this.#clients.delete(client)) this.#world.coverage.count("disk: blocklisted");
+    const client = `n${started.owner.node}/${started.startGeneration}`;
+    way.ledger({ kind: "client", generation: started.startGeneration, client, fenced }, (answer) => {
+      if (typeof answer === "string" || answer.refusal !== null) return done("the log has refused it");
+      // A newer start may have barred it already.
+      if (this.#barred.has(client)) return done("it is blocklisted");
+      const [other] = this.#clients;
+      if (other !== undefined && !this.#isForced) throw new BrokenInvariant(`${client} mounts, and ${other} can write`);
+      this.#clients.add(client);
+      done(null);
+    });
+    for (const one of fenced) this.#barred.add(one);
+  }
+
+  /** Whether the check of the driver fails. */
+  isLost({ resource, owner }: Started): boolean {
+    if (driverOf(resource) === "scsi") return this.withoutPaths.has(owner.node);
+    return driverOf(resource) === "drbd" && this.replicated!.isLostOn(owner.node);
+  }
+
+  /** Must be called before a node starts. */
+  replicate(): ReplicatedDisk {
+    return (this.replicated = new ReplicatedDisk(this.#world));
   }
 
   #mountWithoutFence(started: Started): null {
@@ -77,12 +131,14 @@ export class SharedDisks {
 
   /** The resource has stopped. */
   release(started: Started): void {
+    if (!this.#late.has(started.owner.node)) this.replicated?.release(started.owner.node, started);
     this.#mounts = this.#mounts.filter((one) => one.started !== started || one.lateUntilMs !== null);
   }
 
   /** The service of the node is gone. Its processes are killed, but its kernel is not. */
   writeLate(node: NodeId): void {
     const { coverage, random, scheduler } = this.#world;
+    if (this.replicated !== null) this.#late.add(node);
     for (const mount of this.#mounts) {
       if (mount.started.owner.node !== node || mount.lateUntilMs !== null) continue;
       mount.lateUntilMs = scheduler.nowMs + random.integer(0, LATE_WRITES_MAX_MS);
@@ -92,7 +148,14 @@ export class SharedDisks {
 
   /** The machine is off, or its next service has unmounted what the last one left. */
   unmountAll(node: NodeId): void {
+    this.#late.delete(node);
+    this.replicated?.release(node);
     this.#mounts = this.#mounts.filter(({ started }) => started.owner.node !== node);
+  }
+
+  /** A forced start may have lost the consent for a new copy, or the whole disk. */
+  get mayNeedHelp(): boolean {
+    return this.#isForced;
   }
 
   /** A forced start can lose a claim, so disks are not checked after one (docs/safety.md). */
@@ -125,7 +188,7 @@ export function giveDisk(random: Random, role: string, driver: DiskDriverName): 
 
 /** One step of adding a disk, of handing it to another role, or of removing it. */
 export function aDiskCommand(random: Random, role: string): Command {
-  const driver = random.pick(DISK_DRIVER_NAMES.filter((name) => name !== "drbd"));
+  const driver = random.pick(SHARED_DRIVERS);
   const resource = `${driver} disk`;
   return random.pick<Command>([
     ...giveDisk(random, role, driver),

@@ -20,6 +20,10 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
     play: (seed) => play("log", seed, false).error?.message ?? null,
     replay: (seed) => `npm run simulate -- --kind log --seed ${seed} --trace`,
   },
+  disks: {
+    play: (seed) => play("disks", seed, false).error?.message ?? null,
+    replay: (seed) => `npm run simulate -- --kind disks --seed ${seed} --trace`,
+  },
   lease: {
     play: (seed) => runLeaseSeed(seed).error,
     replay: (seed) => `npm run simulate:lease -- --seed ${seed} --trace`,

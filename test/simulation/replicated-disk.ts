@@ -1,0 +1,141 @@
+import { nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
+import type { CopyStep } from "../../src/core/index.ts";
+import { copyOn } from "../../src/model/disk-ledger.ts";
+import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
+import { hasData } from "../../src/model/drbd.ts";
+import type { ClusterNode } from "../../src/node/node.ts";
+import { Drbd } from "./drbd.ts";
+import type { DrbdSide } from "./drbd.ts";
+import type { World } from "./world.ts";
+
+/** The one replicated disk of a simulated cluster: what its driver and the services do around the model of DRBD. */
+
+export const COPIES = ["n1:device", "n2:device"];
+const LOOK_MS = 100;
+const PROMOTE_ATTEMPTS = 12;
+const RETRY_MS = 1_000;
+
+export class ReplicatedDisk {
+  readonly #world: World;
+  readonly drbd: Drbd;
+  /** The start that has the disk on each node. */
+  readonly #starts = new Map<number, object>();
+
+  constructor(world: World) {
+    this.#world = world;
+    this.drbd = new Drbd(world, [1, 2]);
+    const run = (): void => {
+      this.drbd.write();
+      if (world.random.chance(0.5)) this.drbd.tryToConnect();
+      world.scheduler.after(world.random.integer(1, 2 * LOOK_MS), run);
+    };
+    run();
+  }
+
+  sideOf(node: number): DrbdSide | undefined {
+    return this.drbd.sides.find((side) => side.node === node);
+  }
+
+  /** One incarnation's part. @param inside runs an action in that incarnation, or never */
+  keep(self: number, node: ClusterNode, inside: (action: () => void) => void): void {
+    const side = this.sideOf(self);
+    const keeper = { isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false };
+    const look = (): void => {
+      this.#world.scheduler.after(LOOK_MS, () => inside(look));
+      if (node.replica.status.phase !== "active" || keeper.isBusy) return;
+      if (node.replica.isOrderer && node.commandsWaiting === 0)
+        for (const command of operationDuties(node.machine.state)) node.command(command, () => undefined);
+      const [disk] = replicatedDisks(node.machine.state);
+      if (side === undefined || disk === undefined) return;
+      const { nowMs } = this.#world.scheduler;
+      if (keeper.hadDisk && !side.hasDisk) Object.assign(keeper, { hasFailed: true, attachAtMs: nowMs + RETRY_MS });
+      keeper.hadDisk = side.hasDisk;
+      const own = copyOn(COPIES, `n${self}`)!;
+      const [peer, { lineage }] = [COPIES.find((copy) => copy !== own)!, node.replica];
+      const seen = { status: side.status, isAsked: side.question !== null, hasFailed: keeper.hasFailed };
+      const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, ...seen });
+      const commit = (change: CopyChange, done: (isAccepted: boolean) => void = () => undefined): void => {
+        keeper.isBusy = true;
+        node.changeDiskLedger(disk.disk.id, change, (answer) => {
+          keeper.isBusy = false;
+          done(typeof answer !== "string" && answer.refusal === null);
+        });
+      };
+      if (step?.kind !== "attach") this.#carryOut(side, step, commit);
+      else if (nowMs >= keeper.attachAtMs) keeper.hasFailed = !this.drbd.attach(side);
+    };
+    this.#world.scheduler.after(LOOK_MS, () => inside(look));
+  }
+
+  #carryOut(
+    side: DrbdSide,
+    step: Exclude<CopyStep, { kind: "attach" }> | null,
+    commit: (change: CopyChange, done?: (isAccepted: boolean) => void) => void,
+  ): void {
+    if (step?.kind === "connect") this.drbd.connect(side, step.discards);
+    if (step?.kind === "record") commit(step.change);
+    if (step?.kind === "initialize" && !side.isBroken) {
+      this.drbd.initialize(side);
+      commit({ kind: "initialized", version: step.fresh.version });
+    }
+    if (step?.kind !== "answer") return;
+    const { question } = side;
+    const answer = (isGranted: boolean): void => {
+      // DRBD ignores a handler that was called before the last connection.
+      if (side.question !== question) return;
+      side.question = null;
+      question!(isGranted);
+      if (!isGranted && side.status?.isSuspended === true) this.#failHeldWrites(side);
+    };
+    if (step.change === null) answer(false);
+    else commit(step.change, answer);
+  }
+
+  #failHeldWrites(side: DrbdSide): void {
+    this.drbd.detach(side);
+    this.drbd.disconnect(side);
+    side.status!.isSuspended = false;
+    this.#world.coverage.count("drbd: held writes failed");
+  }
+
+  /** The driver's part, after the log has accepted the start. @param done gets why it has failed */
+  acquire(node: number, start: object, { copies }: DiskLedger, mayForce: boolean, done: (why: string | null) => void) {
+    const side = this.sideOf(node)!;
+    const isForced = mayForce && copies!.chosen === copyOn(COPIES, `n${node}`);
+    this.#starts.set(node, start);
+    const attempt = (left: number): void => {
+      if (this.#starts.get(node) !== start) return;
+      if (left === 0) return done("its copy cannot be promoted");
+      let isOver = false;
+      const finish = (isPrimary: boolean): void => {
+        if (!isOver && isPrimary) done(null);
+        else if (!isOver) this.#world.scheduler.after(300, () => attempt(left - 1));
+        isOver = true;
+      };
+      const { status } = side;
+      if (status === null || !(hasData(status) || (isForced && side.hasDisk))) return finish(false);
+      if (status.peerRole === "Primary" && status.disk === "UpToDate") this.drbd.disconnect(side);
+      this.drbd.promote(side, !hasData(status), finish);
+      // A connection ends the wait of the handler.
+      this.#world.scheduler.after(RETRY_MS, () => finish(false));
+    };
+    attempt(PROMOTE_ATTEMPTS);
+  }
+
+  /** @param start default: whichever has it */
+  release(node: number, start = this.#starts.get(node)): void {
+    const side = this.sideOf(node);
+    if (start === undefined || this.#starts.get(node) !== start) return;
+    this.#starts.delete(node);
+    if (side?.status == null) return;
+    if (side.status.isSuspended) this.#failHeldWrites(side);
+    this.drbd.demote(side);
+    if (!side.hasDisk) this.drbd.takeDown(side);
+  }
+
+  /** Whether the driver's check would report the disk as lost. */
+  isLostOn(node: number): boolean {
+    const status = this.sideOf(node)?.status ?? null;
+    return status?.role !== "Primary" || !hasData(status);
+  }
+}
