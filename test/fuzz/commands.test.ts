@@ -277,6 +277,25 @@ function randomCommand(verb: Verb): fc.Arbitrary<object> {
     .map(([given, more]) => ({ ...more, ...given, verb }));
 }
 
+const MIRROR = { verb: "disk.create", name: "mirror", copies: ["n1:a", "n2:b"] };
+/** A replicated disk as a restore creates it. */
+const RESTORED = [
+  { verb: "group.create", name: "restored" },
+  {
+    verb: "resource.create",
+    name: "restored",
+    group: "restored",
+    type: "Physical Disk",
+    privateProperties: {
+      DiskId: "drbd:00000002",
+      DiskDriver: "drbd",
+      DiskSettings: ["port=7900"],
+      DiskCopies: ["n1:x", "n2:y"],
+      FileSystemUuid: "1",
+    },
+  },
+];
+
 /** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
 const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "cluster.release": fc.constant([{ verb: "cluster.hold" }, { verb: "cluster.release" }]),
@@ -305,6 +324,34 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "disk.consent": fc.constant([
     { verb: "disk.add", name: "data", id: "data", driver: "plain" },
     { verb: "disk.consent", resource: "data", format: true },
+  ]),
+  ...Object.fromEntries(
+    [
+      [{ verb: "disk.create", name: "more", copies: ["n2:c", "n3:d"] }],
+      [{ verb: "disk.replace", resource: "mirror", node: "n2", copy: "n3:c" }],
+      [
+        { verb: "resource.set", resource: "mirror", privateProperties: { DiskId: "drbd:00000001" } },
+        { verb: "disk.ledger", id: "drbd:00000001", node: "n1", lineage: 0, change: { kind: "lineage" } },
+      ],
+      [{ verb: "operation.begin", kind: "disk.sync", resource: "mirror", node: "n2" }],
+      [{ verb: "operation.finish", id: 1, status: "failed", result: "No." }],
+      [
+        { verb: "operation.begin", kind: "disk.verify", resource: "mirror", node: "n1" },
+        { verb: "operation.cancel", operation: "1" },
+      ],
+    ].map((steps) => [steps.at(-1)!.verb, fc.constant([MIRROR, ...steps])]),
+  ),
+  "disk.choose": fc.constant([...RESTORED, { verb: "disk.choose", resource: "restored", node: "n2" }]),
+  "disk.verify": fc.constant([
+    ...RESTORED,
+    {
+      verb: "disk.ledger",
+      id: "drbd:00000002",
+      node: "n1",
+      lineage: 0,
+      change: { kind: "observed", version: 1, complete: ["n1:x", "n2:y"] },
+    },
+    { verb: "disk.verify", resource: "restored" },
   ]),
   "checkpoint.record": fc
     .record({ node: nodeName, generation: fc.nat(9), problem: name })
