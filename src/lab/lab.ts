@@ -126,7 +126,8 @@ export class Lab {
     checkNetworks(networks);
     const plans = [...planHosts(hosts, networks)];
     if (options.kernel !== undefined) checkKernelOptions(options.kernel, hasSystemd, stateBytesMax);
-    if (options.kernel?.storage !== undefined) plans.splice(-1, 0, planStorage(plans, networks));
+    const storage = options.kernel?.storage;
+    if (storage === "iscsi" || storage === "ceph") plans.splice(-1, 0, planStorage(plans, networks));
     if (stateBytesMax !== null && !(Number.isInteger(stateBytesMax) && stateBytesMax >= STATE_BYTES_MIN))
       throw invalid("--state-size", `it must be at least ${STATE_BYTES_MIN} bytes`);
     checkRequirements();
@@ -385,7 +386,7 @@ export class Lab {
 
 function hostOf(record: LabRecord, plan: HostPlan): LabHost {
   if (record.kernel === undefined || plan.name === CLIENT_NAME) return new LabHost(record, plan);
-  if (record.kernel.storage === null) return new KernelHost(record, plan);
+  if (record.kernel.storage === null || record.kernel.storage === "drbd") return new KernelHost(record, plan);
   if (record.kernel.storage === "ceph")
     return plan.name === STORAGE_NAME ? new CephHost(record, plan) : new CephClientHost(record, plan);
   return plan.name === STORAGE_NAME ? new StorageHost(record, plan) : new InitiatorHost(record, plan);

@@ -47,7 +47,7 @@ export interface KernelRecord {
   /** The size of each shared disk in bytes. */
   readonly disks: readonly number[];
   /** The storage host has the disks and exports them; null = every host has them as its own devices. */
-  readonly storage: "iscsi" | "ceph" | null;
+  readonly storage: "iscsi" | "ceph" | "drbd" | null;
 }
 
 /** `error`: every read and write fails. `hang`: none completes. */
@@ -58,9 +58,10 @@ export function diskNames({ kernel }: LabRecord): readonly string[] {
   return (kernel?.disks ?? []).map((_, position) => `disk${position + 1}`);
 }
 
-/** The files that hold the shared disks of a lab. */
-export function diskFiles(record: LabRecord): readonly string[] {
-  return diskNames(record).map((name) => join(record.stateRoot, `${name}.img`));
+/** The files that hold the disks of a lab. @param host matters where each host has its own */
+export function diskFiles(record: LabRecord, host?: string): readonly string[] {
+  const prefix = record.kernel?.storage === "drbd" ? `${host}-` : "";
+  return diskNames(record).map((name) => join(record.stateRoot, `${prefix}${name}.img`));
 }
 
 /** What was done to a host's cables; it is done again when the host is switched on. */

@@ -1,7 +1,7 @@
 import { describeDisks, describeNodes } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import { diskOf } from "../model/disks.ts";
-import type { FileSystem, GrownDisk } from "../model/disks.ts";
+import type { DiskView, FileSystem, GrownDisk } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
 import { writeSize } from "../model/sizes.ts";
@@ -34,12 +34,12 @@ export async function growDisk(
   const refuse = (reason: string): MusterError => new MusterError("MUSTER_DISK_NOT_GROWN", { name, reason });
   if (mountPoint === "") throw refuse("it has no MountPoint. Give it to a role first");
   if (disk.state !== "Online" || ownerNode === null) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name });
+  const { resources } = state.tables;
+  const spec = resources
+    .keys()
+    .map((key) => diskOf(resources.get(key)!))
+    .find((one) => one?.id === id)!;
   if (newBytes !== undefined) {
-    const { resources } = state.tables;
-    const spec = resources
-      .keys()
-      .map((key) => diskOf(resources.get(key)!))
-      .find((one) => one?.id === id)!;
     if (spec.driver !== "rbd")
       throw invalid("size", "only a Ceph image can be enlarged here. Enlarge this disk at its storage");
     const enlarge: ImageOrder = { ...spec, action: "enlarge", sizeBytes: newBytes, dryRun };
@@ -48,21 +48,44 @@ export async function growDisk(
     if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
     if (dryRun) return { name, sizeBytes: newBytes };
   }
-  const sizes = await Promise.all(
-    describeNodes(state).map(async ({ name: node }) => {
-      const answer = await rpc.ask<Rescanned>(node, "rescanDisk", id);
-      // It may be running, and could not mount a file system that is larger than the disk that it remembers.
-      if (answer === null) throw refuse(`${node} does not answer`);
-      return { node, ...answer };
-    }),
-  );
-  const sizeBytes = sizes.find(({ node }) => node === ownerNode)!.sizeBytes ?? 0;
-  const other = sizes.find((one) => one.sizeBytes !== null && one.sizeBytes !== sizeBytes);
-  if (other !== undefined)
-    throw refuse(`${ownerNode} sees ${writeSize(sizeBytes)}, but ${other.node} sees ${writeSize(other.sizeBytes!)}`);
-  const order: GrowOrder = { id, mountPoint, fileSystem: disk.fileSystem as FileSystem };
+  const sizeBytes = await (spec.driver === "drbd" ? sizeOfCopies : sizeOfShared)({ state, rpc, disk, refuse });
+  const order: GrowOrder = { disk: spec, mountPoint, fileSystem: disk.fileSystem as FileSystem };
   const answer = dryRun ? { problem: null } : await rpc.ask<{ problem: string | null }>(ownerNode, "growDisk", order);
   if (answer === null) throw refuse(`${ownerNode} does not answer`);
   if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
   return { name, sizeBytes };
+}
+
+interface Rescan {
+  readonly state: ClusterState;
+  readonly rpc: Rpc;
+  readonly disk: DiskView;
+  readonly refuse: (reason: string) => MusterError;
+}
+
+async function sizeOn({ rpc, refuse }: Rescan, node: string, id: string): Promise<number | null> {
+  const answer = await rpc.ask<Rescanned>(node, "rescanDisk", id);
+  // It may be running, and could not mount a file system that is larger than the disk that it remembers.
+  if (answer === null) throw refuse(`${node} does not answer`);
+  return answer.sizeBytes;
+}
+
+async function sizeOfShared(rescan: Rescan): Promise<number> {
+  const { id, ownerNode } = rescan.disk;
+  const nodes = describeNodes(rescan.state).map(({ name }) => name);
+  const sizes = await Promise.all(nodes.map((node) => sizeOn(rescan, node, id)));
+  const sizeBytes = sizes[nodes.indexOf(ownerNode!)] ?? 0;
+  const other = sizes.findIndex((one) => one !== null && one !== sizeBytes);
+  if (other < 0) return sizeBytes;
+  throw rescan.refuse(
+    `${ownerNode} sees ${writeSize(sizeBytes)}, but ${nodes[other]} sees ${writeSize(sizes[other]!)}`,
+  );
+}
+
+/** The smaller copy sets the size. */
+async function sizeOfCopies(rescan: Rescan): Promise<number> {
+  const { copies } = rescan.disk;
+  if (!copies.every(({ isComplete }) => isComplete)) throw rescan.refuse("one of its copies is not complete");
+  const sizes = await Promise.all(copies.map(({ node, device }) => sizeOn(rescan, node, device)));
+  return Math.min(...sizes.map((size) => size ?? 0));
 }

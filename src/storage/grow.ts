@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import type { FileSystem } from "../model/disks.ts";
+import type { DiskSpec, FileSystem } from "../model/disks.ts";
 import { withinMs } from "../platform/clock.ts";
 import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
+import { drbdsetup } from "./drivers/drbd/device.ts";
+import { namesOf } from "./drivers/drbd/status.ts";
 import { runTool } from "./tools.ts";
 
 /** Using the space that the storage has added to a disk. */
@@ -29,14 +31,17 @@ export async function rescanDisk(id: string): Promise<number | null> {
 }
 
 export interface GrowOrder {
-  readonly id: string;
+  readonly disk: DiskSpec;
   readonly fileSystem: FileSystem;
   readonly mountPoint: string;
 }
 
 /** Grows the mounted file system to the size of its disk. @returns what went wrong, as a clause; null = nothing */
-export async function growFileSystem({ id, fileSystem, mountPoint }: GrowOrder): Promise<string | null> {
-  const { path, number } = findDevice(id);
+export async function growFileSystem({ disk, fileSystem, mountPoint }: GrowOrder): Promise<string | null> {
+  const replicated = disk.driver === "drbd" ? namesOf(disk) : null;
+  const problem = replicated && (await drbdsetup("resize", replicated.minor).catch((error: Error) => error));
+  if (problem instanceof Error) return problem.message;
+  const { path, number } = findDevice(replicated?.device ?? disk.id);
   const command = fileSystem === "ext4" ? ["resize2fs", path] : ["xfs_growfs", "."];
   // If the role had just moved, resize2fs would write to the device itself. The working directory holds the mount.
   const script = `cd "$1" && [ "$(mountpoint -d .)" = "$2" ] || { echo "it is not mounted" >&2; exit 1; }

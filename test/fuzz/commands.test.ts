@@ -277,7 +277,7 @@ function randomCommand(verb: Verb): fc.Arbitrary<object> {
     .map(([given, more]) => ({ ...more, ...given, verb }));
 }
 
-const MIRROR = { verb: "disk.create", name: "mirror", copies: ["n1:a", "n2:b"] };
+const MIRROR = { verb: "disk.create", name: "mirror", copies: ["node1:a", "node2:b"] };
 /** A replicated disk as a restore creates it. */
 const RESTORED = [
   { verb: "group.create", name: "restored" },
@@ -290,7 +290,7 @@ const RESTORED = [
       DiskId: "drbd:00000002",
       DiskDriver: "drbd",
       DiskSettings: ["port=7900"],
-      DiskCopies: ["n1:x", "n2:y"],
+      DiskCopies: ["node1:x", "node2:y"],
       FileSystemUuid: "1",
     },
   },
@@ -327,29 +327,29 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   ]),
   ...Object.fromEntries(
     [
-      [{ verb: "disk.create", name: "more", copies: ["n2:c", "n3:d"] }],
-      [{ verb: "disk.replace", resource: "mirror", node: "n2", copy: "n3:c" }],
+      [{ verb: "disk.create", name: "more", copies: ["node2:c", "node3:d"] }],
+      [{ verb: "disk.replace", resource: "mirror", node: "node2", copy: "node3:c" }],
       [
         { verb: "resource.set", resource: "mirror", privateProperties: { DiskId: "drbd:00000001" } },
-        { verb: "disk.ledger", id: "drbd:00000001", node: "n1", lineage: 0, change: { kind: "lineage" } },
+        { verb: "disk.ledger", id: "drbd:00000001", node: "node1", lineage: 0, change: { kind: "lineage" } },
       ],
-      [{ verb: "operation.begin", kind: "disk.sync", resource: "mirror", node: "n2" }],
+      [{ verb: "operation.begin", kind: "disk.sync", resource: "mirror", node: "node2" }],
       [{ verb: "operation.finish", id: 1, status: "failed", result: "No." }],
       [
-        { verb: "operation.begin", kind: "disk.verify", resource: "mirror", node: "n1" },
+        { verb: "operation.begin", kind: "disk.verify", resource: "mirror", node: "node1" },
         { verb: "operation.cancel", operation: "1" },
       ],
     ].map((steps) => [steps.at(-1)!.verb, fc.constant([MIRROR, ...steps])]),
   ),
-  "disk.choose": fc.constant([...RESTORED, { verb: "disk.choose", resource: "restored", node: "n2" }]),
+  "disk.choose": fc.constant([...RESTORED, { verb: "disk.choose", resource: "restored", node: "node2" }]),
   "disk.verify": fc.constant([
     ...RESTORED,
     {
       verb: "disk.ledger",
       id: "drbd:00000002",
-      node: "n1",
+      node: "node1",
       lineage: 0,
-      change: { kind: "observed", version: 1, complete: ["n1:x", "n2:y"] },
+      change: { kind: "observed", version: 1, complete: ["node1:x", "node2:y"] },
     },
     { verb: "disk.verify", resource: "restored" },
   ]),

@@ -96,7 +96,9 @@ export function diskHooks(clusterOf: (world: World) => SimulatedCluster): RunHoo
       if (disk === undefined || cluster.machine.disks.mayNeedHelp) return;
       if (!disk.copies.every(({ isComplete }) => isComplete))
         throw new BrokenInvariant(`the copies are not complete in the end: ${JSON.stringify(disk)}`);
-      const running = describeOperations(state).find(({ status, kind }) => status === "running" && kind === "disk.sync");
+      const running = describeOperations(state).find(
+        ({ status, kind }) => status === "running" && kind === "disk.sync",
+      );
       if (running !== undefined) throw new BrokenInvariant(`operation ${running.id} still runs in the end`);
       mustServe(world, cluster);
       world.coverage.count("drbd: both copies complete in the end");

@@ -136,7 +136,8 @@ export class Drbd {
       if (this.#session !== session || source.status?.disk !== "UpToDate" || !target.hasDisk) return;
       target.data = source.data;
       target.status!.disk = "UpToDate";
-      for (const side of this.sides) Object.assign(side, { isOutdated: false, isPeerOutdated: false, hasMovedOn: false });
+      for (const side of this.sides)
+        Object.assign(side, { isOutdated: false, isPeerOutdated: false, hasMovedOn: false });
       this.#world.coverage.count("drbd: resynchronized");
       this.#share("Connected", "Connected");
     });
@@ -247,7 +248,9 @@ export class Drbd {
       if (current.length === 0) continue;
       const stale = current.find(({ data }) => data !== this.#acknowledged);
       if (stale !== undefined)
-        throw new BrokenInvariant(`n${side.node} writes to the copy on n${stale.node}, which lacks acknowledged writes`);
+        throw new BrokenInvariant(
+          `n${side.node} writes to the copy on n${stale.node}, which lacks acknowledged writes`,
+        );
       this.#acknowledged = ++this.#lastWrite;
       for (const one of current) Object.assign(one, { data: this.#acknowledged });
       if (current.length === 1) current[0]!.hasMovedOn = true;

@@ -366,7 +366,8 @@ export class SimulatedMonitor {
             this.#set(level, "offline", "the permit ran out", { permitEnded: true });
       }
       for (const level of this.#levels.values())
-        if (level.state === "online" && this.#machine.disks.isLost(level.copy!)) this.#set(level, "failed", "it is lost");
+        if (level.state === "online" && this.#machine.disks.isLost(level.copy!))
+          this.#set(level, "failed", "it is lost");
       this.#watchPermit();
     });
   }

@@ -5,4 +5,4 @@ import { runInKernel } from "./run-in-kernel.ts";
 const SAMPLE = /repeated|after a takeover the former owner cannot write,|ext4 is taken|rule \d/;
 
 test("the driver drbd, with both sides in one kernel", () =>
-  runInKernel("drbd.ts", { disks: [320 * 1_048_576, 320 * 1_048_576] }, SAMPLE));
+  runInKernel("drbd.ts", { disks: [512 * 1_048_576, 512 * 1_048_576] }, SAMPLE));

@@ -2,7 +2,7 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { AVAILABLE_STORAGE, diskDrivers } from "../../model/disks.ts";
-import type { DiskView } from "../../model/disks.ts";
+import type { DisksOfNode, DiskView } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { print, printPlan } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
@@ -12,8 +12,17 @@ import { settle } from "../settle.ts";
 
 /** What `disk add` and `disk create` have in common. */
 
+type Adding = CommandOf<"disk.add" | "disk.create">;
+
+/** The nodes read every device. */
+const DISCOVERY_LIMIT_MS = 130_000;
+
+export function discover(client: ClusterClient): Promise<readonly DisksOfNode[]> {
+  return client.send<readonly DisksOfNode[]>("POST", "/v1/devices/scan", { timeoutMs: DISCOVERY_LIMIT_MS });
+}
+
 /** A start that would be refused, as on hold, must not leave the disk half added. @throws MusterError */
-export function planToAdd(client: ClusterClient, command: CommandOf<"disk.add">): ReturnType<ClusterClient["whatIf"]> {
+export function planToAdd(client: ClusterClient, command: Adding): ReturnType<ClusterClient["whatIf"]> {
   const start: Command = { verb: "resource.online", resource: command.name };
   return client.whatIf([command, start].map((one) => ({ what: "command", command: one })));
 }
@@ -21,16 +30,17 @@ export function planToAdd(client: ClusterClient, command: CommandOf<"disk.add">)
 /** Adds the disk, starts and stops it once, and prints the result. @param warnings clauses */
 export async function addDisk(
   client: ClusterClient,
-  command: CommandOf<"disk.add">,
+  command: Adding,
   options: ChangeOptions,
   untilMs: number,
   warnings: readonly string[],
 ): Promise<void> {
   const { name } = command;
   const plan = await planToAdd(client, command);
-  const isFormatted = command.uuid === undefined;
+  const isFormatted = command.verb === "disk.create" || command.uuid === undefined;
   if (options.dryRun === true) {
-    talk(`${command.id} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`);
+    const what = command.verb === "disk.add" ? command.id : command.copies.join(" and ");
+    talk(`${what} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`);
     return printPlan(options, plan);
   }
   await client.command(command);
@@ -50,7 +60,7 @@ export async function addDisk(
   const view = await findDisk(client, name);
   if (options.json === true || options.output === "name") print(options, view, () => view.name);
   for (const warning of warnings) talk(`Warning: ${warning}.`);
-  if (!diskDrivers[command.driver].fences)
+  if (command.verb === "disk.add" && !diskDrivers[command.driver].fences)
     talk("This disk has no fence. It moves away from a lost node only if that node has a fence agent or a watchdog.");
   talk(
     `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +

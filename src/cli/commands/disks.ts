@@ -3,7 +3,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { AVAILABLE_STORAGE, describeContent, DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../../model/disks.ts";
-import type { DisksOfNode, DiskView, GrownDisk } from "../../model/disks.ts";
+import type { DiskView, GrownDisk } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { RBD_PREFIX } from "../../model/rbd.ts";
 import { writeSize } from "../../model/sizes.ts";
@@ -15,14 +15,12 @@ import { declaredCommands } from "../declared.ts";
 import { commandToAdd, driversOf, sharedDisks, whyUnavailable } from "../disk-choice.ts";
 import type { DiskWish } from "../disk-choice.ts";
 import { list, table, talk } from "../output.ts";
-import { addDisk, findDisk } from "./disk-add.ts";
+import { addDisk, discover, findDisk } from "./disk-add.ts";
+import { replaceCopy, showDisk } from "./disk-copies.ts";
 import { addImage, sizeOf, withCephOptions } from "./disk-create-rbd.ts";
 import type { CephOptions } from "./disk-create-rbd.ts";
 import { createCommand } from "./disk-create.ts";
 import { fenceTestCommand } from "./fence-test.ts";
-
-/** The nodes read every device. */
-const DISCOVERY_LIMIT_MS = 130_000;
 
 export function diskCommands(program: Program): void {
   const disk = program.command("disk").description("cluster disks: data that follows its role");
@@ -31,6 +29,9 @@ export function diskCommands(program: Program): void {
     .action((options: CommonOptions & { readonly available?: true }) =>
       options.available === true ? listAvailable(options) : listDisks(options),
     );
+  asking(disk.command("show").argument("<name>").description("one disk, with its copies and operations")).action(
+    showDisk,
+  );
   createCommand(disk);
   withCephOptions(
     changing(
@@ -46,15 +47,17 @@ export function diskCommands(program: Program): void {
     .description("Use the space that was added to a disk at the storage; its role keeps running")
     .option("--size <size>", "of a Ceph image: enlarge it to this size first, as 20G")
     .action(grow);
+  changing(disk.command("replace").argument("<name>"))
+    .description("Replace or rebuild one copy of a replicated disk; its role keeps running")
+    .requiredOption("--copy <node:device>", "the new copy; the present device of a copy rebuilds that")
+    .option("--from <node>", "the node whose copy is given up; default: the node of the new copy")
+    .option("--force", "erase what is on the new device")
+    .action(replaceCopy);
   changing(disk.command("remove").argument("<name>"))
     .description("Take an offline disk out of the cluster; its data stay on it")
     .action(remove);
   fenceTestCommand(disk);
   declaredCommands(disk);
-}
-
-function discover(client: ClusterClient): Promise<readonly DisksOfNode[]> {
-  return client.send<readonly DisksOfNode[]>("POST", "/v1/devices/scan", { timeoutMs: DISCOVERY_LIMIT_MS });
 }
 
 async function listDisks(options: CommonOptions): Promise<void> {
@@ -79,10 +82,15 @@ async function listDisks(options: CommonOptions): Promise<void> {
   );
 }
 
+/** A path is no id for the whole cluster: another node may have a free device with it. */
+function isCopy({ copies }: DiskView, id: string): boolean {
+  return !id.startsWith("/") && copies.some(({ device }) => device === id);
+}
+
 async function listAvailable(options: CommonOptions): Promise<void> {
   const client = await connect(options);
   const [nodes, taken] = await Promise.all([discover(client), client.ask("disk list")]);
-  const disks = sharedDisks(nodes).filter(({ id }) => !taken.some((one) => one.id === id));
+  const disks = sharedDisks(nodes).filter(({ id }) => !taken.some((one) => one.id === id || isCopy(one, id)));
   const rows = disks.map((disk) => [
     disk.id,
     writeSize(disk.sightings[0]!.sizeBytes),

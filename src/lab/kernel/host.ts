@@ -96,7 +96,7 @@ export class KernelHost extends LabHost {
 
   /** The files of the shared disks that this kernel has as its own devices. */
   protected get ownDisks(): readonly string[] {
-    return diskFiles(this.record);
+    return diskFiles(this.record, this.name);
   }
 
   /** What the host starts once its kernel runs. */

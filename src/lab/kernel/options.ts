@@ -15,9 +15,9 @@ export interface KernelOptions extends KitOptions {
   readonly disks?: readonly number[];
   /**
    * Adds a storage host. iscsi: it exports the disks, and every host logs in over two paths, with dm-multipath.
-   * ceph: it has an empty pool, and every host has the keys.
+   * ceph: it has an empty pool, and every host has the keys. drbd: there is none, and each host has its own disks.
    */
-  readonly storage?: "iscsi" | "ceph";
+  readonly storage?: "iscsi" | "ceph" | "drbd";
 }
 
 const MEMORY_MB = 1_024;
@@ -35,7 +35,7 @@ export function checkKernelOptions(
 ): void {
   if (hasSystemd) throw invalid("--kernel", "hosts with their own kernel run without systemd");
   if (stateBytesMax !== null) throw invalid("--state-size", "it cannot be combined with --kernel");
-  if (disks.length > DISKS_MAX || (storage === "iscsi" && disks.length === 0))
+  if (disks.length > DISKS_MAX || ((storage === "iscsi" || storage === "drbd") && disks.length === 0))
     throw invalid("--disks", `there must be 1 to ${DISKS_MAX} disks`);
   if (!disks.every((bytes) => bytes >= DISK_BYTES_MIN && bytes <= DISK_BYTES_MAX && bytes % SECTOR_BYTES === 0))
     throw invalid("--disks", `each size must be from 1M to 1024G, and a multiple of ${SECTOR_BYTES} bytes`);
@@ -48,9 +48,10 @@ export async function prepareKernel(options: KernelOptions): Promise<KernelRecor
   return { kit: await prepareKit({ ...options, packages }), memoryMb, disks, storage };
 }
 
-/** Creates the shared disks as sparse files. */
+/** Creates the disks as sparse files. */
 export function createDisks(record: LabRecord): void {
-  for (const [position, file] of diskFiles(record).entries()) {
+  const owners = record.kernel?.storage === "drbd" ? record.hosts.map(({ name }) => name) : [undefined];
+  for (const [position, file] of owners.flatMap((host) => [...diskFiles(record, host).entries()])) {
     writeFileSync(file, "");
     truncateSync(file, record.kernel!.disks[position]);
   }

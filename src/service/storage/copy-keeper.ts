@@ -3,12 +3,12 @@ import type { CopyStep } from "../../core/index.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange } from "../../model/disk-ledger.ts";
 import { isInStep, isResyncing } from "../../model/drbd.ts";
-import { findWritableDevice, pathOfDevice } from "../../storage/devices.ts";
-import { attach, configured, connect, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
+import { attributeOf, findWritableDevice, pathOfDevice } from "../../storage/devices.ts";
+import { attach, configured, connect, demote, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
 import { failHeldWrites, initialize, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
 import type { Endpoints } from "../../storage/drivers/drbd/device.ts";
 import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../storage/drivers/drbd/handler.ts";
-import { isHandlerInstalled, questionsOf } from "../../storage/drivers/drbd/handler.ts";
+import { isHandlerInstalled, questionsOf, startOf } from "../../storage/drivers/drbd/handler.ts";
 import { statusOf } from "../../storage/drivers/drbd/status.ts";
 import type { DeviceStatus, DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
@@ -40,6 +40,8 @@ export interface CopyProblem {
   readonly needsReplacing: boolean;
 }
 
+type Action = CopyStep["kind"] | "compare" | "demote";
+
 /** A step that has failed, or a device that has, is tried again after this long. */
 const RETRY_MS = 10_000;
 /** A node that takes the disk disconnects its copy first, and needs a moment to promote it. */
@@ -48,14 +50,17 @@ const RECONNECT_MS = 1_000;
 /** Keeps one copy of a replicated disk attached and connected, and the log informed (core/storage/copy-steps.ts). */
 export class CopyKeeper {
   readonly #options: CopyKeeperOptions;
-  #work: Promise<void> | null = null;
+  /** A verdict cannot wait for another step: that may need the lock which a promotion holds until it has one. */
+  readonly #work = new Map<"verdict" | "other", Promise<void>>();
   #failure: CopyProblem | null = null;
   #hasFailed = false;
   #last: DeviceStatus | null = null;
   /** What the kernel's configuration was last compared with. */
   #comparedWith = "";
   #connectedWith = "";
-  readonly #notBeforeMs = new Map<CopyStep["kind"] | "compare", number>();
+  /** When the device was last seen Secondary, or with a start that has it. */
+  #startSeenAtMs = 0;
+  readonly #notBeforeMs = new Map<Action, number>();
 
   constructor(options: CopyKeeperOptions) {
     this.#options = options;
@@ -63,16 +68,16 @@ export class CopyKeeper {
 
   /** Begins the next step, unless one is under way. @param plan must have been read just now */
   tick(plan: CopyPlan, nowMs: number): void {
-    if (this.#work !== null) return;
     const { names } = this.#options;
     const [question] = questionsOf(names);
+    if (this.#work.has("verdict") || (this.#work.size > 0 && question === undefined)) return;
     const status = statusOf(names);
     this.#follow(status, nowMs);
-    const wanted = JSON.stringify([plan.own, plan.endpoints]);
+    const wanted = JSON.stringify([plan.own, plan.endpoints, attributeOf(`drbd${names.minor}`, "size")]);
     const step = nextCopyStep({ ...plan, status, isAsked: question !== undefined, hasFailed: this.#hasFailed });
-    // A verdict comes first: a promotion holds DRBD's lock while it waits.
     if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(question!, step.change));
     else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
+    else if (nowMs > this.#startSeenAtMs + RETRY_MS) this.#begin("demote", nowMs, () => this.#demote());
     else if (step !== null) this.#begin(step.kind, nowMs, () => this.#carryOut(step, plan));
     // The keys were rotated, or a copy was chosen, while it waited for its peer.
     else if (status?.connection === "WFConnection" && this.#connectedWith !== connectionOf(plan))
@@ -82,7 +87,7 @@ export class CopyKeeper {
 
   /** Resolves when no step is under way. */
   async settled(): Promise<void> {
-    await this.#work;
+    await Promise.all(this.#work.values());
   }
 
   get problem(): CopyProblem | null {
@@ -100,6 +105,7 @@ export class CopyKeeper {
   #follow(status: DeviceStatus | null, nowMs: number): void {
     const [last, { names }] = [this.#last, this.#options];
     this.#last = status;
+    if (last === null || status?.role !== "Primary" || startOf(names) !== null) this.#startSeenAtMs = nowMs;
     if (status === null || last === null) return;
     if (status.disk === "Diskless" && last.disk !== "Diskless") {
       this.#hasFailed = true;
@@ -110,16 +116,20 @@ export class CopyKeeper {
     if ((isInStep(status) || isResyncing(status)) && status.connection !== last.connection) clearSplitBrain(names);
   }
 
-  #begin(kind: CopyStep["kind"] | "compare", nowMs: number, action: () => Promise<void>): void {
+  #begin(kind: Action, nowMs: number, action: () => Promise<void>): void {
     if (nowMs < (this.#notBeforeMs.get(kind) ?? 0)) return;
     const onFailure = ({ message }: Error): void => {
       if (this.#failure?.text !== message) this.#options.log(message);
       this.#failure = { text: message, needsReplacing: kind === "attach" || kind === "initialize" };
       if (kind !== "answer") this.#notBeforeMs.set(kind, nowMs + RETRY_MS);
     };
-    this.#work = action()
-      .then(() => void (kind === "record" || (this.#failure = null)), onFailure)
-      .finally(() => (this.#work = null));
+    const lane = kind === "answer" ? "verdict" : "other";
+    const onSuccess = (): void => void (kind === "record" || kind === "answer" || (this.#failure = null));
+    const work = action().then(onSuccess, onFailure);
+    this.#work.set(
+      lane,
+      work.finally(() => this.#work.delete(lane)),
+    );
   }
 
   async #answer(question: string, change: CopyChange | null): Promise<void> {
@@ -131,6 +141,13 @@ export class CopyKeeper {
     if (!isGranted && status?.role === "Primary" && status.isSuspended) await failHeldWrites(names);
   }
 
+  /** It was promoted by hand, or a process had it open when its role stopped. */
+  async #demote(): Promise<void> {
+    const { names } = this.#options;
+    if (statusOf(names)?.isSuspended === true) await failHeldWrites(names);
+    await demote(names);
+  }
+
   /** What is observed counts only if it is about the devices and nodes that the log means. */
   async #compare({ own, endpoints }: CopyPlan, wanted: string): Promise<void> {
     const { names } = this.#options;
@@ -138,10 +155,13 @@ export class CopyKeeper {
     if (problem !== null) throw new Error(problem);
     const now = await configured(names);
     if (now === null && statusOf(names) !== null) throw new Error(`${names.device} belongs to another DRBD resource`);
-    if (now?.backing != null && now.backing !== pathOfDevice(deviceOfCopy(own))) await drbdsetup("detach", names.minor);
+    const isRight = now?.backing === pathOfDevice(deviceOfCopy(own));
+    // check-resize notes where the metadata are, so that they are found after the device has grown.
+    if (now?.backing != null) await drbdsetup(isRight ? "check-resize" : "detach", names.minor);
     const isOther = typeof endpoints !== "string" && JSON.stringify(now?.endpoints) !== JSON.stringify(endpoints);
     if (now?.endpoints != null && isOther) await disconnect(names);
-    [this.#comparedWith, this.#last] = [wanted, null];
+    this.#comparedWith = wanted;
+    if (!isRight) this.#last = null;
   }
 
   async #carryOut(step: Exclude<CopyStep, { kind: "answer" }>, plan: CopyPlan): Promise<void> {

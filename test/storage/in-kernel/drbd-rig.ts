@@ -28,6 +28,7 @@ export class Side implements TestNode {
   keeper!: CopyKeeper;
   /** false = its service is stopped, or has no majority. */
   isRunning = true;
+  #sectors = SECTORS;
 
   constructor(name: string, number: number, raw: string) {
     this.name = name;
@@ -62,8 +63,13 @@ export class Side implements TestNode {
     await takeDown(this.names);
   }
 
-  setTable(table = `0 ${SECTORS} linear ${this.raw} 0`): Promise<string> {
+  setTable(table = `0 ${this.#sectors} linear ${this.raw} 0`): Promise<string> {
     return sh(`${DM} load ${this.name} --table '${table}'; ${DM} resume --nolockfs --noflush ${this.name}`);
+  }
+
+  grow(): Promise<string> {
+    this.#sectors += SECTORS / 4;
+    return this.setTable();
   }
 
   hang(): Promise<string> {

@@ -1,13 +1,27 @@
 import assert from "node:assert/strict";
+import { statfsSync } from "node:fs";
 import { afterEach, before, describe, test } from "node:test";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
+import { growFileSystem } from "../../../src/storage/grow.ts";
+import { releaseVolume, takeVolume } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { a, b, complete, cut, heal, rig, SECTORS, setCopies, setUp } from "./drbd-rig.ts";
 import type { Side } from "./drbd-rig.ts";
 import { take, testDriver } from "./every-driver.ts";
-import { log, nextClaimant, readWord, sh, succeeds, until, workOf, writeScript, writeWord } from "./support.ts";
+import {
+  log,
+  nextClaimant,
+  readWord,
+  sh,
+  succeeds,
+  until,
+  volumeOf,
+  workOf,
+  writeScript,
+  writeWord,
+} from "./support.ts";
 
 /** The rules of docs/safety.md, "A replicated disk", on the kernel's DRBD. */
 
@@ -72,17 +86,20 @@ describe("drbd: the fence", () => {
   });
 
   test("rule 4: the writes that the loser holds fail, and it rejoins without a split brain", async () => {
-    const loser = await take(a);
+    const claimant = nextClaimant(a, { format: "force" });
+    const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
+    await sh(`${writeScript(`${path}/file`, "old")}; sync -f ${path}`);
     await a.stopService();
     await cut();
-    const held = writeWord(loser.device, "loser");
+    // Both reach the local disk before DRBD notices the cut.
+    const held = [`${path}/file`, a.names.device].map((file) => succeeds(`${writeScript(file, "loser")} conv=notrunc`));
     const winner = await take(b);
     assert.ok(await writeWord(winner.device, "winner"));
     await until("it is frozen", () => a.status!.isSuspended);
-    await drbdDriver.unblock!(a.disk, loser.claimant);
-    const isAcknowledged = await held;
-    checkSafety("two owners", () => assert.equal(isAcknowledged, false));
-    await loser.release();
+    await drbdDriver.unblock!(a.disk, claimant);
+    const acknowledged = await Promise.all(held);
+    checkSafety("lost write", () => assert.deepEqual(acknowledged, [false, false]));
+    assert.equal(await releaseVolume(a.disk, claimant, null, () => undefined), null);
     await heal();
     a.restartService();
     await until("it is complete again", () => complete() === "ab");
@@ -123,6 +140,7 @@ describe("drbd: failed and lost copies", () => {
     assert.ok(await writeWord(old.device, "given up"));
     await old.release();
     await a.shutDown();
+    await until("b has noticed the cut", () => b.status!.connection === "WFConnection");
     // The forced log lacks the entry that struck b.
     setCopies({ complete: log.copies });
     log.lineage++;
@@ -163,14 +181,29 @@ describe("drbd: administration", () => {
     assert.ok(a.status!.readKib - readKib < SECTORS / 4);
   });
 
+  test("a copy that was promoted by hand loses its writes to the next start, and is demoted", async () => {
+    await sh(`drbdsetup primary ${a.names.minor}`);
+    const owner = await take(b);
+    const isAcknowledged = await writeWord(a.names.device, "by hand");
+    checkSafety("two owners", () => assert.equal(isAcknowledged, false));
+    assert.ok(await writeWord(owner.device, "owner"));
+  });
+
+  test("a mounted disk grows", async () => {
+    const claimant = nextClaimant(a, { format: "force" });
+    const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
+    const { blocks } = statfsSync(path);
+    for (const side of [a, b]) await side.grow();
+    assert.equal(await growFileSystem({ disk: a.disk, fileSystem: "ext4", mountPoint: path }), null);
+    assert.ok(statfsSync(path).blocks > blocks);
+  });
+
   test("a device that has grown while it was detached is attached, and one with other data is not erased", async () => {
     await b.shutDown();
-    const [small, large] = [SECTORS, SECTORS + 8_192].map((sectors) => `0 ${sectors} linear ${b.raw} 0`);
-    await b.setTable(large);
+    await b.grow();
     b.restartService();
     await until("b is back", () => b.status?.disk === "UpToDate");
     await b.shutDown();
-    await b.setTable(small);
     await sh(`wipefs -aq /dev/mapper/b; mkfs.ext4 -qF /dev/mapper/b`);
     b.restartService();
     await until("it is refused", () => /holds no copy of this disk/.test(b.keeper.problem?.text ?? ""));

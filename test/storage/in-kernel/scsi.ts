@@ -245,7 +245,7 @@ describe("scsi: as administrators set it up", () => {
 
   test("with multipathd the mounted file system grows with its disk, and an unmounted one is left alone", async () => {
     const { mountPoint } = volumeOf(node, "ext4");
-    const order = { id, mountPoint, fileSystem: "ext4" } as const;
+    const order = { disk: node.disk, mountPoint, fileSystem: "ext4" } as const;
     const [first, second] = [await sh("blockdev --getsz /dev/ubdb"), await sh("blockdev --getsz /dev/ubdc")];
     await sh(`
       printf '0 ${first} linear /dev/ubdb 0\\n${first} ${second} linear /dev/ubdc 0\\n' | dmsetup reload ${BACKING}

@@ -39,8 +39,8 @@ export function sectorOf(host: string): number {
 }
 
 /** What the sector of a host contains. */
-export function readSector(file: string, host: string): string {
-  return read(file, sectorOf(host) * SECTOR_BYTES, SECTOR_BYTES)
+export function readSector(file: string, host: string, sector = sectorOf(host)): string {
+  return read(file, sector * SECTOR_BYTES, SECTOR_BYTES)
     .toString()
     .trim();
 }

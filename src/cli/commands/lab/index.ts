@@ -22,7 +22,7 @@ interface UpOptions extends LabCommandOptions {
   readonly directory?: string;
   readonly profile?: string;
   readonly kernel?: boolean;
-  readonly storage?: "iscsi" | "ceph";
+  readonly storage?: "iscsi" | "ceph" | "drbd";
   readonly disks?: string;
   readonly cluster: boolean;
   readonly systemd: boolean;
@@ -96,11 +96,14 @@ function upCommand(lab: Program): void {
     )
     .option("--kernel", "each host boots its own kernel (user-mode Linux), without systemd")
     .addOption(
-      new Option("--storage <kind>", "add a storage host: iSCSI disks with two paths, or Ceph; implies --kernel")
-        .choices(["iscsi", "ceph"])
+      new Option(
+        "--storage <kind>",
+        "iSCSI disks with two paths, Ceph, or disks in each host for DRBD; implies --kernel",
+      )
+        .choices(["iscsi", "ceph", "drbd"])
         .implies({ kernel: true }),
     )
-    .option("--disks <sizes>", "the disks of the storage host, as 1G,512M; default: 1G")
+    .option("--disks <sizes>", "the disks for iscsi or drbd, as 1G,512M; default: 1G")
     .option("--no-cluster", "hosts alone: they form no cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
@@ -175,9 +178,10 @@ async function up(options: UpOptions): Promise<void> {
 }
 
 function kernelOf({ kernel, storage, disks }: UpOptions): KernelOptions | undefined {
-  if (disks !== undefined && storage !== "iscsi") throw invalid("--disks", "it needs --storage iscsi");
+  const hasDisks = storage === "iscsi" || storage === "drbd";
+  if (disks !== undefined && !hasDisks) throw invalid("--disks", "it needs --storage iscsi or drbd");
   if (kernel !== true) return undefined;
-  const sizes = storage === "iscsi" ? (disks ?? "1G").split(",") : [];
+  const sizes = hasDisks ? (disks ?? "1G").split(",") : [];
   return { storage, disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)), needsGate: true, progress: talk };
 }
 

@@ -1,6 +1,7 @@
 import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import { contentOf } from "../../content.ts";
+import { killUsers } from "../../kill-users.ts";
 import { isInUse } from "../../mounts.ts";
 import { isInstalled, runTool } from "../../tools.ts";
 import { forgetDevice, installHandler } from "./handler.ts";
@@ -152,14 +153,24 @@ export async function disconnect(names: DrbdNames): Promise<void> {
 }
 
 /**
- * Fails the writes that a frozen Primary holds, so that its programs can be killed. The order matters: after
- * `resume-io` alone, they would succeed on a copy that has lost.
+ * Thaws a frozen Primary that has lost the disk, so that it can be unmounted. After `resume-io` alone, the writes that
+ * it holds would succeed on its own copy. The detach prevents that, except for those that had reached the local disk
+ * before the cut was noticed: DRBD acknowledges them all the same (findings/drbd-held-write-acknowledged.sh). So every
+ * process that could see such an acknowledgement is killed first.
  */
 export async function failHeldWrites(names: DrbdNames): Promise<void> {
+  await killUsers(names.device);
   await drbdsetup("detach", names.minor, "--force");
   // The peer may be back by now, and must not serve what is left of the file system here.
   await disconnect(names);
   await drbdsetup("resume-io", names.minor);
+}
+
+/** @throws Error while the device is open */
+export async function demote(names: DrbdNames): Promise<void> {
+  await drbdsetup("secondary", names.minor);
+  // DRBD remembers the data that a Primary has exposed, and would not connect to newer ones.
+  if (statusOf(names)?.disk === "Diskless") await takeDown(names);
 }
 
 /** @throws Error while the device is open */

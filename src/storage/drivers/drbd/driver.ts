@@ -3,7 +3,7 @@ import { DRBD_ID, hasData, isInStep } from "../../../model/drbd.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
-import { configured, disconnect, drbdsetup, failHeldWrites, takeDown, whyNoDrbd } from "./device.ts";
+import { configured, demote, disconnect, drbdsetup, failHeldWrites, whyNoDrbd } from "./device.ts";
 import { answer, isHandlerInstalled, questionsOf, setStart, startOf } from "./handler.ts";
 import { namesOf, statusOf } from "./status.ts";
 import type { DeviceStatus, DrbdNames } from "./status.ts";
@@ -72,9 +72,12 @@ export const drbdDriver: DiskDriver = {
     // A promotion that was given up may still wait for its verdict.
     for (const question of questionsOf(names)) answer(question, "refused");
     if (statusOf(names) === null) return;
-    await drbdsetup("secondary", names.minor);
-    // DRBD remembers the data that a Primary has exposed, and would not connect to newer ones.
-    if (statusOf(names)?.disk === "Diskless") await takeDown(names);
+    // udev opens a device for a moment after it was written, and DRBD refuses to demote an open device.
+    for (const untilMs = monotonicMs() + PATIENCE_MS; ; await sleepMs(RETRY_MS)) {
+      const failure = await demote(names).catch((error: Error) => error);
+      if (failure === undefined) return;
+      if (monotonicMs() > untilMs) throw failure;
+    }
   },
 };
 
