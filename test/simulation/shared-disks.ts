@@ -65,10 +65,10 @@ export class SharedDisks {
 
   /** @param done gets why the driver refuses the disk; null = it is mounted, or the resource is no disk */
   acquire(started: Started, way: DriverWay, done: (refusal: string | null) => void): void {
-    const driver: string | null = driverOf(started.resource);
+    const driver = driverOf(started.resource);
     if (driver === null) return done(null);
     if (driver === "plain") return done(this.#mountWithoutFence(started));
-    if (driver === "scsi")
+    if (driver === "scsi" || driver === "nvme")
       return done(this.withoutPaths.has(started.owner.node) ? "it has no path" : this.#preempt(started));
     way.ledger({ kind: "take", generation: started.startGeneration }, (answer) => {
       if (typeof answer === "string" || answer.refusal !== null) done("the log has refused it");
