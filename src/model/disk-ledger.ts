@@ -33,6 +33,8 @@ export interface FreshCopy {
   readonly force: boolean;
   /** Of the ledger when it was allowed. */
   readonly version: number;
+  /** The other copy has yet to show that DRBD calls it up to date. Until then this one may hold the newest data. */
+  readonly isUnconfirmed?: true;
 }
 
 export const EMPTY_LEDGER: DiskLedger = { generation: 0, node: null, clients: [] };
@@ -57,6 +59,8 @@ export type CopyChange =
   | { readonly kind: "alone" }
   /** What it has seen of both copies after it read `version`. */
   | { readonly kind: "observed"; readonly version: number; readonly complete: readonly string[] }
+  /** Its own copy was up to date after it read `version`, so the other may be initialized. */
+  | { readonly kind: "confirm"; readonly version: number }
   /** It has initialized its copy, as the {@link FreshCopy} with this version allowed. */
   | { readonly kind: "initialized"; readonly version: number }
   /** It only reports its lineage. */
@@ -145,6 +149,9 @@ function changeCopies(
       return ledger;
     case "initialized":
       return next({ fresh: copies.fresh.filter(({ copy, version }) => copy !== own || version !== change.version) });
+    case "confirm":
+      if (!isComplete || change.version !== copies.version) return "the list of complete copies has changed meanwhile";
+      return next({ fresh: copies.fresh.map(({ copy, force, version }) => ({ copy, force, version })) });
     case "alone":
       if (!isComplete) return `the copy on ${node} is not known to be complete`;
       // The version rises even if the list stays: an observation from before the cut must not be accepted after it.

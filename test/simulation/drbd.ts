@@ -22,6 +22,8 @@ export class DrbdSide {
   status: { -readonly [Key in keyof DrbdStatus]: DrbdStatus[Key] } | null = null;
   /** The waiting fence-peer handler. */
   question: ((isGranted: boolean) => void) | null = null;
+  /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
+  exposed: number | null = null;
   discards = false;
   isBroken = false;
 
@@ -78,6 +80,7 @@ export class Drbd {
   detach(side: DrbdSide): void {
     if (!side.hasDisk) return;
     side.status!.disk = "Diskless";
+    side.exposed = side.hasMovedOn ? null : side.data;
     this.#note(side, "detached");
     if (this.#session !== null) this.#share("Connected", "Connected");
   }
@@ -90,6 +93,9 @@ export class Drbd {
   /** Called regularly: both sides try to connect. */
   tryToConnect(): void {
     if (this.isCut || !this.sides.every(({ status }) => status?.connection === "WFConnection")) return;
+    const hasOtherData = (side: DrbdSide): boolean =>
+      side.status!.role === "Primary" && !side.hasDisk && side.exposed !== this.peerOf(side).data;
+    if (this.sides.some(hasOtherData)) return this.#refuse();
     this.#session = {};
     this.#compare();
   }
@@ -199,6 +205,8 @@ export class Drbd {
   takeDown(side: DrbdSide): void {
     const peer = this.peerOf(side);
     if (this.#session !== null && peer.status!.role === "Primary" && side.status!.disk === "UpToDate") {
+      // DRBD does not take the last good copy from a Primary.
+      if (peer.status!.disk !== "UpToDate") return;
       side.isOutdated = true;
       this.#outdatePeer(peer);
     }
@@ -253,6 +261,7 @@ export class Drbd {
         );
       this.#acknowledged = ++this.#lastWrite;
       for (const one of current) Object.assign(one, { data: this.#acknowledged });
+      side.exposed = this.#acknowledged;
       if (current.length === 1) current[0]!.hasMovedOn = true;
     }
   }

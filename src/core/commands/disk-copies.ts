@@ -103,7 +103,7 @@ function replaceCopy(configuring: Configuring, command: CommandOf<"disk.replace"
   const privateProperties = { DiskCopies: copies.map((one) => (one === old ? copy : one)) };
   const set = { verb: "resource.set", resource: resource.id, privateProperties } as const;
   const reaction = resourcesHandlers["resource.set"](configuring, set);
-  const fresh = { copy, force: command.force === true, version: ledger.version + 1 };
+  const fresh = { copy, force: command.force === true, version: ledger.version + 1, isUnconfirmed: true } as const;
   putCopies(state, disk.id, { complete: [kept], fresh: [...ledger.fresh.filter((one) => one.copy === kept), fresh] });
   return (context) => {
     reaction(context);
@@ -169,6 +169,7 @@ function checkChange(value: unknown): LedgerChange {
     client: Number.isSafeInteger(generation) && (client === null || typeof client === "string") && isTexts(fenced),
     alone: true,
     observed: Number.isSafeInteger(version) && isTexts(complete),
+    confirm: Number.isSafeInteger(version),
     initialized: Number.isSafeInteger(version),
     lineage: true,
   };

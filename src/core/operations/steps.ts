@@ -3,6 +3,7 @@ import { invalid } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { OperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -34,7 +35,11 @@ const kinds: Readonly<Record<OperationKind, Kind>> = {
       if (copyOn(copies, node) === undefined) return finish("cancelled", "The copy was replaced.");
       if (copyOn(ledger!.complete, node) !== undefined) return finish("succeeded", "The copy is complete.");
       const down = copies.map(nodeOfCopy).find((one) => !isNodeUp(state, one));
-      return down === undefined ? WORK : { kind: "wait", why: `${down} is down` };
+      if (down !== undefined) return { kind: "wait", why: `${down} is down` };
+      if (!ledger!.fresh.some(({ isUnconfirmed }) => isUnconfirmed)) return WORK;
+      const other = copies.map(nodeOfCopy).find((one) => one !== node);
+      const choose = `muster disk use-copy ${quoteWord(resource.name)} --node ${other}`;
+      return { kind: "wait", why: `DRBD has not shown that the copy on ${other} is the newest. If it is: ${choose}` };
     },
   },
   "disk.verify": {

@@ -42,7 +42,10 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   }
   if (ledger.lineage !== situation.lineage) return { kind: "record", change: { kind: "lineage" } };
   const fresh = ledger.fresh.find(({ copy }) => copy === own);
-  if (fresh !== undefined) return { kind: "initialize", fresh };
+  if (fresh !== undefined && fresh.isUnconfirmed !== true) return { kind: "initialize", fresh };
+  const isAwaited = ledger.fresh.some(({ copy, isUnconfirmed }) => copy === peer && isUnconfirmed);
+  if (isAwaited && status?.disk === "UpToDate" && ledger.complete.includes(own))
+    return { kind: "record", change: { kind: "confirm", version: ledger.version } };
   const complete = completeCopies(situation);
   const isNews = complete.length !== ledger.complete.length || complete.some((one) => !ledger.complete.includes(one));
   if (isNews && complete.length > 0 && (ledger.complete.length === 0 || ledger.complete.includes(own)))

@@ -54,6 +54,8 @@ export class CopyKeeper {
   readonly #work = new Map<"verdict" | "other", Promise<void>>();
   #failure: CopyProblem | null = null;
   #hasFailed = false;
+  /** It is about to be initialized, so it need not work yet. */
+  #awaitsConfirmation = false;
   #last: DeviceStatus | null = null;
   /** What the kernel's configuration was last compared with. */
   #comparedWith = "";
@@ -73,6 +75,7 @@ export class CopyKeeper {
     if (this.#work.has("verdict") || (this.#work.size > 0 && question === undefined)) return;
     const status = statusOf(names);
     this.#follow(status, nowMs);
+    this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
     const wanted = JSON.stringify([plan.own, plan.endpoints, attributeOf(`drbd${names.minor}`, "size")]);
     const step = nextCopyStep({ ...plan, status, isAsked: question !== undefined, hasFailed: this.#hasFailed });
     if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(question!, step.change));
@@ -92,6 +95,7 @@ export class CopyKeeper {
 
   get problem(): CopyProblem | null {
     const status = this.#last;
+    if (this.#awaitsConfirmation) return null;
     if (this.#failure !== null) return this.#failure;
     if (this.#hasFailed) return { text: "its device has failed. See: dmesg", needsReplacing: true };
     if (hasSplitBrain(this.#options.names))

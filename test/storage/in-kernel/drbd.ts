@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { statfsSync } from "node:fs";
 import { afterEach, before, describe, test } from "node:test";
+import { hasData } from "../../../src/model/drbd.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
@@ -122,6 +123,19 @@ describe("drbd: failed and lost copies", () => {
     await until("a is struck", () => complete() === "b");
     assert.equal(await owner.check(), null);
     assert.match(a.keeper.problem!.text, /has failed|cannot be read/);
+  });
+
+  test("a Primary that was alone and has lost its device does not continue with the stale copy of its peer", async () => {
+    const owner = await take(a);
+    await cut();
+    assert.ok(await writeWord(owner.device, "alone"));
+    await until("b has noticed the cut", () => b.status!.connection === "WFConnection");
+    await Promise.all([a.stopService(), b.stopService()]);
+    await sh(`drbdsetup detach ${a.names.minor} --force`);
+    await heal();
+    await until("DRBD has refused the connection", () => a.status!.connection === "StandAlone");
+    checkSafety("lost write", () => assert.equal(hasData(a.status!), false));
+    assert.equal((await owner.check())?.isLost, true);
   });
 
   test("a Primary whose device hangs continues with the copy of its peer", async () => {

@@ -134,3 +134,19 @@ test("only the newest finished operations are kept", () => {
   const all = core.describeOperations(driver.state);
   assert.deepEqual([all.length, all.at(-1)!.id, all.at(-1)!.status], [201, 210, "succeeded"]);
 });
+
+test("a copy is not initialized while DRBD calls the other one only Consistent", () => {
+  const { driver, disk, ask } = replicated();
+  driver.do({ verb: "disk.replace", resource: "data", node: "node2", copy: "node2:b" });
+  const stepOf = (own: string, state: string) => {
+    const rest = { connection: "WFConnection", role: "Secondary", peerRole: "Unknown", peerDisk: "DUnknown" };
+    const status = { ...rest, disk: state, isSuspended: false };
+    const peer = COPIES.find((copy) => copy !== own)!;
+    return core.nextCopyStep({ ledger: disk().ledger, lineage: 0, own, peer, status, isAsked: false, hasFailed: false });
+  };
+  assert.deepEqual([stepOf("node1:a", "Consistent"), stepOf("node2:b", "UpToDate")], [null, null]);
+  const step = stepOf("node1:a", "UpToDate");
+  assert.equal(step?.kind, "record");
+  ask("node1", step.change);
+  assert.equal(stepOf("node2:b", "UpToDate")?.kind, "initialize");
+});
