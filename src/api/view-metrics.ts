@@ -1,5 +1,6 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
+import type { DiskView } from "../model/disks.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
 import type {
@@ -17,6 +18,7 @@ export interface ViewFigures {
   readonly nodes: readonly NodeView[];
   readonly groups: readonly GroupView[];
   readonly resources: readonly ResourceView[];
+  readonly disks: readonly DiskView[];
   readonly networks: readonly NetworkView[];
   readonly interfaces: readonly NetworkInterfaceView[];
   readonly quorum: QuorumView;
@@ -31,9 +33,17 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...nodeFamilies(view, own),
     ...roleFamilies(view, own),
     ...readinessFamilies(view, own),
+    copyFamily(view, own),
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];
+}
+
+function copyFamily({ disks }: ViewFigures, { cluster = "" }: Labels): string {
+  const samples = disks.flatMap(({ name, copies }) =>
+    copies.map(({ node, isComplete }): Sample => [{ cluster, disk: name, member: node }, Number(isComplete)]),
+  );
+  return family("muster_disk_copy_complete", "gauge", "1 = this copy of a replicated disk has every write.", samples);
 }
 
 function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {

@@ -97,6 +97,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       networks: describeNetworks(state),
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
+      disks: describeDisks(state),
       readiness: describeReadiness(state),
       isOnHold: clusterHold(state) !== null,
       outagesOf: (role) => facade.history.events.figures.outagesOf(role),

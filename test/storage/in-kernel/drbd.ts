@@ -125,7 +125,7 @@ describe("drbd: failed and lost copies", () => {
     assert.match(a.keeper.problem!.text, /has failed|cannot be read/);
   });
 
-  test("a Primary that was alone and has lost its device does not continue with the stale copy of its peer", async () => {
+  test("a Primary that was alone and has lost its device does not use the stale copy of its peer", async () => {
     const owner = await take(a);
     await cut();
     assert.ok(await writeWord(owner.device, "alone"));

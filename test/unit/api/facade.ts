@@ -49,7 +49,7 @@ export class FacadeOfCore implements ServiceFacade {
     summary: "",
   });
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
-  readonly progressOf: ServiceFacade["progressOf"] = async () => ({});
+  progressOf: ServiceFacade["progressOf"] = async () => ({});
 
   disksOf: ServiceFacade["disksOf"] = async () => [];
   imageOn: ServiceFacade["imageOn"] = async () => null;

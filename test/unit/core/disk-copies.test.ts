@@ -142,7 +142,15 @@ test("a copy is not initialized while DRBD calls the other one only Consistent",
     const rest = { connection: "WFConnection", role: "Secondary", peerRole: "Unknown", peerDisk: "DUnknown" };
     const status = { ...rest, disk: state, isSuspended: false };
     const peer = COPIES.find((copy) => copy !== own)!;
-    return core.nextCopyStep({ ledger: disk().ledger, lineage: 0, own, peer, status, isAsked: false, hasFailed: false });
+    return core.nextCopyStep({
+      ledger: disk().ledger,
+      lineage: 0,
+      own,
+      peer,
+      status,
+      isAsked: false,
+      hasFailed: false,
+    });
   };
   assert.deepEqual([stepOf("node1:a", "Consistent"), stepOf("node2:b", "UpToDate")], [null, null]);
   const step = stepOf("node1:a", "UpToDate");
