@@ -18,7 +18,7 @@ import { addDisk, planToAdd } from "./disk-add.ts";
 
 /** Cluster disks on Ceph RBD images: `disk create --rbd` and `disk add NAME rbd:POOL/IMAGE`. */
 
-/** The nodes run Ceph's programs. */
+/** The nodes run Ceph's programs. `--timeout` is for the first start, which follows. */
 const REQUEST_LIMIT_MS = 250_000;
 /** mkfs.xfs refuses less. */
 const XFS_BYTES_MIN = 300 * 1024 ** 2;
@@ -58,7 +58,7 @@ function withSettings(command: CommandOf<"disk.add">, { settings }: ImageName): 
 
 /** `muster disk create NAME --rbd POOL[/IMAGE] --size SIZE`. */
 export async function createImage(name: string, options: CreateImageOptions): Promise<void> {
-  const untilMs = monotonicMs() + timeoutMs(options);
+  const limitMs = timeoutMs(options);
   const { rbd, fileSystem, dryRun = false } = options;
   const sizeBytes = sizeOf(options.size);
   if (fileSystem === "xfs" && sizeBytes < XFS_BYTES_MIN)
@@ -74,7 +74,7 @@ export async function createImage(name: string, options: CreateImageOptions): Pr
     talk(`The image stays in Ceph. To go on with it later: muster disk add ${quoteWord(name)} ${image.id}`);
     throw error;
   });
-  return addDisk(client, found.command, options, untilMs, found.warnings);
+  return addDisk(client, found.command, options, monotonicMs() + limitMs, found.warnings);
 }
 
 /** `muster disk add NAME rbd:POOL/IMAGE`. */
@@ -83,12 +83,12 @@ export async function addImage(
   id: string,
   options: ChangeOptions & CephOptions & Omit<DiskWish, "name" | "disk">,
 ): Promise<void> {
-  const untilMs = monotonicMs() + timeoutMs(options);
+  const limitMs = timeoutMs(options);
   const client = await connect(options);
   const { driver, fileSystem, force } = options;
   const wish = { name, disk: id, driver, fileSystem, force };
   const { command, warnings } = await inspect(client, imageOf(id, options), wish);
-  return addDisk(client, command, options, untilMs, warnings);
+  return addDisk(client, command, options, monotonicMs() + limitMs, warnings);
 }
 
 /** @throws MusterError unless at least one node can read the image, and it can be added as wished */
