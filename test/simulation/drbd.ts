@@ -166,7 +166,7 @@ export class Drbd {
       const { status } = side;
       this.#world.scheduler.after(this.#world.random.pick([1, 200, 1_500]), () => {
         const isUnaware = status !== null && !/^(StandAlone|WFConnection)$/.test(status.connection);
-        if (side.status === status && isUnaware) this.#notice(side, "WFConnection");
+        if (side.status === status && isUnaware && this.#session === null) this.#notice(side, "WFConnection");
       });
     }
   }
