@@ -7,7 +7,7 @@ import { sleepMs } from "../../../src/platform/clock.ts";
 const WAIT_LIMIT_MS = 180_000;
 const LOOK_MS = 20;
 /** Each question starts a program on a slow host. */
-export const ASK_MS = 700;
+export const ASK_MS = 1_500;
 
 export async function until(what: string, holds: () => boolean | Promise<boolean>, pauseMs = LOOK_MS): Promise<void> {
   const deadlineMs = Date.now() + WAIT_LIMIT_MS;

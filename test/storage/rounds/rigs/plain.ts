@@ -17,7 +17,7 @@ export const plain: Rig = {
     const { lab } = cluster;
     const file = diskFiles(readRecord(lab.name)!)[0]!;
     const power = await PowerSwitch.install(cluster);
-    await cluster.muster("n1", "disk", "add", DISK, DEVICE, "--driver", "plain");
+    await cluster.muster("n1", "disk", "add", DISK, DEVICE, "--driver", "plain", "--timeout", "3m");
     return {
       lastMount: () => lastMount(file),
       startWriter: (owner) => new StrayWriter(lab.host(owner), writeWhileMounted(owner), () => readSector(file, owner)),

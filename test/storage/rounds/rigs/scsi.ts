@@ -10,7 +10,7 @@ export const scsi: Rig = {
   async addDisk(cluster) {
     const { lab } = cluster;
     const { device, file } = lab.storage!.disks[0]!;
-    await cluster.muster("n1", "disk", "add", DISK, device);
+    await cluster.muster("n1", "disk", "add", DISK, device, "--timeout", "3m");
     return {
       lastMount: () => lastMount(file),
       startWriter: (owner) => new StrayWriter(lab.host(owner), writeEachPath(owner), () => readSector(file, owner)),
