@@ -46,7 +46,7 @@ test("the command plays every simulator and counts the seeds", () => {
 });
 
 test("the command names a wrong option", () => {
-  const { status, stderr } = command("--only", "disks");
+  const { status, stderr } = command("--only", "tapes");
   assert.equal(status, 2);
-  assert.match(stderr, /^--only: there is no simulator 'disks'/);
+  assert.match(stderr, /^--only: there is no simulator 'tapes'/);
 });
