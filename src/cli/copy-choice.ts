@@ -45,7 +45,7 @@ function checkApart(first: Device, second: Device): void {
   if (first.id === second.id && !first.id.startsWith("/"))
     throw invalid(
       "--copy",
-      `${first.node} and ${second.node} share the disk ${first.id}. Use it with: muster disk add`,
+      `${first.node} and ${second.node} share the disk ${first.id}. See: muster disk add --help`,
     );
 }
 

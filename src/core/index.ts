@@ -103,7 +103,7 @@ export { describeOperation, describeOperations } from "./answers/operations.ts";
 export { operationDuties, runningOperations } from "./operations/steps.ts";
 export { ledgerOf, replicatedDisks } from "./state/disk-copies.ts";
 export type { ReplicatedDisk } from "./state/disk-copies.ts";
-export { nextCopyStep } from "./storage/copy-steps.ts";
+export { isStruck, nextCopyStep } from "./storage/copy-steps.ts";
 export type { CopyStep } from "./storage/copy-steps.ts";
 export { resourceOfDisk } from "./commands/disks.ts";
 export { diskConsentOf } from "./state/disks.ts";

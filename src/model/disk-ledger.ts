@@ -23,7 +23,7 @@ export interface CopiesLedger {
   readonly lineage: number | null;
   /** Copies that an administrator has allowed to be initialized, and that are not initialized yet. */
   readonly fresh: readonly FreshCopy[];
-  /** An administrator has declared this copy the valid one, and the other has not been overwritten yet. */
+  /** An administrator has declared this copy the valid one, and the list has not changed since. */
   readonly chosen: string | null;
 }
 

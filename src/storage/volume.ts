@@ -46,6 +46,7 @@ const TOOL_LIMIT_MS = 30_000;
 export const WRITE_LIMIT_MS = 25_000;
 /** e2fsck: no errors, errors corrected, and corrected with a reboot advised, which means only the root file system. */
 const CHECKED = [0, 1, 2];
+const UNBLOCK_AGAIN_MS = 5_000;
 const FREE_SHARE_MIN = 0.02;
 const PROBE_FILE = ".muster-check";
 
@@ -189,7 +190,10 @@ export async function releaseVolume(
   await unblockVolume(disk, claimant, log);
   const device = await driver.deviceOf(disk);
   const known = number ?? (device === null ? null : numberOf(device));
-  const left = known === null ? null : await unmountEverywhere(known, device, log);
+  const unmounted = known === null ? Promise.resolve(null) : unmountEverywhere(known, device, log);
+  // The loss of the disk may show only now, when the unmount writes to it.
+  while ((await withinMs(unmounted, UNBLOCK_AGAIN_MS, undefined)) === undefined) await unblockVolume(disk, claimant, log);
+  const left = await unmounted;
   if (left !== null) return left;
   // The next owner takes the disk whether or not it was given up.
   await driver.release(disk, claimant).catch((error: Error) => log(`the disk could not be released: ${error.message}`));

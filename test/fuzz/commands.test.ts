@@ -341,6 +341,9 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       ],
     ].map((steps) => [steps.at(-1)!.verb, fc.constant([MIRROR, ...steps])]),
   ),
+  "disk.promise": fc.constant([
+    { verb: "disk.promise", id: "data", node: 1, start: "1.1.1", device: "/dev/watchdog", timeoutMs: 5_000 },
+  ]),
   "disk.choose": fc.constant([...RESTORED, { verb: "disk.choose", resource: "restored", node: "node2" }]),
   "disk.verify": fc.constant([
     ...RESTORED,

@@ -24,7 +24,6 @@ export class DrbdSide {
   question: ((isGranted: boolean) => void) | null = null;
   /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
   exposed: number | null = null;
-  discards = false;
   isBroken = false;
 
   constructor(node: number) {
@@ -85,9 +84,8 @@ export class Drbd {
     if (this.#session !== null) this.#share("Connected", "Connected");
   }
 
-  connect(side: DrbdSide, discards: boolean): void {
+  connect(side: DrbdSide): void {
     side.status!.connection = "WFConnection";
-    side.discards = discards;
   }
 
   /** Called regularly: both sides try to connect. */
@@ -104,11 +102,9 @@ export class Drbd {
   #compare(): void {
     const [first, second] = this.sides;
     let source: DrbdSide | undefined;
-    if (this.sides.every((side) => side.hasDisk && side.hasMovedOn)) {
-      source = this.sides.find((side) => this.peerOf(side).discards);
-      this.#world.coverage.count("drbd: both copies have changed");
-      if (source === undefined) return this.#refuse();
-    } else if (first.hasDisk && second.hasDisk) {
+    if (this.sides.every((side) => side.hasDisk && side.hasMovedOn))
+      throw new BrokenInvariant("both copies have changed, although no administrator has chosen one");
+    if (first.hasDisk && second.hasDisk) {
       const isBehind = (side: DrbdSide): boolean => side.data === GARBAGE && this.peerOf(side).data !== GARBAGE;
       source = this.sides.find((side) => isBehind(this.peerOf(side))) ?? this.sides.find((side) => side.hasMovedOn);
     }
@@ -133,7 +129,7 @@ export class Drbd {
   }
 
   #resync(source: DrbdSide, target: DrbdSide): void {
-    Object.assign(target, { data: GARBAGE, hasMovedOn: false, isPeerOutdated: false, discards: false });
+    Object.assign(target, { data: GARBAGE, hasMovedOn: false, isPeerOutdated: false });
     target.status!.disk = "Inconsistent";
     if (source === this.sides[0]) this.#share("SyncSource", "SyncTarget");
     else this.#share("SyncTarget", "SyncSource");

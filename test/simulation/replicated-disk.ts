@@ -72,7 +72,7 @@ export class ReplicatedDisk {
     step: Exclude<CopyStep, { kind: "attach" }> | null,
     commit: (change: CopyChange, done?: (isAccepted: boolean) => void) => void,
   ): void {
-    if (step?.kind === "connect") this.drbd.connect(side, step.discards);
+    if (step?.kind === "connect") this.drbd.connect(side);
     if (step?.kind === "record") commit(step.change);
     if (step?.kind === "initialize" && !side.isBroken) {
       this.drbd.initialize(side);

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAddress, createProgram } from "./administrator.ts";
-import { KINDS } from "./kind.ts";
 import { playScenario } from "./kinds.ts";
 import type { FixedScenario } from "./kinds.ts";
 import type { Bug } from "./nlb/bugs.ts";
@@ -64,7 +63,7 @@ function isolate({ cuts, machines }: NlbWorld, host: number): void {
 }
 
 for (const [name, scenario] of Object.entries(CLUSTER))
-  for (const kind of KINDS)
+  for (const kind of ["cluster", "log"] as const)
     test(`${kind}: ${name}`, () => {
       for (const seed of SEEDS) {
         const { error, coverage } = playScenario(kind, scenario, seed);

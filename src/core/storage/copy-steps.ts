@@ -54,8 +54,13 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   if (status?.role === "Primary" && !hasData(status)) return null;
   if (status === null || status.disk === "Diskless") return { kind: "attach" };
   return status.connection === "StandAlone"
-    ? { kind: "connect", discards: ledger.chosen === peer && status.role === "Secondary" }
+    ? { kind: "connect", discards: isStruck(ledger, own) && status.role === "Secondary" }
     : null;
+}
+
+/** What only a struck copy has was never acknowledged, or an administrator has given it up. */
+export function isStruck({ complete }: CopiesLedger, copy: string): boolean {
+  return complete.length > 0 && !complete.includes(copy);
 }
 
 function completeCopies({ ledger, own, peer, status, hasFailed }: CopySituation): readonly string[] {

@@ -1,4 +1,4 @@
-import { nextCopyStep } from "../../core/index.ts";
+import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange } from "../../model/disk-ledger.ts";
@@ -82,7 +82,7 @@ export class CopyKeeper {
     else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
     else if (nowMs > this.#startSeenAtMs + RETRY_MS) this.#begin("demote", nowMs, () => this.#demote());
     else if (step !== null) this.#begin(step.kind, nowMs, () => this.#carryOut(step, plan));
-    // The keys were rotated, or a copy was chosen, while it waited for its peer.
+    // The keys were rotated, or this copy was struck, while it waited for its peer.
     else if (status?.connection === "WFConnection" && this.#connectedWith !== connectionOf(plan))
       this.#begin("connect", nowMs, () => disconnect(names));
     else if (status !== null && !isHandlerInstalled()) installHandler(names);
@@ -125,6 +125,7 @@ export class CopyKeeper {
     const onFailure = ({ message }: Error): void => {
       if (this.#failure?.text !== message) this.#options.log(message);
       this.#failure = { text: message, needsReplacing: kind === "attach" || kind === "initialize" };
+      if (kind === "attach") this.#hasFailed = true;
       if (kind !== "answer") this.#notBeforeMs.set(kind, nowMs + RETRY_MS);
     };
     const lane = kind === "answer" ? "verdict" : "other";
@@ -181,7 +182,6 @@ export class CopyKeeper {
         this.#last = null;
         return this.#notBeforeMs.clear();
       case "attach":
-        this.#hasFailed = true;
         await attach(names, backing(), plan.mark);
         this.#hasFailed = false;
         return;
@@ -195,6 +195,6 @@ export class CopyKeeper {
   }
 }
 
-function connectionOf({ secret, ledger, peer }: CopyPlan): string {
-  return `${secret} ${ledger.chosen === peer}`;
+function connectionOf({ secret, ledger, own }: CopyPlan): string {
+  return `${secret} ${isStruck(ledger, own)}`;
 }

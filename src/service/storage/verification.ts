@@ -38,6 +38,6 @@ export async function verifyCopies(names: DrbdNames, signal: AbortSignal): Promi
   if (before === null || after === null || !isInStep(after) || after.readKib - before.readKib < sizeKib)
     return { status: "failed", result: "It was interrupted, because the copies lost their connection." };
   if (after.outOfSyncKib === 0) return { status: "succeeded", result: "The copies are equal." };
-  const result = `The copies differ in ${after.outOfSyncKib} KiB. Rebuild one of them with 'muster disk replace'.`;
+  const result = `The copies differ in ${after.outOfSyncKib} KiB. To rebuild one, see: muster disk replace --help`;
   return { status: "failed", result };
 }

@@ -112,6 +112,22 @@ describe("drbd: the fence", () => {
 describe("drbd: failed and lost copies", () => {
   afterEach(() => rig.reset());
 
+  test("an owner that wakes up after it has lost the disk unmounts it, and rejoins without a split brain", async () => {
+    const claimant = nextClaimant(a, { format: "force" });
+    const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
+    await a.stopService();
+    await cut();
+    // The unmount begins before DRBD has noticed anything.
+    const released = releaseVolume(a.disk, claimant, null, () => undefined);
+    await sh(`echo late > ${path}/file || :`);
+    const winner = await take(b);
+    assert.ok(await writeWord(winner.device, "winner"));
+    await heal();
+    assert.equal(await released, null);
+    a.restartService();
+    await until("it is complete again", () => complete() === "ab");
+  });
+
   test("a failed device and a Secondary that is taken down are struck, although DRBD calls no handler", async () => {
     const owner = await take(a);
     await b.shutDown();
