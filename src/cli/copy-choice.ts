@@ -43,10 +43,7 @@ function checkApart(first: Device, second: Device): void {
   if (first.node === second.node) throw invalid("--copy", `both copies would be on ${first.node}`);
   // A path identifies a device only on its own node.
   if (first.id === second.id && !first.id.startsWith("/"))
-    throw invalid(
-      "--copy",
-      `${first.node} and ${second.node} share the disk ${first.id}. See: muster disk add --help`,
-    );
+    throw invalid("--copy", `${first.node} and ${second.node} share the disk ${first.id}. See: muster disk add --help`);
 }
 
 /** The smaller comes first, because it sets the size. @throws MusterError MUSTER_INVALID_ARGUMENT */

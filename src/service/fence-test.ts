@@ -83,7 +83,7 @@ export function fenceStepHere(node: ClusterNode, step: FenceStep): Promise<Fence
 
 function findDisk(state: ClusterState, wanted: string): DiskView {
   const disk = describeDisks(state).find((one) => one.name.toLowerCase() === wanted.toLowerCase());
-  if (disk === undefined) throw invalid("disk", `there is no cluster disk '${wanted}'. See: muster disk list`);
+  if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
   return disk;
 }
 

@@ -29,7 +29,7 @@ export async function growDisk(
   newBytes?: number,
 ): Promise<GrownDisk> {
   const disk = describeDisks(state).find((one) => one.name.toLowerCase() === wanted.toLowerCase());
-  if (disk === undefined) throw invalid("disk", `there is no cluster disk '${wanted}'. See: muster disk list`);
+  if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
   const { name, id, ownerNode, mountPoint } = disk;
   const refuse = (reason: string): MusterError => new MusterError("MUSTER_DISK_NOT_GROWN", { name, reason });
   if (mountPoint === "") throw refuse("it has no MountPoint. Give it to a role first");

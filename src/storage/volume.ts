@@ -192,7 +192,8 @@ export async function releaseVolume(
   const known = number ?? (device === null ? null : numberOf(device));
   const unmounted = known === null ? Promise.resolve(null) : unmountEverywhere(known, device, log);
   // The loss of the disk may show only now, when the unmount writes to it.
-  while ((await withinMs(unmounted, UNBLOCK_AGAIN_MS, undefined)) === undefined) await unblockVolume(disk, claimant, log);
+  while ((await withinMs(unmounted, UNBLOCK_AGAIN_MS, undefined)) === undefined)
+    await unblockVolume(disk, claimant, log);
   const left = await unmounted;
   if (left !== null) return left;
   // The next owner takes the disk whether or not it was given up.

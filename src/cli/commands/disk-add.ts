@@ -3,7 +3,7 @@ import { quoteWord } from "../../model/command-line.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { AVAILABLE_STORAGE, diskDrivers } from "../../model/disks.ts";
 import type { DisksOfNode, DiskView } from "../../model/disks.ts";
-import { invalid } from "../../model/errors.ts";
+import { MusterError } from "../../model/errors.ts";
 import { print, printPlan } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { same } from "../outcome.ts";
@@ -71,6 +71,6 @@ export async function addDisk(
 /** @throws MusterError if there is no such cluster disk */
 export async function findDisk(client: ClusterClient, name: string): Promise<DiskView> {
   const found = (await client.ask("disk list")).find((one) => same(one.name, name));
-  if (found === undefined) throw invalid("name", `there is no cluster disk '${name}'. See: muster disk list`);
+  if (found === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
   return found;
 }

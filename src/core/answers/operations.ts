@@ -8,7 +8,7 @@ export function describeOperations(state: ClusterState): OperationView[] {
   return allOperations(state).map((operation) => viewOf(state, operation));
 }
 
-/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+/** @throws MusterError MUSTER_OPERATION_NOT_FOUND */
 export function describeOperation(state: ClusterState, id: string): OperationView {
   return viewOf(state, findOperation(state, id));
 }

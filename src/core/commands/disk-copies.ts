@@ -113,9 +113,10 @@ function replaceCopy(configuring: Configuring, command: CommandOf<"disk.replace"
 }
 
 function chooseCopy({ state }: Configuring, command: CommandOf<"disk.choose">): Reaction {
+  const { name: node } = findNode(state, command.node);
   const before = findReplicated(state, command.resource);
   const { resource, disk, ledger } = before;
-  const copy = findCopy(before, command.node);
+  const copy = findCopy(before, node);
   if (ledger.fresh.some((one) => one.copy === copy)) throw invalid("node", "its copy is new and holds no data");
   if (ledger.complete.length > 0 && !ledger.complete.includes(copy) && command.force !== true)
     throw invalid("node", `${describeCopies(before)} To lose what only that complete copy has, add --force`);

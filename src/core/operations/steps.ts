@@ -1,5 +1,5 @@
 import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
-import { invalid } from "../../model/errors.ts";
+import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { OperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
@@ -75,10 +75,11 @@ export function allOperations({ tables: { operations } }: ClusterState): Operati
     .sort((left, right) => left.id - right.id);
 }
 
-/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+/** @throws MusterError MUSTER_OPERATION_NOT_FOUND */
 export function findOperation(state: ClusterState, id: unknown): OperationRecord {
-  const operation = state.tables.operations.get(requireText(id, "operation"));
-  if (operation === undefined) throw invalid("operation", `there is no operation ${id}. See: muster operation list`);
+  const name = requireText(id, "operation");
+  const operation = state.tables.operations.get(name);
+  if (operation === undefined) throw new MusterError("MUSTER_OPERATION_NOT_FOUND", { name });
   return operation;
 }
 

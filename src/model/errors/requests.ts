@@ -50,6 +50,18 @@ export const requestsErrors = {
     message: "There is no resource named '{name}'.",
     next: "Resources: muster resource list",
   },
+  MUSTER_DISK_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no cluster disk named '{name}'.",
+    next: "Disks: muster disk list",
+  },
+  MUSTER_OPERATION_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no operation '{name}'.",
+    next: "Operations: muster operation list",
+  },
   MUSTER_TYPE_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

@@ -20,7 +20,7 @@ test("a replicated disk is created, and its synchronization shows its progress a
   assert.match(await muster("status"), /one complete copy, on n1/);
   assert.match(await muster("operation wait 1 --timeout 1s"), /on n2: 41 %/);
   assert.match(await muster("operation cancel 1"), /cannot be cancelled/);
-  assert.match(await muster("operation show 9"), /there is no operation 9/);
+  assert.match(await muster("operation show 9"), /There is no operation '9'/);
   assert.match(await muster("disk replace data --copy n3:/dev/sdb --from n2"), /n3:serial:n3 is being filled/);
   await facade.command({ verb: "operation.finish", id: 1, status: "cancelled", result: "The copy was replaced." });
   assert.match(await muster("operation wait 1"), /has not succeeded. The copy was replaced/);

@@ -31,6 +31,7 @@ const THERE: Readonly<Record<string, string>> = {
   user: "ada",
   alert: "ops",
   disk: "web program",
+  operation: "1",
 };
 const WORLD: readonly string[] = [
   "role create 'the web' idle",
@@ -80,6 +81,9 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "resource rollback": ["resource rollback 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk format": ["disk format 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk take-over": ["disk take-over 'web program'", "MUSTER_INVALID_ARGUMENT"],
+  "disk verify": ["disk verify 'web program'", "MUSTER_INVALID_ARGUMENT"],
+  "disk use-copy": ["disk use-copy 'web program' --node n1", "MUSTER_INVALID_ARGUMENT"],
+  "operation cancel": ["operation cancel 1", "MUSTER_OPERATION_NOT_FOUND"],
   "disk maintenance": null,
   "disk resume": ["disk resume 'web program'", "MUSTER_NOT_ON_HOLD"],
   "resource hold": null,
@@ -149,8 +153,8 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
     if (field.isOptional || option === but) continue;
     const choice =
       typeof field.written === "object" && "words" in field.written ? Object.keys(field.written.words) : [];
-    const value =
-      choice[0] ?? (option === "type" ? "Generic Application" : option === "needs" ? "none" : THERE["role"]!);
+    const special: Readonly<Record<string, string>> = { type: "Generic Application", needs: "none", node: "n1" };
+    const value = choice[0] ?? special[option] ?? THERE["role"]!;
     words.push(`--${option}`, value);
   }
   if (named.name === "resource create") words.push("CommandLine=true");
@@ -221,7 +225,9 @@ function wrongNumbers(path: string, command: Program): Case[] {
   const declared = namedCommands.get(path);
   const needed = command.registeredArguments.filter(({ required }) => required);
   const values = needed.map((one) => (one.name() === "kind" ? "fileShare" : "x"));
-  const words = declared === undefined ? [...path.split(" "), ...values] : complete(declared, undefined, true);
+  const mandatory = command.options.filter((option) => option.mandatory).flatMap(({ long }) => [long!, "x"]);
+  const words =
+    declared === undefined ? [...path.split(" "), ...values, ...mandatory] : complete(declared, undefined, true);
   return command.options
     .filter(({ flags, long }) => /<(time|count)>/.test(flags) && long !== "--for")
     .map(({ long }) => ({ words: [...words, long!, WRONG], exitCode: 2, names: long! }));
