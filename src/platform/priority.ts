@@ -7,7 +7,7 @@ import { getPriority, setPriority } from "node:os";
  */
 
 /** As many as -20 gets is for the kernel's own work; this is some thirty times the share of an ordinary program. */
-const PREFERRED = -15;
+export const PREFERRED = -15;
 const ORDINARY = 0;
 const TERMINAL_FIELD = 4;
 

@@ -36,6 +36,11 @@ export interface ConfigurationInput {
   readonly tokenMs?: number;
   /** Added to the UDP ports of all links; for a second cluster on the same network. */
   readonly portOffset?: number;
+  /**
+   * Runs corosync with this nice value instead of real-time priority. While a slow node joins, the token circulates
+   * without a pause, and on a single processor a real-time corosync would leave the service no time.
+   */
+  readonly niceValue?: number;
   /** Absolute paths, which may differ from node to node. */
   readonly keyFile: string;
   readonly stateDirectory: string;
@@ -75,7 +80,8 @@ export function corosyncConfiguration(input: ConfigurationInput): string {
     ]),
     section("system", [
       ["state_dir", input.stateDirectory],
-      ["sched_rr", "yes"],
+      ["sched_rr", input.niceValue === undefined ? "yes" : "no"],
+      ...(input.niceValue === undefined ? [] : ([["priority", input.niceValue]] as const)),
       ["move_to_root_cgroup", "no"],
       ["allow_knet_handle_fallback", "yes"],
     ]),

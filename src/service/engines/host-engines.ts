@@ -1,4 +1,4 @@
-import { hostname } from "node:os";
+import { availableParallelism, hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { knownWeights } from "../../core/index.ts";
@@ -28,6 +28,7 @@ import type { WeightsInForce } from "../../model/votes.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import { gateTable } from "../../network/gate-rules.ts";
 import { monotonicMs } from "../../platform/clock.ts";
+import { PREFERRED } from "../../platform/priority.ts";
 import { isRealTime } from "../../platform/real-time.ts";
 import type { Witness } from "../../quorum/witness.ts";
 import { clusterPaths, readMembers, writeMembers } from "../directory/cluster-files.ts";
@@ -55,6 +56,7 @@ const STAND_RETRY_MS = 5_000;
 const UNKNOWN_MS = 5_000;
 /** Above everything that is not as pressing; below corosync's own. */
 const REAL_TIME_PRIORITY = 10;
+const HAS_ONE_PROCESSOR = availableParallelism() === 1;
 
 /**
  * The engine of nodes that are machines: corosync, configured and supervised here, for as long as the service runs. It
@@ -286,7 +288,7 @@ export class HostEngines implements EngineSource {
 
   get isRealTime(): boolean | null {
     const { pid, state } = this.#daemon;
-    return pid === null || state.state !== "running" ? null : isRealTime(pid);
+    return HAS_ONE_PROCESSOR || pid === null || state.state !== "running" ? null : isRealTime(pid);
   }
 
   get configurationProblem(): string | null {
@@ -422,6 +424,7 @@ export class HostEngines implements EngineSource {
       tokenMs: this.#members.tokenMs,
       keyFile: join(place, "authkey"),
       stateDirectory: place,
+      ...(HAS_ONE_PROCESSOR && { niceValue: PREFERRED }),
       logFile: clusterPaths.corosyncLog(this.#directory),
     });
   }
