@@ -8,11 +8,12 @@ import { IMAGE_BYTES, RBD_PREFIX } from "../../model/rbd.ts";
 import type { ImageAnswer, ImageName } from "../../model/rbd.ts";
 import { readSize, writeSize } from "../../model/sizes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
-import { printPlan, timeoutMs } from "../common.ts";
+import { print, timeoutMs } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { commandToAdd } from "../disk-choice.ts";
 import type { DiskWish } from "../disk-choice.ts";
+import { same } from "../outcome.ts";
 import { talk } from "../output.ts";
 import { addDisk, planToAdd } from "./disk-add.ts";
 
@@ -65,15 +66,19 @@ export async function createImage(name: string, options: CreateImageOptions): Pr
     throw invalid("--size", `XFS needs at least ${writeSize(XFS_BYTES_MIN)}`);
   const image = imageOf(RBD_PREFIX + (rbd.includes("/") ? rbd : `${rbd}/${name}`), options);
   const client = await connect(options);
-  // A command that would be refused must not leave an image behind.
-  const plan = await planToAdd(client, withSettings({ verb: "disk.add", name, id: image.id, driver: "rbd" }, image));
+  // The cluster cannot plan `disk add` yet: no node could run a disk whose image does not exist.
+  if ((await client.ask("resource list")).some((one) => same(one.name, name)))
+    throw invalid("name", `there is already a resource '${name}'`);
   await client.send("POST", "/v1/rbd-images", { body: { ...image, sizeBytes, dryRun }, timeoutMs: REQUEST_LIMIT_MS });
-  talk(`The image ${image.id} ${dryRun ? "would be" : "was"} created with ${writeSize(sizeBytes)}.`);
-  if (dryRun) return printPlan(options, plan);
-  const found = await inspect(client, image, { name, disk: image.id, fileSystem }).catch((error: unknown) => {
-    talk(`The image stays in Ceph. To go on with it later: muster disk add ${quoteWord(name)} ${image.id}`);
-    throw error;
-  });
+  const outcome = `The image ${image.id} ${dryRun ? "would be" : "was"} created with ${writeSize(sizeBytes)}.`;
+  if (dryRun) return print(options, { name, id: image.id, sizeBytes }, () => outcome);
+  talk(outcome);
+  const found = await inspect(client, image, { name, disk: image.id, fileSystem })
+    .then(async (result) => (await planToAdd(client, result.command), result))
+    .catch((error: unknown) => {
+      talk(`The image stays in Ceph. To go on with it later: muster disk add ${quoteWord(name)} ${image.id}`);
+      throw error;
+    });
   return addDisk(client, found.command, options, monotonicMs() + limitMs, found.warnings);
 }
 
