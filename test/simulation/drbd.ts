@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
  */
 
 /** The data of a copy in the middle of a resynchronization. */
-const GARBAGE = -1;
+export const GARBAGE = -1;
 
 export class DrbdSide {
   readonly node: number;

@@ -4,7 +4,7 @@ import { copyOn } from "../../src/model/disk-ledger.ts";
 import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
 import { hasData } from "../../src/model/drbd.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
-import { Drbd } from "./drbd.ts";
+import { Drbd, GARBAGE } from "./drbd.ts";
 import type { DrbdSide } from "./drbd.ts";
 import type { World } from "./world.ts";
 
@@ -53,7 +53,8 @@ export class ReplicatedDisk {
       const own = copyOn(COPIES, `n${self}`)!;
       const [peer, { lineage }] = [COPIES.find((copy) => copy !== own)!, node.replica];
       const seen = { status: side.status, isAsked: side.question !== null, hasFailed: keeper.hasFailed };
-      const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, ...seen });
+      const holdsCopy = side.data !== GARBAGE;
+      const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, holdsCopy, ...seen });
       const commit = (change: CopyChange, done: (isAccepted: boolean) => void = () => undefined): void => {
         keeper.isBusy = true;
         node.changeDiskLedger(disk.disk.id, change, (answer) => {

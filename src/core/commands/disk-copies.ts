@@ -117,10 +117,10 @@ function chooseCopy({ state }: Configuring, command: CommandOf<"disk.choose">): 
   const before = findReplicated(state, command.resource);
   const { resource, disk, ledger } = before;
   const copy = findCopy(before, node);
-  if (ledger.fresh.some((one) => one.copy === copy)) throw invalid("node", "its copy is new and holds no data");
   if (ledger.complete.length > 0 && !ledger.complete.includes(copy) && command.force !== true)
     throw invalid("node", `${describeCopies(before)} To lose what only that complete copy has, add --force`);
-  putCopies(state, disk.id, { complete: [copy], chosen: copy, lineage: null });
+  const fresh = ledger.fresh.filter((one) => one.copy !== copy);
+  putCopies(state, disk.id, { complete: [copy], chosen: copy, lineage: null, fresh });
   allowTakeOver(state, disk.id);
   return (context) => {
     const text = `Disk '${resource.name}' continues with the copy on ${nodeOfCopy(copy)}.`;

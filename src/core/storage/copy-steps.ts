@@ -20,13 +20,16 @@ export interface CopySituation {
   readonly isAsked: boolean;
   /** The last attempt to attach the device has failed, or it has failed since. */
   readonly hasFailed: boolean;
+  /** An attempt to initialize its device has found a copy of this disk there. */
+  readonly holdsCopy: boolean;
 }
 
 export type CopyStep =
   /** Commit the request, if there is one. The handler exits with 5 if it is accepted, and otherwise with 1. */
   | { readonly kind: "answer"; readonly change: CopyChange | null }
   | { readonly kind: "record"; readonly change: CopyChange }
-  | { readonly kind: "initialize"; readonly fresh: FreshCopy }
+  /** @param mayErase also if the device holds a copy of this disk */
+  | { readonly kind: "initialize"; readonly fresh: FreshCopy; readonly mayErase: boolean }
   | { readonly kind: "attach" }
   /** @param discards if both copies have changed, this one is overwritten */
   | { readonly kind: "connect"; readonly discards: boolean };
@@ -42,7 +45,11 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   }
   if (ledger.lineage !== situation.lineage) return { kind: "record", change: { kind: "lineage" } };
   const fresh = ledger.fresh.find(({ copy }) => copy === own);
-  if (fresh !== undefined && fresh.isUnconfirmed !== true) return { kind: "initialize", fresh };
+  if (fresh !== undefined && fresh.isUnconfirmed !== true) {
+    const mayErase = isRedundant(status) || (fresh.force && situation.hasFailed);
+    const holdsCopy = situation.holdsCopy || (status !== null && status.disk !== "Diskless");
+    if (mayErase || !holdsCopy) return { kind: "initialize", fresh, mayErase };
+  }
   const isAwaited = ledger.fresh.some(({ copy, isUnconfirmed }) => copy === peer && isUnconfirmed);
   if (isAwaited && status?.disk === "UpToDate" && ledger.complete.includes(own))
     return { kind: "record", change: { kind: "confirm", version: ledger.version } };
@@ -56,6 +63,13 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   return status.connection === "StandAlone"
     ? { kind: "connect", discards: isStruck(ledger, own) && status.role === "Secondary" }
     : null;
+}
+
+/** Whether the local copy has nothing that the other lacks. The other may have failed since it was confirmed. */
+function isRedundant(status: DrbdStatus | null): boolean {
+  if (status === null) return false;
+  const hasPeer = status.peerDisk === "UpToDate" && (isInStep(status) || isResyncing(status));
+  return hasPeer || /^(Inconsistent|Outdated)$/.test(status.disk);
 }
 
 /** What only a struck copy has was never acknowledged, or an administrator has given it up. */

@@ -54,6 +54,7 @@ export class CopyKeeper {
   readonly #work = new Map<"verdict" | "other", Promise<void>>();
   #failure: CopyProblem | null = null;
   #hasFailed = false;
+  #holdsCopy = false;
   /** It is about to be initialized, so it need not work yet. */
   #awaitsConfirmation = false;
   #last: DeviceStatus | null = null;
@@ -77,7 +78,8 @@ export class CopyKeeper {
     this.#follow(status, nowMs);
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
     const wanted = JSON.stringify([plan.own, plan.endpoints, attributeOf(`drbd${names.minor}`, "size")]);
-    const step = nextCopyStep({ ...plan, status, isAsked: question !== undefined, hasFailed: this.#hasFailed });
+    const known = { hasFailed: this.#hasFailed, holdsCopy: this.#holdsCopy };
+    const step = nextCopyStep({ ...plan, ...known, status, isAsked: question !== undefined });
     if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(question!, step.change));
     else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
     else if (nowMs > this.#startSeenAtMs + RETRY_MS) this.#begin("demote", nowMs, () => this.#demote());
@@ -166,7 +168,7 @@ export class CopyKeeper {
     const isOther = typeof endpoints !== "string" && JSON.stringify(now?.endpoints) !== JSON.stringify(endpoints);
     if (now?.endpoints != null && isOther) await disconnect(names);
     this.#comparedWith = wanted;
-    if (!isRight) this.#last = null;
+    if (!isRight) [this.#last, this.#holdsCopy] = [null, false];
   }
 
   async #carryOut(step: Exclude<CopyStep, { kind: "answer" }>, plan: CopyPlan): Promise<void> {
@@ -176,7 +178,8 @@ export class CopyKeeper {
       case "record":
         return void (await commit(step.change));
       case "initialize":
-        await initialize(names, backing(), plan.mark, step.fresh);
+        this.#holdsCopy = !(await initialize(names, backing(), plan.mark, step));
+        if (this.#holdsCopy) return;
         await commit({ kind: "initialized", version: step.fresh.version });
         clearSplitBrain(names);
         this.#last = null;

@@ -1,5 +1,6 @@
-import { cpSync, globSync, mkdirSync, readFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { KernelHost } from "../../../src/lab/kernel/host.ts";
 import { Lab } from "../../../src/lab/lab.ts";
 import type { LabHost, LabOptions } from "../../../src/lab/lab.ts";
 import { processState } from "../../../src/lab/processes.ts";
@@ -78,6 +79,7 @@ async function describe(lab: Lab, logs: readonly string[], lines: number): Promi
 function keepLogs(lab: Lab, patterns: readonly string[], directory: string): void {
   mkdirSync(directory, { recursive: true });
   for (const host of lab.hosts) {
+    if (host instanceof KernelHost) writeFileSync(join(directory, `${host.name}-console.log`), host.console);
     for (const pattern of patterns) {
       const root = outside(host, pattern);
       for (const file of root === null ? [] : globSync(root))

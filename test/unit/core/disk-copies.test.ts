@@ -102,7 +102,6 @@ test("no command gives up the only complete copy by accident", () => {
   assert.match(refusal({ verb: "disk.verify", resource }), /one complete copy/);
   driver.do({ verb: "disk.replace", resource, node: "node2", copy: "NODE3:c" });
   assert.deepEqual(disk().copies, ["node1:a", "node3:c"]);
-  assert.match(refusal({ verb: "disk.choose", resource, node: "node3", force: true }), /holds no data/);
 });
 
 test("a synchronization is an operation that waits, finishes by itself, and cannot be cancelled", () => {
@@ -149,12 +148,14 @@ test("a copy is not initialized while DRBD calls the other one only Consistent",
       peer,
       status,
       isAsked: false,
-      hasFailed: false,
+      hasFailed: false, holdsCopy: false,
     });
   };
   assert.deepEqual([stepOf("node1:a", "Consistent"), stepOf("node2:b", "UpToDate")], [null, null]);
   const step = stepOf("node1:a", "UpToDate");
   assert.equal(step?.kind, "record");
   ask("node1", step.change);
-  assert.equal(stepOf("node2:b", "UpToDate")?.kind, "initialize");
+  // The other copy may have failed since, and this one is not connected to it.
+  assert.equal(stepOf("node2:b", "UpToDate"), null);
+  assert.equal(stepOf("node2:b", "Outdated")?.kind, "initialize");
 });

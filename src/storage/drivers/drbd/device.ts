@@ -98,14 +98,25 @@ async function markOf(names: DrbdNames, backing: string): Promise<string> {
   return code === 0 ? output.trim().toLowerCase() : "";
 }
 
-/** Writes new metadata, which makes the copy empty. May be repeated. @param mark 8 hexadecimal digits */
-export async function initialize(names: DrbdNames, backing: string, mark: string, fresh: FreshCopy): Promise<void> {
+/**
+ * Writes new metadata, which makes the copy empty. May be repeated.
+ *
+ * @param mark 8 hexadecimal digits
+ * @returns false = the device holds a copy of this disk, which may not be erased
+ */
+export async function initialize(
+  names: DrbdNames,
+  backing: string,
+  mark: string,
+  { fresh, mayErase }: { readonly fresh: FreshCopy; readonly mayErase: boolean },
+): Promise<boolean> {
   const wanted = mark + fresh.version.toString(16).padStart(8, "0");
   const attached = (await configured(names))?.backing ?? null;
   if (attached !== null) await drbdsetup("detach", names.minor);
   if (await isInUse(backing)) throw new Error(`${backing} is in use. See: lsblk ${backing}`);
   const found = await markOf(names, backing);
-  if (found === wanted) return;
+  if (found === wanted) return true;
+  if (found.startsWith(mark) && !mayErase) return false;
   // A copy of this same disk is what the administrator has asked to rebuild.
   const content = fresh.force || found.startsWith(mark) ? null : await contentOf(backing);
   if (content !== null && content.kind !== "empty") throw new Error(`${backing} holds ${describeContent(content)}`);
@@ -114,6 +125,7 @@ export async function initialize(names: DrbdNames, backing: string, mark: string
     const { code, errors } = await drbdmeta(names, backing, ...words);
     if (code !== 0) throw new Error(`drbdmeta ${words[0]} failed: ${errors}`);
   }
+  return true;
 }
 
 /** Creates the DRBD device if need be, and attaches the copy. @param mark as for {@link initialize} */
