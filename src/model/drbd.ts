@@ -30,3 +30,8 @@ export function isResyncing({ connection }: DrbdStatus): boolean {
 export function hasData(status: DrbdStatus): boolean {
   return status.disk === "UpToDate" || (status.peerDisk === "UpToDate" && (isInStep(status) || isResyncing(status)));
 }
+
+/** @param disk the state of a side's disk */
+export function isAttached(disk: string): boolean {
+  return /^(Inconsistent|Outdated|Consistent|UpToDate)$/.test(disk);
+}

@@ -85,7 +85,7 @@ export class SimulatedCluster {
   #watch(entry: LogEntry, state: ClusterState, input: CoreInput, result: StepResult): void {
     this.#coverage.onStep(state, input, result);
     this.checks.onStep(entry, state, input, result);
-    if (input.kind === "view" && input.forced === true) this.machine.disks.onForcedStart();
+    if (input.kind === "view" && input.lineage !== undefined) this.machine.disks.onForcedStart();
     if (input.kind === "released") this.#world.onReleased(input.released);
     this.#watchStarts(entry, state, input, result);
   }

@@ -114,7 +114,7 @@ export class ReplicatedDisk {
         isOver = true;
       };
       const { status } = side;
-      if (status === null || !(hasData(status) || (isForced && side.hasDisk))) return finish(false);
+      if (status === null || !side.hasDisk || !(hasData(status) || isForced)) return finish(false);
       if (status.peerRole === "Primary" && status.disk === "UpToDate") this.drbd.disconnect(side);
       this.drbd.promote(side, !hasData(status), finish);
       // A connection ends the wait of the handler.

@@ -1,5 +1,5 @@
 import type { CopiesLedger, CopyChange, FreshCopy } from "../../model/disk-ledger.ts";
-import { hasData, isInStep, isResyncing } from "../../model/drbd.ts";
+import { hasData, isAttached, isInStep, isResyncing } from "../../model/drbd.ts";
 import type { DrbdStatus } from "../../model/drbd.ts";
 
 /**
@@ -84,7 +84,9 @@ function completeCopies({ ledger, own, peer, status, hasFailed }: CopySituation)
       status.disk === "UpToDate" ? [own] : [],
       status.peerDisk === "UpToDate" && !isPeerNew ? [peer] : [],
     ];
-    return current.flat();
+    // DRBD compares the copies only if both are attached. Until then a stale one still calls itself UpToDate.
+    const isCompared = isAttached(status.disk) && isAttached(status.peerDisk);
+    return current.flat().filter((one) => isCompared || ledger.complete.includes(one));
   }
   // DRBD calls no handler when a device fails, or when a Secondary is taken down.
   const isOwnStale = status === null || status.disk === "Diskless" ? hasFailed : STALE.test(status.disk);

@@ -140,6 +140,10 @@ describe("drbd: failed and lost copies", () => {
     assert.equal(await owner.check(), null);
     assert.match(a.keeper.problem!.text, /has failed|cannot be read/);
   });
+});
+
+describe("drbd: stale copies", () => {
+  afterEach(() => rig.reset());
 
   test("a Primary that was alone and has lost its device does not use the stale copy of its peer", async () => {
     const owner = await take(a);
@@ -152,6 +156,20 @@ describe("drbd: failed and lost copies", () => {
     await until("DRBD has refused the connection", () => a.status!.connection === "StandAlone");
     checkSafety("lost write", () => assert.equal(hasData(a.status!), false));
     assert.equal((await owner.check())?.isLost, true);
+  });
+
+  test("rule 5: a stale copy is not used through a Secondary that has lost its device", async () => {
+    const owner = await take(a);
+    await cut();
+    assert.ok(await writeWord(owner.device, "alone"));
+    await owner.release();
+    await a.setTable(`0 ${SECTORS} error`);
+    await sh(`drbdsetup detach ${a.names.minor} --force`);
+    await heal();
+    await until("they are connected", () => a.status!.connection === "Connected");
+    assert.deepEqual([a.status!.disk, a.status!.peerDisk], ["Diskless", "UpToDate"]);
+    assert.match(await obstacleOn(a), /is not attached/);
+    checkSafety("lost write", () => assert.equal(complete(), "a"));
   });
 
   test("a Primary whose device hangs continues with the copy of its peer", async () => {

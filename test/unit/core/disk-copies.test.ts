@@ -148,7 +148,8 @@ test("a copy is not initialized while DRBD calls the other one only Consistent",
       peer,
       status,
       isAsked: false,
-      hasFailed: false, holdsCopy: false,
+      hasFailed: false,
+      holdsCopy: false,
     });
   };
   assert.deepEqual([stepOf("node1:a", "Consistent"), stepOf("node2:b", "UpToDate")], [null, null]);

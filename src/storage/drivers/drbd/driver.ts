@@ -1,5 +1,5 @@
 import { copyOn } from "../../../model/disk-ledger.ts";
-import { DRBD_ID, hasData, isInStep } from "../../../model/drbd.ts";
+import { DRBD_ID, hasData, isAttached, isInStep } from "../../../model/drbd.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
@@ -89,7 +89,8 @@ async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForce
     if (monotonicMs() > untilMs) throw new Error(problem);
     isOurs ||= (await configured(names)) !== null;
     const status = isOurs && isHandlerInstalled() ? statusOf(names) : null;
-    if (status === null || (status.disk === "Diskless" && !hasData(status))) {
+    // DRBD would promote a node without a disk over the copy of its peer, however old that is.
+    if (status === null || !isAttached(status.disk)) {
       problem = "its copy on this node is not attached. See: muster status";
     } else if (!hasData(status) && !isForced) {
       problem =
