@@ -41,7 +41,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     end: async (lab, owner) => lab.host(owner).isPaused && lab.resume(owner),
   },
   move: {
-    begin: (cluster, _owner, [to]) => cluster.muster(to!, "role", "move", "db", "--to", to!),
+    begin: (cluster, _owner, [to]) => cluster.muster(to!, "role", "move", "db", "--to", to!, "--no-wait"),
     end: () => Promise.resolve(),
   },
 };

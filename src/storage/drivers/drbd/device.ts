@@ -161,7 +161,11 @@ export async function connect(
 /** Does not wait for the peer. */
 export async function disconnect(names: DrbdNames): Promise<void> {
   const endpoints = (await configured(names))?.endpoints ?? null;
-  if (endpoints !== null) await drbdsetup("disconnect", endpoints.local, endpoints.remote, "--force");
+  if (endpoints === null) return;
+  await drbdsetup("disconnect", endpoints.local, endpoints.remote, "--force").catch((error: unknown) => {
+    // DRBD drops the connection by itself when it refuses a peer.
+    if (statusOf(names)?.connection !== "StandAlone") throw error;
+  });
 }
 
 /**

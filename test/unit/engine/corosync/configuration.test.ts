@@ -223,3 +223,7 @@ for (const [what, change, field] of WRONG) {
     );
   });
 }
+
+test("a nice value replaces real-time priority", () => {
+  assert.match(corosyncConfiguration({ ...INPUT, niceValue: -15 }), /sched_rr: no\n {2}priority: -15\n/);
+});
