@@ -1,3 +1,4 @@
+import { AVAILABLE_STORAGE } from "../../src/model/disks.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import type { AffinityRuleType, FaultDomainType, WitnessKind } from "../../src/model/states.ts";
@@ -367,6 +368,8 @@ export function healingCommands(nodes: number): Command[] {
       { verb: "group.online", group: name },
     ]),
     { verb: "group.online", group: FARM },
+    // Some of its disks may have been started, and others not.
+    { verb: "group.offline", group: AVAILABLE_STORAGE, ignoreLocked: true },
   ];
 }
 

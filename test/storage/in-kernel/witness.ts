@@ -150,8 +150,9 @@ describe("disk witness: its disk", () => {
   });
 
   test("the copy of the database is the newest that is whole", async () => {
-    const backupOf = (madeAt: string) =>
-      ({ clusterId: "test", madeAt, database: { key: String(Array.from({ length: 9_000 }, Math.random)) } }) as never;
+    // It must fill several blocks when it is compressed.
+    const key = String(Array.from({ length: 9_000 }, (_, position) => Math.sin(position)));
+    const backupOf = (madeAt: string) => ({ clusterId: "test", madeAt, database: { key } }) as never;
     const copy = (): Promise<ClusterBackup> => readDatabaseCopy(b.disk.id);
     await assert.rejects(writeDatabaseCopy(a.disk.id, backupOf("unlabelled"), [0, 1, 1]), /not this cluster's/);
     await initialise(witnessOf(a));
