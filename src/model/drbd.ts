@@ -35,3 +35,8 @@ export function hasData(status: DrbdStatus): boolean {
 export function isAttached(disk: string): boolean {
   return /^(Inconsistent|Outdated|Consistent|UpToDate)$/.test(disk);
 }
+
+/** @param status null = there is no device */
+export function isDisconnected(status: DrbdStatus | null): boolean {
+  return status === null || /^(StandAlone|WFConnection)$/.test(status.connection);
+}

@@ -235,6 +235,9 @@ export class CoreChecks {
       const resources = resourcesOf(state, group);
       if (was.announced !== "Online" || resources.some((one) => resourcesBefore.get(one.id)?.state !== "Online"))
         continue;
+      // A primary whose instance declines must stop in any case, and then a node that is not ready is its last resort.
+      if (resources.some((one) => state.tables.resourceRuntime.get(one.id)?.reason.rule === "provider stopped"))
+        continue;
       const problems = state.tables.readiness.get(String(movingTo))?.problems ?? {};
       const missing = resources.find((one) => problems[one.id]?.digest === readinessDigestOf(one));
       if (missing !== undefined)

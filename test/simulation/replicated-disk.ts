@@ -2,7 +2,7 @@ import { nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/i
 import type { CopyStep } from "../../src/core/index.ts";
 import { copyOn } from "../../src/model/disk-ledger.ts";
 import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
-import { hasData } from "../../src/model/drbd.ts";
+import { hasData, isDisconnected } from "../../src/model/drbd.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
 import { Drbd, GARBAGE } from "./drbd.ts";
 import type { DrbdSide } from "./drbd.ts";
@@ -39,7 +39,7 @@ export class ReplicatedDisk {
   /** One incarnation's part. @param inside runs an action in that incarnation, or never */
   keep(self: number, node: ClusterNode, inside: (action: () => void) => void): void {
     const side = this.sideOf(self);
-    const keeper = { isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false };
+    const keeper = { isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false, wasDisconnected: false };
     const look = (): void => {
       this.#world.scheduler.after(LOOK_MS, () => inside(look));
       if (node.replica.status.phase !== "active" || keeper.isBusy) return;
@@ -50,11 +50,12 @@ export class ReplicatedDisk {
       const { nowMs } = this.#world.scheduler;
       if (keeper.hadDisk && !side.hasDisk) Object.assign(keeper, { hasFailed: true, attachAtMs: nowMs + RETRY_MS });
       keeper.hadDisk = side.hasDisk;
+      const wasDisconnected = (keeper.wasDisconnected ||= isDisconnected(side.status));
       const own = copyOn(COPIES, `n${self}`)!;
       const [peer, { lineage }] = [COPIES.find((copy) => copy !== own)!, node.replica];
       const seen = { status: side.status, isAsked: side.question !== null, hasFailed: keeper.hasFailed };
       const holdsCopy = side.data !== GARBAGE;
-      const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, holdsCopy, ...seen });
+      const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, holdsCopy, wasDisconnected, ...seen });
       const commit = (change: CopyChange, done: (isAccepted: boolean) => void = () => undefined): void => {
         keeper.isBusy = true;
         node.changeDiskLedger(disk.disk.id, change, (answer) => {
@@ -74,6 +75,7 @@ export class ReplicatedDisk {
     commit: (change: CopyChange, done?: (isAccepted: boolean) => void) => void,
   ): void {
     if (step?.kind === "connect") this.drbd.connect(side);
+    if (step?.kind === "disconnect") this.drbd.disconnect(side);
     if (step?.kind === "record") commit(step.change);
     if (step?.kind === "initialize" && !side.isBroken) {
       this.drbd.initialize(side);

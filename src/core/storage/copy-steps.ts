@@ -22,6 +22,8 @@ export interface CopySituation {
   readonly hasFailed: boolean;
   /** An attempt to initialize its device has found a copy of this disk there. */
   readonly holdsCopy: boolean;
+  /** This incarnation has seen it without a connection, so the present one is younger than any forced start. */
+  readonly wasDisconnected: boolean;
 }
 
 export type CopyStep =
@@ -31,6 +33,7 @@ export type CopyStep =
   /** @param mayErase also if the device holds a copy of this disk */
   | { readonly kind: "initialize"; readonly fresh: FreshCopy; readonly mayErase: boolean }
   | { readonly kind: "attach" }
+  | { readonly kind: "disconnect" }
   /** @param discards if both copies have changed, this one is overwritten */
   | { readonly kind: "connect"; readonly discards: boolean };
 
@@ -53,6 +56,8 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   const isAwaited = ledger.fresh.some(({ copy, isUnconfirmed }) => copy === peer && isUnconfirmed);
   if (isAwaited && status?.disk === "UpToDate" && ledger.complete.includes(own))
     return { kind: "record", change: { kind: "confirm", version: ledger.version } };
+  // It may not have noticed a cut, after which its peer went on with an entry that the forced start has lost.
+  if (ledger.complete.length === 0 && !situation.wasDisconnected) return { kind: "disconnect" };
   const complete = completeCopies(situation);
   const isNews = complete.length !== ledger.complete.length || complete.some((one) => !ledger.complete.includes(one));
   if (isNews && complete.length > 0 && (ledger.complete.length === 0 || ledger.complete.includes(own)))

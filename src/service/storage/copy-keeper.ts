@@ -2,7 +2,7 @@ import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange } from "../../model/disk-ledger.ts";
-import { isInStep, isResyncing } from "../../model/drbd.ts";
+import { isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
 import { attributeOf, findWritableDevice, pathOfDevice } from "../../storage/devices.ts";
 import { attach, configured, connect, demote, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
 import { failHeldWrites, initialize, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
@@ -55,6 +55,7 @@ export class CopyKeeper {
   #failure: CopyProblem | null = null;
   #hasFailed = false;
   #holdsCopy = false;
+  #wasDisconnected = false;
   /** It is about to be initialized, so it need not work yet. */
   #awaitsConfirmation = false;
   #last: DeviceStatus | null = null;
@@ -78,7 +79,8 @@ export class CopyKeeper {
     this.#follow(status, nowMs);
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
     const wanted = JSON.stringify([plan.own, plan.endpoints, attributeOf(`drbd${names.minor}`, "size")]);
-    const known = { hasFailed: this.#hasFailed, holdsCopy: this.#holdsCopy };
+    this.#wasDisconnected ||= isDisconnected(status);
+    const known = { hasFailed: this.#hasFailed, holdsCopy: this.#holdsCopy, wasDisconnected: this.#wasDisconnected };
     const step = nextCopyStep({ ...plan, ...known, status, isAsked: question !== undefined });
     if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(question!, step.change));
     else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
@@ -188,6 +190,8 @@ export class CopyKeeper {
         await attach(names, backing(), plan.mark);
         this.#hasFailed = false;
         return;
+      case "disconnect":
+        return disconnect(names);
       case "connect":
         if (typeof plan.endpoints === "string") throw new Error(plan.endpoints);
         await connect(names, plan.endpoints, plan.secret, step.discards);

@@ -150,6 +150,7 @@ test("a copy is not initialized while DRBD calls the other one only Consistent",
       isAsked: false,
       hasFailed: false,
       holdsCopy: false,
+      wasDisconnected: true,
     });
   };
   assert.deepEqual([stepOf("node1:a", "Consistent"), stepOf("node2:b", "UpToDate")], [null, null]);

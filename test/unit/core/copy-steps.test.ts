@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { nextCopyStep } from "../../../src/core/index.ts";
+import { UNKNOWN_COPIES } from "../../../src/model/disk-ledger.ts";
+
+/** Situations in which the simulator lost writes. */
+
+const [own, peer] = ["n1:a", "n2:b"];
+const roles = { role: "Secondary", peerRole: "Secondary" };
+const status = { ...roles, connection: "Connected", disk: "UpToDate", peerDisk: "UpToDate", isSuspended: false };
+const known = { lineage: 0, own, peer, status, isAsked: false, hasFailed: false, holdsCopy: false };
+const situation = { ...known, ledger: { ...UNKNOWN_COPIES, lineage: 0 }, wasDisconnected: true };
+
+test("after a forced start only a new connection makes the copies complete", () => {
+  assert.equal(nextCopyStep({ ...situation, wasDisconnected: false })?.kind, "disconnect");
+  assert.equal(nextCopyStep(situation)?.kind, "record");
+});
+
+test("a node without its device does not call the copy of its peer complete", () => {
+  const ledger = { ...situation.ledger, complete: [own] };
+  assert.equal(nextCopyStep({ ...situation, ledger, status: { ...status, disk: "Diskless" } })?.kind, "attach");
+  assert.equal(nextCopyStep({ ...situation, status: { ...status, peerDisk: "Diskless" } }), null);
+});
