@@ -2,7 +2,7 @@ import { UNKNOWN_COPIES } from "../../../src/model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange } from "../../../src/model/disk-ledger.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { CopyKeeper } from "../../../src/service/storage/copy-keeper.ts";
-import { endpointOf, takeDown } from "../../../src/storage/drivers/drbd/device.ts";
+import { connect, endpointOf, takeDown } from "../../../src/storage/drivers/drbd/device.ts";
 import { questionsOf, startOf } from "../../../src/storage/drivers/drbd/handler.ts";
 import { namesOf, statusOf } from "../../../src/storage/drivers/drbd/status.ts";
 import { releaseVolume } from "../../../src/storage/volume.ts";
@@ -13,6 +13,7 @@ import type { TestNode } from "./support.ts";
 
 /** Both sides of a replicated disk in one kernel, each with the keeper that the service would run. */
 
+const SECRET = "test";
 const TICK_MS = 100;
 const DM = "DM_DISABLE_UDEV=1 dmsetup";
 export const SECTORS = (310 * 1_048_576) / 512;
@@ -55,6 +56,11 @@ export class Side implements TestNode {
   async stopService(): Promise<void> {
     this.isRunning = false;
     await this.keeper.settled();
+  }
+
+  /** For a side whose service is stopped: it may have been about to connect again. */
+  async awaitPeer(peer: Side): Promise<void> {
+    if (this.status!.connection === "StandAlone") await connect(this.names, endpointsOf(this, peer), SECRET, false);
   }
 
   /** Stops its service, and DRBD with it. */
@@ -112,15 +118,18 @@ async function settle(): Promise<void> {
   await until("the copies have settled", () => ![a, b].some(isBusy) && ([a, b].some(hasLost) || isWhole()));
 }
 
+function endpointsOf(own: Side, peer: Side) {
+  return { local: endpointOf(own.address, "7800"), remote: endpointOf(peer.address, "7800") };
+}
+
 function tick(): void {
   for (const [own, peer] of [
     [a, b],
     [b, a],
   ] as const) {
-    const [local, remote] = [own, peer].map(({ address }) => endpointOf(address, "7800"));
     const plan = { ledger: log.ledger.copies!, lineage: log.lineage, own: own.copy, peer: peer.copy };
-    const endpoints = { local: local!, remote: remote! };
-    if (own.isRunning) own.keeper.tick({ ...plan, mark: "00c0ffee", endpoints, secret: "test" }, monotonicMs());
+    const endpoints = endpointsOf(own, peer);
+    if (own.isRunning) own.keeper.tick({ ...plan, mark: "00c0ffee", endpoints, secret: SECRET }, monotonicMs());
   }
 }
 

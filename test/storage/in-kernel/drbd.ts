@@ -151,6 +151,7 @@ describe("drbd: stale copies", () => {
     assert.ok(await writeWord(owner.device, "alone"));
     await until("b has noticed the cut", () => b.status!.connection === "WFConnection");
     await Promise.all([a.stopService(), b.stopService()]);
+    await Promise.all([a.awaitPeer(b), b.awaitPeer(a)]);
     await sh(`drbdsetup detach ${a.names.minor} --force`);
     await heal();
     await until("DRBD has refused the connection", () => a.status!.connection === "StandAlone");
@@ -163,10 +164,14 @@ describe("drbd: stale copies", () => {
     await cut();
     assert.ok(await writeWord(owner.device, "alone"));
     await owner.release();
+    await a.stopService();
+    await a.awaitPeer(b);
     await a.setTable(`0 ${SECTORS} error`);
     await sh(`drbdsetup detach ${a.names.minor} --force`);
     await heal();
     await until("they are connected", () => a.status!.connection === "Connected");
+    a.restartService();
+    await until("its service has tried the device", () => a.keeper.problem !== null);
     assert.deepEqual([a.status!.disk, a.status!.peerDisk], ["Diskless", "UpToDate"]);
     assert.match(await obstacleOn(a), /is not attached/);
     checkSafety("lost write", () => assert.equal(complete(), "a"));
