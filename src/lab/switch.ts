@@ -58,11 +58,16 @@ export class Switch {
 
   /** Takes the cables of hosts out at once and for good: nothing that a host says while it dies gets out. */
   async removePorts(ports: readonly string[]): Promise<void> {
-    const present = (
-      JSON.parse(await this.run(["ip", "-json", "link", "show"])) as readonly { readonly ifname: string }[]
-    ).map((link) => link.ifname);
-    const commands = ports.filter((port) => present.includes(port)).map((port) => `link del ${port}`);
-    if (commands.length > 0) await this.run(["ip", "-force", "-batch", "-"], `${commands.join("\n")}\n`);
+    const present = async (): Promise<readonly string[]> => {
+      const links = JSON.parse(await this.run(["ip", "-json", "link", "show"])) as { readonly ifname: string }[];
+      return ports.filter((port) => links.some(({ ifname }) => ifname === port));
+    };
+    const commands = (await present()).map((port) => `link del ${port}\n`);
+    if (commands.length === 0) return;
+    await this.run(["ip", "-force", "-batch", "-"], commands.join("")).catch(async (error: unknown) => {
+      // A host that switches itself off takes its ports along, also at this moment.
+      if ((await present()).length > 0) throw error;
+    });
   }
 
   /**
