@@ -15,6 +15,7 @@ import type { TrialNodes } from "../storage/fence-trial.ts";
 import type { ServiceFacade } from "./facade.ts";
 import { ANSWER_LIMITS_MS } from "./peers/rpc.ts";
 import type { Rpc } from "./peers/rpc.ts";
+import { commitToLedger } from "./storage/ledger.ts";
 
 type Service = Pick<ServiceFacade, "state" | "command" | "read" | "configuration" | "checkReadiness">;
 
@@ -71,12 +72,7 @@ export async function testFence(service: Service, rpc: Rpc, wanted: string, dryR
 /** One step of a test, on this node. */
 export function fenceStepHere(node: ClusterNode, step: FenceStep): Promise<FenceStepResult> {
   const signal = AbortSignal.timeout(ANSWER_LIMITS_MS.fenceStep);
-  const ledger: Work["ledger"] = (change) =>
-    new Promise((resolve, reject) =>
-      node.changeDiskLedger(step.disk.id, change, (answer) =>
-        typeof answer === "string" ? reject(new Error(answer)) : resolve(answer),
-      ),
-    );
+  const ledger: Work["ledger"] = (change) => commitToLedger(node, step.disk.id, change);
   const work: Work = { signal, ledger, progress: () => undefined, log: () => undefined };
   return runFenceStep(step, work);
 }

@@ -10,7 +10,7 @@ export interface BlockDevice {
   readonly path: string;
   /** "major:minor". */
   readonly number: string;
-  /** Its WWID, or "serial:…", "rbd:…", or "file:…" of a loop device; null = it has none. */
+  /** Its WWID, or "serial:…", "rbd:…", "LVM-…", or "file:…" of a loop device; null = it has none. */
   readonly id: string | null;
   readonly sizeBytes: number;
   readonly isReadOnly: boolean;
@@ -56,7 +56,9 @@ function idOf(name: string): string | null {
     prefixed("", "device/wwid") ||
     prefixed("", "wwid") ||
     prefixed("serial:", "serial") ||
-    prefixed("file:", "loop/backing_file");
+    prefixed("file:", "loop/backing_file") ||
+    // The number in /dev/dm-N can change at a reboot.
+    (attributeOf(name, "dm/uuid").startsWith("LVM-") ? attributeOf(name, "dm/uuid") : "");
   return id === "" ? null : id;
 }
 

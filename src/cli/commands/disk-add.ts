@@ -62,6 +62,8 @@ export async function addDisk(
   for (const warning of warnings) talk(`Warning: ${warning}.`);
   if (command.verb === "disk.add" && !diskDrivers[command.driver].fences)
     talk("This disk has no fence. It moves away from a lost node only if that node has a fence agent or a watchdog.");
+  if (command.verb === "disk.add" && command.driver === "nvme")
+    talk(`The driver nvme has not been tested with real devices. Run: muster disk fence-test ${quoteWord(name)}`);
   talk(
     `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
       `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,

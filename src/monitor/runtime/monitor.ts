@@ -172,6 +172,7 @@ export class Monitor {
         resource,
         report: this.#dependencies.report,
         lifeOptions: (order) => this.#lifeOptions(order),
+        lostProviders: (order) => this.#lostProviders(order),
       });
       this.#runners.set(resource, runner);
     }
@@ -226,10 +227,14 @@ export class Monitor {
   }
 
   /** A program must not start on an empty mount point because the core still takes its disk for online. */
-  #whyNoProvider({ resource }: OnlineOrder): string | null {
-    const isLost = (clause: readonly ResourceId[]): boolean =>
-      clause.every((id) => this.#runners.get(id)?.isStopped === true);
-    return resource.dependencies.some(isLost) ? "not started: a resource that it depends on has stopped" : null;
+  #whyNoProvider(order: OnlineOrder): string | null {
+    return this.#lostProviders(order).length > 0 ? "not started: a resource that it depends on has stopped" : null;
+  }
+
+  #lostProviders({ resource }: OnlineOrder): ResourceRunner[] {
+    return resource.dependencies
+      .filter((clause) => clause.every((id) => this.#runners.get(id)?.isStopped === true))
+      .flatMap((clause) => clause.map((id) => this.#runners.get(id)!));
   }
 
   #permit(untilMs: number): void {

@@ -23,6 +23,8 @@ export interface RunnerOptions {
   readonly report: (report: MonitorReport) => void;
   /** Makes what a life needs from the order. @throws Error when the type is not known */
   readonly lifeOptions: (order: OnlineOrder) => LifeOfOrder;
+  /** The providers that the resource cannot do without, and that have stopped or are stopping. */
+  readonly lostProviders?: (order: OnlineOrder) => readonly ResourceRunner[];
 }
 
 /** How a life that is being ended is reported when it is gone. */
@@ -187,7 +189,12 @@ export class ResourceRunner {
     this.#set("onlinePending", order.reason, order.effect);
     try {
       await previous;
+      // The start will be refused. The core must first learn why, or it would count a failure of this resource.
+      const lost = this.#options.lostProviders?.(order) ?? [];
+      if (lost.length > 0) await Promise.all(lost.map((provider) => provider.settled()));
       if (life.isEnding) return;
+      if (lost.some((provider) => provider.#permitEnded))
+        return this.endWithPermit("not started: a resource that it depends on was stopped when the permit expired");
       await life.start();
       if (this.#life !== life || life.isEnding) return;
       this.#set("online", order.reason, this.#effect);

@@ -40,7 +40,7 @@ export interface CopyProblem {
   readonly needsReplacing: boolean;
 }
 
-type Action = CopyStep["kind"] | "compare" | "demote";
+type Action = CopyStep["kind"] | "compare" | "demote" | "handler";
 
 /** A step that has failed, or a device that has, is tried again after this long. */
 const RETRY_MS = 10_000;
@@ -89,7 +89,7 @@ export class CopyKeeper {
     // The keys were rotated, or this copy was struck, while it waited for its peer.
     else if (status?.connection === "WFConnection" && this.#connectedWith !== connectionOf(plan))
       this.#begin("connect", nowMs, () => disconnect(names));
-    else if (status !== null && !isHandlerInstalled()) installHandler(names);
+    else if (status !== null && !isHandlerInstalled()) this.#begin("handler", nowMs, async () => installHandler(names));
   }
 
   /** Resolves when no step is under way. */

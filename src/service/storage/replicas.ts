@@ -11,6 +11,7 @@ import { endpointOf, ownResources, takeDown } from "../../storage/drivers/drbd/d
 import { namesOf, readProcDrbd } from "../../storage/drivers/drbd/status.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
 import type { CopyPlan } from "./copy-keeper.ts";
+import { commitToLedger } from "./ledger.ts";
 
 export interface ReplicasOptions {
   readonly nodeName: string;
@@ -73,12 +74,8 @@ export class Replicas {
 
   #keeperOf({ disk, resource }: ReplicatedDisk): CopyKeeper {
     const { node, log } = this.#options;
-    const commit = (change: CopyChange): Promise<boolean> =>
-      new Promise((resolve, reject) =>
-        node.changeDiskLedger(disk.id, change, (answer) =>
-          typeof answer === "string" ? reject(new Error(answer)) : resolve(answer.refusal === null),
-        ),
-      );
+    const commit = async (change: CopyChange): Promise<boolean> =>
+      (await commitToLedger(node, disk.id, change)).refusal === null;
     return new CopyKeeper({ names: namesOf(disk), commit, log: (line) => log(`disk ${resource.name}: ${line}`) });
   }
 

@@ -4,6 +4,7 @@ import { afterEach, before, describe, test } from "node:test";
 import { hasData } from "../../../src/model/drbd.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { verifyCopies } from "../../../src/service/storage/verification.ts";
+import { findDevice } from "../../../src/storage/devices.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
 import { growFileSystem } from "../../../src/storage/grow.ts";
 import { releaseVolume, takeVolume } from "../../../src/storage/volume.ts";
@@ -41,6 +42,13 @@ async function obstacleOn(side: Side): Promise<string> {
   await drbdDriver.release(side.disk, claimant);
   checkSafety("lost write", () => assert.notEqual(obstacle, null, `the stale copy on ${side.name} was promoted`));
   return obstacle!;
+}
+
+/** A struck copy is overwritten also after a split brain, so only the kernel's log shows that there was one. */
+async function assertNoSplitBrain(): Promise<void> {
+  const text = await sh("dmesg");
+  assert.match(text, /drbd_sync_handshake/);
+  assert.doesNotMatch(text, /split-brain/i);
 }
 
 describe("drbd: the fence", () => {
@@ -87,6 +95,7 @@ describe("drbd: the fence", () => {
   });
 
   test("rule 4: the writes that the loser holds fail, and it rejoins without a split brain", async () => {
+    await sh("dmesg --clear");
     const claimant = nextClaimant(a, { format: "force" });
     const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
     await sh(`${writeScript(`${path}/file`, "old")}; sync -f ${path}`);
@@ -104,6 +113,7 @@ describe("drbd: the fence", () => {
     await heal();
     a.restartService();
     await until("it is complete again", () => complete() === "ab");
+    await assertNoSplitBrain();
     await winner.release();
     assert.equal(await readWord((await take(a)).device), "winner");
   });
@@ -113,6 +123,7 @@ describe("drbd: failed and lost copies", () => {
   afterEach(() => rig.reset());
 
   test("an owner that wakes up after it has lost the disk unmounts it, and rejoins without a split brain", async () => {
+    await sh("dmesg --clear");
     const claimant = nextClaimant(a, { format: "force" });
     const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
     await a.stopService();
@@ -126,6 +137,7 @@ describe("drbd: failed and lost copies", () => {
     assert.equal(await released, null);
     a.restartService();
     await until("it is complete again", () => complete() === "ab");
+    await assertNoSplitBrain();
   });
 
   test("a failed device and a Secondary that is taken down are struck, although DRBD calls no handler", async () => {
@@ -264,4 +276,10 @@ describe("drbd: administration", () => {
     await until("it is not erased", () => /holds ext4/.test(b.keeper.problem?.text ?? ""));
     setCopies({ fresh: [{ copy: b.copy, force: true, version: 9 }] });
   });
+});
+
+test("a logical volume has an id that a reboot does not change", async () => {
+  const uuid = `LVM-${"a".repeat(64)}`;
+  await sh(`DM_DISABLE_UDEV=1 dmsetup create volume --uuid ${uuid} --table '0 2048 error'`);
+  assert.match(findDevice(uuid).path, /^\/dev\/dm-\d+$/);
 });

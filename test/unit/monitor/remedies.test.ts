@@ -160,4 +160,11 @@ describe("the gentlest remedy", () => {
     assert.equal((await node.reaches("expires", "offline")).permitEnded, true);
     assert.ok(!hasStoppedInOrder("expires"));
   });
+
+  test("a start whose provider was stopped by an expired permit is not reported as a failure", async () => {
+    node.host.send({ kind: "permit", untilMs: monotonicMs() + 60_000 });
+    node.host.send(bench.online({ ...program("late"), dependencies: [["expires"]] }));
+    const ended = await until("the start", () => reportsOf("late").find(({ state }) => state !== "onlinePending"));
+    assert.deepEqual([ended.state, ended.permitEnded], ["offline", true]);
+  });
 });
