@@ -163,8 +163,8 @@ describe("the gentlest remedy", () => {
 
   test("a start whose provider was stopped by an expired permit is not reported as a failure", async () => {
     node.host.send({ kind: "permit", untilMs: monotonicMs() + 60_000 });
-    node.host.send(bench.online({ ...program("late"), dependencies: [["expires"]] }));
-    const ended = await until("the start", () => reportsOf("late").find(({ state }) => state !== "onlinePending"));
+    node.host.send(bench.online({ ...program("refused"), dependencies: [["expires"]] }));
+    const ended = await until("the start", () => reportsOf("refused").find(({ state }) => state !== "onlinePending"));
     assert.deepEqual([ended.state, ended.permitEnded], ["offline", true]);
   });
 });
