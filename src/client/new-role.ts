@@ -1,5 +1,4 @@
 import type { Command } from "../model/commands/index.ts";
-import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import type { Hypothesis } from "../model/explanations.ts";
 import { newRole } from "../model/new-role.ts";
 import type { NewRole } from "../model/new-role.ts";
@@ -27,20 +26,8 @@ export async function createRole(client: Sender, role: NewRole, signal?: AbortSi
     }
     signal?.throwIfAborted();
   } catch (error) {
-    for (const command of undoOf(role)) await client.command(command).catch(() => undefined);
+    // Its disks return to Available Storage.
+    await client.command({ verb: "group.delete", group: role.name, force: true }).catch(() => undefined);
     throw error;
   }
-}
-
-/** The disks go back to Available Storage, without what depends on them. */
-function undoOf({ name, part, disks = [] }: NewRole): Command[] {
-  const hasDependent = part !== null && disks.length > 0;
-  return [
-    ...(hasDependent ? [{ verb: "resource.delete", resource: `${name} ${part.word}`, force: true } as const] : []),
-    ...disks.flatMap((disk): Command[] => [
-      { verb: "resource.move", resource: disk.name, group: AVAILABLE_STORAGE },
-      { verb: "resource.set", resource: disk.name, privateProperties: { MountPoint: "" } },
-    ]),
-    { verb: "group.delete", group: name, force: true },
-  ];
 }

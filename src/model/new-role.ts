@@ -60,10 +60,13 @@ export function newRole(role: NewRole): readonly Command[] {
       ...force,
     });
   for (const disk of disks)
-    commands.push(
-      { verb: "resource.move", resource: disk.name, group: name, ...(isShared ? { primary: true } : {}) },
-      { verb: "resource.set", resource: disk.name, privateProperties: { MountPoint: disk.mountPoint } },
-    );
+    commands.push({ verb: "resource.move", resource: disk.name, group: name, ...(isShared ? { primary: true } : {}) });
+  for (const disk of disks) {
+    const around = disks.filter(({ mountPoint }) => disk.mountPoint.startsWith(`${mountPoint}/`));
+    const dependency = around.map((one) => `[${one.name}]`).join(" and ");
+    if (dependency !== "") commands.push({ verb: "resource.depend", resource: disk.name, dependency });
+    commands.push({ verb: "resource.set", resource: disk.name, privateProperties: { MountPoint: disk.mountPoint } });
+  }
   const needed = isShared ? [] : [...(address === null ? [] : [addressName]), ...disks.map((disk) => disk.name)];
   if (part !== null)
     commands.push({

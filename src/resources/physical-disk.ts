@@ -138,6 +138,7 @@ function workOf(context: ResourceContext): VolumeWork {
     signal: context.signal,
     progress: context.progress,
     log: context.log,
+    warn: context.warn,
     ledger: (change) => context.changeDiskLedger(text(context.values, "DiskId"), change),
     async run(program, words) {
       const environment = { PATH: TOOL_PATH, LC_ALL: "C" };

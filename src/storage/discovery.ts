@@ -1,3 +1,4 @@
+import { open } from "node:fs/promises";
 import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
 import { contentOf } from "./content.ts";
 import { blockDevices, deviceLinks, findWritableDevice, problemOf } from "./devices.ts";
@@ -26,10 +27,18 @@ export async function discoverDisks(): Promise<SeenDisk[]> {
 async function inspect(device: BlockDevice, all: BlockDevice[]): Promise<SeenDisk> {
   const { path, sizeBytes } = device;
   const id = device.id ?? path;
-  const problem = problemOf(() => findWritableDevice(id, all)) ?? ((await isInUse(path)) ? `${path} is in use` : null);
+  const problem = problemOf(() => findWritableDevice(id, all)) ?? (await whyBusy(path));
   const initiators = initiatorsOf(device);
   const seen = { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path) };
   return { ...seen, ...(initiators.length > 0 && { initiators }), problem };
+}
+
+async function whyBusy(path: string): Promise<string | null> {
+  if (await isInUse(path)) return `${path} is in use`;
+  return open(path, "r").then(
+    (file) => file.close().then(() => null),
+    (error: NodeJS.ErrnoException) => `${path} cannot be opened (${error.code})`,
+  );
 }
 
 /** The safest first. */

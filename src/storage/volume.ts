@@ -29,6 +29,8 @@ export interface Volume {
 export interface VolumeWork extends Work {
   /** The disk is this node's. It must be defended from now on: a check of its file system can take long. */
   onFenced?(): void;
+  /** Raises an event. @param text a clause */
+  warn?(text: string): void;
   /** Runs a program that writes to the disk, so that it is killed with the resource. */
   run(program: string, words: readonly string[]): Promise<{ readonly code: number | null; readonly output: string }>;
 }
@@ -79,11 +81,17 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
   const { name, fileSystem, uuid } = volume;
   if (content.kind === "signature" && content.type === fileSystem && content.uuid === uuid.toLowerCase()) return "use";
   if (format === "force" || (format === "ifEmpty" && content.kind === "empty")) return "format";
+  const found = `the disk holds ${describeContent(content)} instead of ${fileSystem} ${uuid}, so it is not mounted`;
+  const word = quoteWord(name);
+  if (content.kind === "signature" && content.uuid === uuid.toLowerCase())
+    throw new Error(`${found}. To use that: muster resource set ${word} FileSystem=${quoteWord(content.type)}`);
+  const repair = fileSystem === "ext4" ? "e2fsck" : "xfs_repair";
+  const first =
+    content.kind === "unknown"
+      ? `If it is the right disk, its superblock may be damaged: try ${repair} on it before anything else`
+      : "Check that it is the right disk";
   const force = content.kind === "empty" ? "" : " --force";
-  throw new Error(
-    `the disk holds ${describeContent(content)} instead of ${fileSystem} ${uuid}, so it is not mounted. ` +
-      `Check that it is the right disk. To erase it and start anew: muster disk format ${quoteWord(name)}${force}`,
-  );
+  throw new Error(`${found}. ${first}. To erase it and start anew: muster disk format ${word}${force}`);
 }
 
 async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent, work: VolumeWork): Promise<void> {
@@ -91,7 +99,13 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
     throw new Error(`${device} is in use on this node, and not by the cluster. Unmount it. See: lsblk ${device}`);
   // What this node read while another owned the disk is out of date.
   await runTool("blockdev", ["--flushbufs", device], TOOL_LIMIT_MS);
-  if (planFor(volume, await contentOf(device), consent) === "format") return format(device, volume, work);
+  const content = await contentOf(device);
+  if (planFor(volume, content, consent) === "format") {
+    await format(device, volume, work);
+    if (content.kind !== "empty")
+      work.warn?.(`${device} held ${describeContent(content)}, and was formatted as allowed`);
+    return;
+  }
   if (volume.fileSystem !== "ext4" || volume.check === "never") return;
   work.progress("its file system is being checked");
   const progress = prepareProgressFile(volume.disk.id);
@@ -124,8 +138,9 @@ async function format(device: string, { fileSystem, uuid }: Volume, work: Volume
 async function mount({ device }: Fenced, volume: Volume, work: VolumeWork): Promise<string> {
   mkdirSync(volume.mountPoint, { recursive: true });
   const path = realpathSync(volume.mountPoint);
-  if (mountsOf("self").some((one) => one.path === path))
-    throw new Error(`another file system is mounted at ${path}. Unmount it, or change MountPoint`);
+  const hidden = mountsOf("self").find((one) => `${one.path}/`.startsWith(`${path}/`));
+  if (hidden !== undefined)
+    throw new Error(`another file system is mounted at ${hidden.path}. Unmount it, or change MountPoint`);
   const options = volume.mountOptions === "" ? [] : ["-o", volume.mountOptions];
   const { code, output } = await work.run("mount", ["-t", volume.fileSystem, ...options, device, path]);
   if (code !== 0) throw new Error(`mount failed: ${output.trim().split("\n")[0]}. See: dmesg`);

@@ -4,6 +4,7 @@ import type { DiskView } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { quote } from "../context/words.ts";
 import { describeCopies, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import { diskConsentOf } from "../state/disks.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { byName, describeResource, nodeName } from "./describe.ts";
@@ -52,4 +53,17 @@ export function incompleteDisks(state: ClusterState): HealthLine[] {
   return replicatedDisks(state)
     .filter(({ ledger }) => ledger.complete.length < 2)
     .map((disk) => ({ text: describeCopies(disk), command: `muster disk show ${quote(disk.resource.name)}` }));
+}
+
+/** One line for each disk whose next start may erase it, or take it from a stranger. */
+export function armedDisks(state: ClusterState): HealthLine[] {
+  const { disks, resources } = state.tables;
+  if (disks.keys().every((id) => Object.keys(disks.get(id)!.consent).length === 0)) return [];
+  return resources.keys().flatMap((key) => {
+    const { name } = resources.get(key)!;
+    const { format, takeOver } = diskConsentOf(state, resources.get(key)!) ?? {};
+    if (format !== "force" && takeOver !== true) return [];
+    const what = format === "force" ? "erased, unless it has its file system" : "taken from whatever holds it";
+    return [{ text: `At its next start, disk '${name}' is ${what}.`, command: `muster disk cancel ${quote(name)}` }];
+  });
 }

@@ -11,7 +11,7 @@ import type { ClusterState } from "../state/state.ts";
 import { witnessState } from "../votes/votes.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
-import { incompleteDisks } from "./disks.ts";
+import { armedDisks, incompleteDisks } from "./disks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
 
@@ -28,7 +28,7 @@ export function describeHealth(
 ): HealthView {
   return {
     ...healthOf(brokenThings(state, nodes, groups), risks),
-    maintenance: [...nodesInMaintenance(nodes), ...rotationReminder(state)],
+    maintenance: [...nodesInMaintenance(nodes), ...armedDisks(state), ...rotationReminder(state)],
   };
 }
 

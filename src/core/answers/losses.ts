@@ -77,6 +77,8 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
   if (owner === null || hasInstances(state, roleOf(group))) return goesTo(able);
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
   const { after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, owner) }]);
+  if (diskWaitOf(after, group) !== null)
+    return "If its node fails, it waits until that node is known to be off, because its disk has no fence.";
   const next = groupRow(after, group.id).owner;
   const to = next === null || whyNotReady(after, group, next) !== null ? null : nodeName(after, next);
   return goesTo(to === null ? [] : able.includes(to) ? able : [to]);

@@ -17,6 +17,7 @@ import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { commandsFor, followRoles } from "./instances.ts";
 import { keysHandlers } from "./keys.ts";
 import { withWholeFields } from "./list-fields.ts";
+import { refuseOverlappingMounts } from "./mount-points.ts";
 import { movesHandlers } from "./moves.ts";
 import { networkDiscoveryHandlers } from "./network-discovery.ts";
 import { networksHandlers } from "./networks.ts";
@@ -88,6 +89,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     handler(configuring, one as CommandOf<Verb>),
   );
   refuseSharedWitnessDisk(configuring.state);
+  refuseOverlappingMounts(configuring.state);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);

@@ -79,20 +79,22 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
   const resource = findResource(state, command.resource);
   const disk = diskOf(resource);
   if (disk === null) throw invalid("resource", `'${resource.name}' is a ${resource.type}, not a disk`);
-  const { format, force, takeOver } = command;
-  if (format !== true && takeOver !== true) throw invalid("format", "give format or takeOver");
+  const { format, force, takeOver, withdraw } = command;
+  if ((format === true || takeOver === true) === (withdraw === true))
+    throw invalid("format", "give format or takeOver, or else withdraw");
   if (takeOver === true && disk.driver === "drbd")
     throw invalid("resource", `'${resource.name}' is replicated. See: muster disk use-copy --help`);
   const record = diskRecord(state, disk.id);
   const consent: DiskConsent = {
-    ...record.consent,
+    ...(withdraw === true ? {} : record.consent),
     ...(format === true ? { format: force === true ? "force" : "ifEmpty" } : {}),
     ...(takeOver === true ? { takeOver } : {}),
   };
   state.tables.disks.put(disk.id, { ...record, consent });
   return (context) => {
     const what = format === true ? "formatted" : "taken from its holder";
-    const text = `Disk '${resource.name}' may be ${what} at its next start.`;
+    const allowed = withdraw === true ? "may no longer be formatted or taken over" : `may be ${what}`;
+    const text = `Disk '${resource.name}' ${allowed} at its next start.`;
     sayChanged(context, groupOf(state, resource).name, text, resource.name);
     return null;
   };

@@ -1,19 +1,20 @@
+import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
+import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { GroupType } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quote, quoted } from "../context/words.ts";
 import { endCopy } from "../roles/leftovers.ts";
 import { forgetPlacement } from "../roles/placing.ts";
 import { rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { askForStart } from "../roles/start-order.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
-import { checkInstances } from "../state/instances.ts";
+import { checkInstances, primaryOf } from "../state/instances.ts";
 import { GROUPS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
-import { checkName, checkNodes, findGroup, mergeProperties } from "../state/resolve.ts";
+import { checkName, checkNodes, findGroup, mergeProperties, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { leaveAffinityRules } from "./affinity-rules.ts";
@@ -69,14 +70,32 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
   for (const resource of resources) state.tables.resources.remove(resource.id);
   const set = state.setIdOf(group.id);
   state.tables.groups.remove(group.id);
+  const primary = primaryOf(state, group.id);
+  const ofPrimary = state.resourceIdsOf(primary?.id ?? "").map((id) => state.tables.resources.get(id)!);
+  const disks = returnDisks(state, [...resources, ...ofPrimary]);
   forgetInStartOrder(state, group.id);
   leaveAffinityRules(state, group.id);
   leaveUsers(state, group.id);
   return (context) => {
+    for (const disk of ofPrimary.filter(({ name }) => disks.includes(name))) forgetResource(context, primary!, disk);
     forgetGroup(context, group, resources, set);
     sayChanged(context, group.name, `Role '${group.name}' was deleted.`);
-    return null;
+    return disks.length === 0 ? null : `Returned to ${AVAILABLE_STORAGE}, with the data on it: ${quoted(disks)}.`;
   };
+}
+
+/** The disks of a deleted role stay in the cluster, as in Windows. @returns their names */
+function returnDisks(state: ClusterState, resources: readonly ResourceRecord[]): string[] {
+  const group = state.groupIdNamed(AVAILABLE_STORAGE);
+  if (group === undefined) return [];
+  const disks = resources.filter((resource) => diskOf(resource) !== null);
+  for (const disk of disks) {
+    const { MountPoint: _, ...privateProperties } = disk.privateProperties;
+    const offline = withProperty(resourceProperties, disk.properties, "PersistentState", 0);
+    const properties = withProperty(resourceProperties, offline, "OnHold", undefined);
+    state.tables.resources.put(disk.id, { ...disk, group, dependencies: [], properties, privateProperties });
+  }
+  return disks.map(({ name }) => name);
 }
 
 /** A deleted group: what runs of it is ended, and those that waited for it go on. */

@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { resourceProperties } from "../../model/properties.ts";
-import { quoted } from "../context/words.ts";
+import { quoted, quoteWhole } from "../context/words.ts";
 import { noteAddition } from "../roles/additions.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isOfPrimary, makePrimary } from "../state/instances.ts";
@@ -31,7 +31,11 @@ function moveResource({ state }: Configuring, command: CommandOf<"resource.move"
   if (source.id === target.id) return () => `Resource '${resource.name}' is already in ${nameOf(target)}.`;
   const running = tree.find((one) => resourceWantedOnline(source, one));
   if (running !== undefined)
-    throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", { field: "resource", name: running.name });
+    throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", {
+      field: "resource",
+      name: running.name,
+      next: `Stop it first: muster resource stop ${quoteWhole(running.name)}`,
+    });
   if (state.resourceCountOf(target.id) + tree.length > RESOURCES_PER_GROUP_MAX)
     throw new MusterError("MUSTER_LIMIT", {
       what: "The number of resources in a role",

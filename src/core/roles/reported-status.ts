@@ -1,3 +1,4 @@
+import { diskOf } from "../../model/disks.ts";
 import type { Generation, NodeId } from "../../model/identifiers.ts";
 import type { ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
@@ -119,7 +120,11 @@ function embeddedFailure(
 ): void {
   const group = context.state.tables.groups.get(resource.group);
   const why = reason === "" ? "no reason was given" : trimEnd(reason);
-  const text = `The application inside resource '${resource.name}' failed: ${why}.`;
+  // A disk has no application inside.
+  const isDisk = diskOf(resource) !== null;
+  const text = isDisk
+    ? `Disk '${resource.name}' has a problem: ${why}.`
+    : `The application inside resource '${resource.name}' failed: ${why}.`;
   context.event("EmbeddedFailure", {
     node,
     group: group?.name ?? null,
@@ -129,7 +134,7 @@ function embeddedFailure(
   });
   if (context.resource(resource.id).state !== "Online") return;
   if (!recover) {
-    const online = `It is online on ${context.nodeName(node)}, but the application inside failed: ${why}.`;
+    const online = `It is online on ${context.nodeName(node)}, but ${isDisk ? "" : "the application inside failed: "}${why}.`;
     return context.setResource(resource.id, { reason: context.reason("online", online) });
   }
   const effect = endCopy(

@@ -54,7 +54,7 @@ export const resourceCommands = {
     },
   }),
   "resource.depend": command({
-    names: [{ name: "resource depend", isHidden: true, said: "Changed what resource '{resource}' needs." }],
+    names: [{ name: "resource depend", said: "Changed what resource '{resource}' needs." }],
     api: "PUT /resources/:resource/dependency",
     words: "Replace what a resource needs",
     fields: { resource, dependency: as("needs", needs) },

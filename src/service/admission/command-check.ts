@@ -1,4 +1,5 @@
 import {
+  describeDisks,
   describeNodes,
   describeResources,
   describeResourceTypes,
@@ -10,7 +11,8 @@ import type { ClusterState } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
 import { checkTarget } from "../../model/alerts.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
-import { MusterError } from "../../model/errors.ts";
+import { PHYSICAL_DISK } from "../../model/disks.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -48,6 +50,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "resource.create": (state, { type, privateProperties = {} }, surroundings) =>
     checkValues(state, type, {}, privateProperties, surroundings, null),
   "disk.add": (state, command, surroundings) => checkCommand(state, resourceOfDisk(command, "-"), surroundings),
+  "disk.consent": refuseConsentWhileOnline,
   "resource.set": checkChange,
   "group.offline": refuseLockedRole,
   "group.restart": refuseLockedRole,
@@ -103,6 +106,13 @@ function checkChange(state: ClusterState, command: CommandOf<"resource.set">, su
   );
   if (resource !== undefined)
     checkValues(state, resource.type, resource.privateProperties, command.privateProperties, surroundings, resource.id);
+}
+
+/** The consent would wait for the next start, which may be months away and meet a disk that only needs a repair. */
+function refuseConsentWhileOnline(state: ClusterState, { resource, withdraw }: CommandOf<"disk.consent">): void {
+  const disk = describeDisks(state).find(({ name }) => name.toLowerCase() === String(resource).toLowerCase());
+  if (withdraw !== true && disk?.state === "Online")
+    throw invalid("resource", `'${disk.name}' is online, so it has its file system and is held by the cluster`);
 }
 
 /** What is changed together with what stays. */
@@ -252,10 +262,12 @@ function refuseSameValue(state: ClusterState, typeName: string, values: Property
   const type = builtInResourceTypes.find((known) => known.name === typeName);
   const name = type === undefined ? null : uniqueValueOf(type, values);
   if (type === undefined || name === null) return;
-  const isTaken = describeResources(state).some(
+  const other = describeResources(state).find(
     (one) => one.type === type.name && one.id !== self && uniqueValueOf(type, one.privateProperties) === name,
   );
-  if (isTaken) throw new MusterError("MUSTER_NAME_IN_USE", { field: type.unique?.[0]?.[0] ?? "name", name });
+  if (other === undefined) return;
+  if (typeName === PHYSICAL_DISK) throw invalid("DiskId", `this disk is the cluster disk '${other.name}' already`);
+  throw new MusterError("MUSTER_NAME_IN_USE", { field: type.unique?.[0]?.[0] ?? "name", name });
 }
 
 type ProvedVerb = { [Of in Verb]: (typeof commands)[Of] extends { readonly isProved: true } ? Of : never }[Verb];

@@ -79,6 +79,7 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "resource stop": null,
   "resource restart": null,
   "resource rollback": ["resource rollback 'web program'", "MUSTER_INVALID_ARGUMENT"],
+  "disk cancel": ["disk cancel 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk format": ["disk format 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk take-over": ["disk take-over 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk verify": ["disk verify 'web program'", "MUSTER_INVALID_ARGUMENT"],
