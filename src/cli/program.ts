@@ -27,6 +27,7 @@ import { statusCommand } from "./commands/status.ts";
 import { topCommand } from "./commands/top.ts";
 import { tryCommands } from "./commands/try.ts";
 import { userCommands } from "./commands/users.ts";
+import { volumeCommands } from "./commands/volumes.ts";
 import { witnessCommands } from "./commands/witness.ts";
 import { print, printing } from "./common.ts";
 import type { CommonOptions } from "./common.ts";
@@ -37,7 +38,7 @@ import { data } from "./output.ts";
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history"]],
-  ["Keep roles running:", ["role", "resource", "disk", "type", "order", "rule", "site"]],
+  ["Keep roles running:", ["role", "resource", "disk", "volume", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
     ["cluster", "node", "user", "alert", "network", "interface", "quorum", "witness", "database"],
@@ -62,6 +63,7 @@ export function createProgram(): Program {
   roleCommands(program);
   resourceCommands(program);
   diskCommands(program);
+  volumeCommands(program);
   operationCommands(program);
   typeCommands(program);
   placementCommands(program);

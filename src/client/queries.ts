@@ -21,6 +21,7 @@ import type {
   ResourceTypeView,
   ResourceView,
 } from "../model/views.ts";
+import type { VolumeView } from "../model/volumes.ts";
 
 /** The cluster as the answering node sees it. */
 export type ClusterAnswer = ClusterView & {
@@ -63,6 +64,7 @@ export const queries = {
   "resource show": query<ResourceView>("/resources/:resource", "One resource"),
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Why a resource is as it is"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
+  "volume list": query<readonly VolumeView[]>("/volumes", "All shared volumes, with their state on each node"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),
   "operation show": query<OperationView>("/operations/:operation", "One operation, with its progress"),
   "type list": query<readonly ResourceTypeView[]>("/resource-types", "Resource types and their properties"),

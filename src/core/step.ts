@@ -19,6 +19,7 @@ import { reactToReleased } from "./inputs/released.ts";
 import { reactToReport } from "./inputs/report.ts";
 import { reactToCopies } from "./inputs/unmanaged-copies.ts";
 import { reactToView } from "./inputs/view.ts";
+import { reactToVolumes } from "./inputs/volumes.ts";
 import { settleDrains, settleFailback } from "./nodes/drain.ts";
 import { touchFreed } from "./roles/placing.ts";
 import { serveTouched } from "./roles/serve.ts";
@@ -100,6 +101,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "copies":
           reactToCopies(context, input);
+          return null;
+        case "volumes":
+          reactToVolumes(context, input);
           return null;
         case "witness":
           reactToWitness(context, input);

@@ -63,6 +63,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       return `${nameOf(input.from.node)} reports which services run there without the cluster: ${input.units.length}.`;
     case "readiness":
       return `${nameOf(input.from.node)} reports the resources that it could not start: ${input.problems.length}.`;
+    case "volumes":
+      return `${nameOf(input.from.node)} reports the state of its shared volumes.`;
     case "released":
       return `${nameOf(input.released.node)} has stopped what it ran before its restart.`;
     default:

@@ -7,6 +7,7 @@ import type { PropertyBag } from "./property-definition.ts";
 import type { ReadinessReport } from "./readiness.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
 import type { Divergence } from "./version.ts";
+import type { VolumesReport } from "./volumes.ts";
 import type { TakeoverWait, Weights } from "./votes.ts";
 
 export type { DatabaseOperation } from "./commands/cluster.ts";
@@ -35,6 +36,7 @@ export type CoreInput =
   | ConnectivityInput
   | FindingsInput
   | ReadinessInput
+  | VolumesInput
   | CopiesInput;
 
 /** Entry 0 of an epoch: who is in the view. */
@@ -123,6 +125,12 @@ export interface FindingsInput {
 /** A level: which resources a node could not start. */
 export interface ReadinessInput extends ReadinessReport {
   readonly kind: "readiness";
+  readonly from: Member;
+}
+
+/** A level: the mounts of a node, and what it confirms as a coordinator. */
+export interface VolumesInput extends VolumesReport {
+  readonly kind: "volumes";
   readonly from: Member;
 }
 

@@ -2,6 +2,7 @@ import { quoteCommandLine } from "./command-line.ts";
 import type { Command } from "./commands/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
+import { VOLUME_ACCESS, volumesNamedIn } from "./volumes.ts";
 
 /** What a role runs beside its address: a resource to be. */
 export interface RolePart {
@@ -25,6 +26,8 @@ export interface NewRole {
   readonly address: string | null;
   /** Cluster disks that it takes from Available Storage. */
   readonly disks?: readonly { readonly name: string; readonly mountPoint: string }[];
+  /** Shared volumes that it uses, beside those whose paths occur in what it runs. */
+  readonly volumes?: readonly string[];
   readonly part: RolePart | null;
   /** What it runs is watched there, and a program gets it as PORT. */
   readonly port: number | null;
@@ -67,7 +70,17 @@ export function newRole(role: NewRole): readonly Command[] {
     if (dependency !== "") commands.push({ verb: "resource.depend", resource: disk.name, dependency });
     commands.push({ verb: "resource.set", resource: disk.name, privateProperties: { MountPoint: disk.mountPoint } });
   }
-  const needed = isShared ? [] : [...(address === null ? [] : [addressName]), ...disks.map((disk) => disk.name)];
+  const volumes = volumesOfRole(role).map((volume) => [`${name} volume ${volume}`, volume] as const);
+  for (const [own, Volume] of volumes)
+    commands.push({
+      verb: "resource.create",
+      name: own,
+      group: name,
+      type: VOLUME_ACCESS,
+      privateProperties: { Volume },
+    });
+  const single = isShared ? [] : [...(address === null ? [] : [addressName]), ...disks.map((disk) => disk.name)];
+  const needed = [...single, ...volumes.map(([own]) => own)];
   if (part !== null)
     commands.push({
       verb: "resource.create",
@@ -80,6 +93,10 @@ export function newRole(role: NewRole): readonly Command[] {
       ...force,
     });
   return commands;
+}
+
+export function volumesOfRole({ volumes = [], part }: Pick<NewRole, "volumes" | "part">): string[] {
+  return [...new Set([...volumes, ...volumesNamedIn({ ...part?.settings, ...part?.privateProperties })])];
 }
 
 /** With a health check where it serves. */

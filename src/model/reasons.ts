@@ -105,6 +105,7 @@ export const obstacleCodes = [
   "room",
   "notReady",
   "staleCopy",
+  "noVolume",
 ] as const;
 export type ObstacleCode = (typeof obstacleCodes)[number];
 

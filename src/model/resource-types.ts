@@ -11,8 +11,10 @@ import { portProperties } from "./properties/port.ts";
 import { programLimitProperties } from "./properties/program-limits.ts";
 import { programPlaceProperties } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
+import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
 import type { ProtectionClass } from "./states.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER } from "./volumes.ts";
 
 /**
  * A type that comes with Muster, with its traits: what other layers ask of a type instead of its name. Nodes of two
@@ -144,6 +146,21 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     properties: { EmbeddedFailureAction: 1 },
     privateProperties: scheduledTaskProperties,
     protection: "process",
+  },
+  {
+    name: VOLUME_ACCESS,
+    description: "Declares that its role uses a shared volume: the role starts only where that is mounted and healthy.",
+    properties: { LooksAlivePollInterval: 1_000 },
+    privateProperties: volumeAccessProperties,
+    protection: "process",
+  },
+  {
+    name: VOLUME_SERVER,
+    description: "Serves a shared volume to all nodes. Its owner is the coordinator of the volume.",
+    properties: {},
+    privateProperties: volumeServerProperties,
+    protection: "process",
+    unique: [["Volume"]],
   },
 ];
 

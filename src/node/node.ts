@@ -10,6 +10,7 @@ import type { Member } from "../model/identifiers.ts";
 import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { ReadinessReport } from "../model/readiness.ts";
+import type { VolumesReport } from "../model/volumes.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import type { Witness } from "../quorum/witness.ts";
@@ -330,6 +331,12 @@ export class ClusterNode {
   /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
   reportReadiness(report: ReadinessReport): void {
     this.#submitVolatile({ kind: "readiness", from: this.#self, ...report });
+    this.#replica.flush();
+  }
+
+  /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
+  reportVolumes(report: VolumesReport): void {
+    this.#submitVolatile({ kind: "volumes", from: this.#self, ...report });
     this.#replica.flush();
   }
 

@@ -7,6 +7,8 @@ import { physicalDisk } from "./physical-disk.ts";
 import { scheduledTask } from "./scheduled-task.ts";
 import { genericScript } from "./script/generic-script.ts";
 import { genericService } from "./systemd/generic-service.ts";
+import { volumeAccess } from "./volume-access.ts";
+import { volumeServer } from "./volume-server.ts";
 
 /** The types every cluster has; model/resource-types.ts lists what the cluster knows of them. */
 export const builtInTypes: readonly ResourceType[] = [
@@ -18,6 +20,8 @@ export const builtInTypes: readonly ResourceType[] = [
   networkName,
   physicalDisk,
   scheduledTask,
+  volumeAccess,
+  volumeServer,
 ];
 
 /**

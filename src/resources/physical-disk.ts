@@ -3,6 +3,7 @@ import { diskSpecOf, PHYSICAL_DISK } from "../model/disks.ts";
 import type { FileSystem } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
 import { quoteWord } from "../model/quote.ts";
+import { COORDINATOR_ROOT, VOLUMES_ROOT } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { programPath } from "../platform/programs.ts";
@@ -46,6 +47,8 @@ export const physicalDisk = defineResourceType<Disk>({
     if (path !== "" && (!isAbsolute(path) || normalize(path).replace(/(?<=.)\/$/, "") !== path))
       throw invalid("MountPoint", "a plain path that begins with / is required, without a / at its end");
     if (path !== "" && SYSTEM_DIRECTORIES.test(path)) throw invalid("MountPoint", `${path} belongs to the machine`);
+    if (`${path}/`.startsWith(`${VOLUMES_ROOT}/`) && !path.startsWith(`${COORDINATOR_ROOT}/`))
+      throw invalid("MountPoint", `${VOLUMES_ROOT} is for shared volumes. See: muster volume add --help`);
     const option = REFUSED_OPTIONS.exec(text(values, "MountOptions"))?.[2];
     if (option !== undefined) throw invalid("MountOptions", `a cluster disk cannot be mounted with ${option}`);
   },

@@ -7,13 +7,14 @@ import { isEmpty } from "./fencing/watchdog.ts";
 import { startIncarnation } from "./incarnation.ts";
 import type { KeptRoles, Incarnation, IncarnationListener, IncarnationOptions } from "./incarnation.ts";
 import { Rejoin, RETRY_DELAY_MS } from "./rejoin.ts";
+import { Volumes } from "./storage/volumes.ts";
 
 /** Longest waits of a node that could not catch up, and how often it checks meanwhile. */
 const CLOSED_PORT_WAIT_MS = 1_800_000;
 const OTHER_CAUSE_WAIT_MS = 60_000;
 const PROBE_MS = 1_000;
 
-export interface IncarnationsOptions extends Omit<IncarnationOptions, "node" | "nextIncarnation" | "kept"> {
+export interface IncarnationsOptions extends Omit<IncarnationOptions, "node" | "nextIncarnation" | "kept" | "volumes"> {
   /** @throws MusterError MUSTER_NODE_NOT_FOUND */
   self(): IncarnationOptions["node"];
 }
@@ -34,6 +35,7 @@ export class Incarnations {
   readonly #options: IncarnationsOptions;
   readonly #listener: IncarnationsListener;
   readonly #rejoin = new Rejoin();
+  readonly #volumes: Volumes | null;
   #current: Incarnation | null = null;
   #lastIncarnation = 0;
   #begunAtMs = 0;
@@ -49,6 +51,8 @@ export class Incarnations {
     this.#options = options;
     this.#listener = listener;
     this.#start = options.start;
+    const { configuration, engines, log } = options;
+    this.#volumes = engines.createLease === undefined ? null : new Volumes(configuration.clusterId, log);
   }
 
   get current(): Incarnation | null {
@@ -59,9 +63,12 @@ export class Incarnations {
   async begin(): Promise<void> {
     const { start: _, self, ...rest } = this.#options;
     const start = this.#start;
+    // A node returns only without its old mounts: they hold writes from before it was barred.
+    if (this.#kept === null && this.#volumes !== null) await this.#volumes.clear(false);
     const options: IncarnationOptions = {
       ...rest,
       node: self(),
+      volumes: this.#volumes,
       nextIncarnation: (known) => (this.#lastIncarnation = Math.max(Date.now(), this.#lastIncarnation + 1, known + 1)),
       ...(start === undefined ? {} : { start }),
       ...(this.#kept === null ? {} : { kept: this.#kept }),
@@ -101,7 +108,7 @@ export class Incarnations {
     if (this.#restart !== null) clearTimeout(this.#restart);
     this.#listener.onLeft(reason);
     if (this.#current !== null) await this.#end(this.#current, true, reason);
-    await this.#kept?.monitor.stop({ graceful: true, reason });
+    await Promise.all([this.#volumes?.clear(false), this.#kept?.monitor.stop({ graceful: true, reason })]);
   }
 
   async #leave(incarnation: Incarnation, cause: LeaveCause | "engine" | "lease", reason: string): Promise<void> {
@@ -155,7 +162,10 @@ export class Incarnations {
     }
     const keep = untilMs !== null;
     this.#kept = keep ? { monitor: incarnation.monitor, untilMs } : null;
+    // A killed process cannot exit while its writes wait for a coordinator that has barred this node.
+    const discarded = graceful || keep ? null : this.#volumes?.clear(false);
     const hasStopped = !keep && (await this.#stopMonitor(incarnation, graceful, reason));
+    await (graceful ? this.#volumes?.clear(true) : discarded);
     incarnation.over = true;
     incarnation.node.end();
     incarnation.loop.stop();

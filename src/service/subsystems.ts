@@ -35,6 +35,7 @@ import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
 import { OperationRunner } from "./storage/operation-runner.ts";
 import { Replicas } from "./storage/replicas.ts";
+import type { Volumes } from "./storage/volumes.ts";
 import { WitnessCopy } from "./witness-copy.ts";
 
 /** A part of the service that lives as long as one incarnation. Times are monotonic milliseconds. */
@@ -57,6 +58,8 @@ export interface SubsystemOptions {
   readonly alerts: Pick<AlertSender, "problem" | "next">;
   readonly log: (line: string) => void;
   readonly report: ReportOwnEvent;
+  /** null = all nodes share one machine, which has no volumes. */
+  readonly volumes: Volumes | null;
   /** Parts that outlast incarnations, and are ticked and asked for findings by each. */
   readonly lasting: readonly (Pick<Subsystem, "tick" | "findings"> | null)[];
 }
@@ -111,6 +114,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     units,
     readiness,
     lease && new Replicas({ nodeName: self.name, node, secrets, log }),
+    followVolumes(options, incarnation),
     operations,
     transfers ?? null,
     // All nodes have the same certificate, so only the orderer reports it.
@@ -153,6 +157,16 @@ function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): Read
     valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
     report: (report) => incarnation.over || node.reportReadiness(report),
   });
+}
+
+function followVolumes({ volumes }: SubsystemOptions, incarnation: Parts): Volumes | null {
+  const { member, node } = incarnation;
+  volumes?.attach({
+    self: member.node,
+    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
+    report: (report) => node.reportVolumes(report),
+  });
+  return volumes;
 }
 
 function copyToWitness({ node: { replica, machine } }: Parts): WitnessCopy {

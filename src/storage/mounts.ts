@@ -18,6 +18,10 @@ export interface Mount {
   /** "major:minor" of the device. */
   readonly number: string;
   readonly path: string;
+  /** The device, or what stands for it. */
+  readonly source: string;
+  /** Of its file system. */
+  readonly options: string;
 }
 
 /** The mounts that a process sees, oldest first. */
@@ -29,12 +33,12 @@ export function mountsOf(processId: number | "self"): Mount[] {
 export function parseMounts(table: string): Mount[] {
   const unescaped = (path: string): string =>
     path.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 8)));
-  return table
-    .split("\n")
-    .map((line) => line.split(" "))
-    .flatMap(([, , number, , path]) =>
-      number === undefined || path === undefined ? [] : [{ number, path: unescaped(path) }],
-    );
+  return table.split("\n").flatMap((line) => {
+    const [ofMount = "", ofFileSystem = ""] = line.split(" - ");
+    const [, , number, , path] = ofMount.split(" ");
+    const [, source = "", options = ""] = ofFileSystem.split(" ");
+    return number === undefined || path === undefined ? [] : [{ number, path: unescaped(path), source, options }];
+  });
 }
 
 /** "major:minor" of a whole block device. */
@@ -94,7 +98,7 @@ export async function unmountEverywhere(
 }
 
 /** Newest first. */
-function pathsOf(number: string, processId: number | "self"): string[] {
+export function pathsOf(number: string, processId: number | "self"): string[] {
   return mountsOf(processId)
     .filter((mount) => mount.number === number)
     .map(({ path }) => path)
@@ -109,7 +113,8 @@ function namespaceOf(processId: number | "self"): string {
   return attempt(() => readlinkSync(`/proc/${processId}/ns/mnt`), "");
 }
 
-function oneInEachNamespace(): number[] {
+/** One process of each mount namespace but this one. */
+export function oneInEachNamespace(): number[] {
   const first = new Map(processIds().map((processId) => [namespaceOf(processId), processId]));
   return [...first].filter(([name]) => name !== "" && name !== namespaceOf("self")).map(([, processId]) => processId);
 }

@@ -21,6 +21,24 @@ export function isInstalled(program: string): boolean {
 }
 
 /**
+ * Runs a shell script that stops at its first error.
+ *
+ * @param what the script does, for the error: "the network cannot be set up"
+ * @param words become $1, $2 and so on
+ * @returns its output
+ */
+export async function runScript(
+  what: string,
+  script: string,
+  words: readonly string[],
+  limitMs: number,
+): Promise<string> {
+  const { code, output, errors } = await runTool("sh", ["-ec", script, "sh", ...words], limitMs);
+  if (code !== 0) throw new Error(`${what} (${errors})`);
+  return output;
+}
+
+/**
  * A program that waits for a dead disk cannot be killed, so after `limitMs` this resolves without waiting for its exit.
  *
  * @throws Error if the program is not installed

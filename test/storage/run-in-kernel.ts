@@ -23,7 +23,11 @@ export async function runInKernel(
   const entryPoints = [fileURLToPath(new URL(`in-kernel/${file}`, import.meta.url))];
   const { outputFiles } = await build({ entryPoints, bundle: true, write: false, platform: "node", format: "esm" });
   const pattern = process.env["STORAGE_TESTS"] ?? (IS_SAMPLE ? sample?.source : undefined);
-  const words = ["--test-reporter=spec", ...(pattern === undefined ? [] : [`--test-name-pattern=${pattern}`])];
+  const words = [
+    "--test-reporter=spec",
+    "--test-force-exit",
+    ...(pattern === undefined ? [] : [`--test-name-pattern=${pattern}`]),
+  ];
   await withKernel(options, async (host) => {
     await host.run(["sh", "-c", `cat > ${BUNDLE}`], { input: outputFiles[0]!.text });
     const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];

@@ -10,6 +10,7 @@ import {
   describeAlerts,
   describeCluster,
   describeDisks,
+  describeVolumes,
   describeDocument,
   withUnits,
   describeFaultDomain,
@@ -60,6 +61,7 @@ import { AffinityRuleSchema, FaultDomainSchema } from "../schemas/placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "../schemas/quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "../schemas/roles.ts";
 import { UserSchema } from "../schemas/users.ts";
+import { VolumeSchema } from "../schemas/volumes.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
 import { withProgress } from "./operations.ts";
@@ -113,6 +115,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource show": one(ResourceSchema, describeRoleResource),
   "resource why": one(ResourceExplanationSchema, explainResource),
   "disk list": all(DiskSchema, describeDisks),
+  "volume list": all(VolumeSchema, describeVolumes),
   "operation list": {
     schema: Type.Array(ref(OperationSchema)),
     answer: (facade) => withProgress(facade, describeOperations(facade.state())),

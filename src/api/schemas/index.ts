@@ -24,6 +24,7 @@ import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "./roles.ts";
 import { UserSchema } from "./users.ts";
+import { VolumeSchema } from "./volumes.ts";
 
 /** Schemas that the description of the API knows by name. */
 export const components = [
@@ -46,6 +47,7 @@ export const components = [
   ClusterDocumentSchema,
   NetworkSchema,
   DiskSchema,
+  VolumeSchema,
   OperationSchema,
   ReadinessSchema,
   NetworkInterfaceSchema,

@@ -46,7 +46,7 @@ export function diskCommands(program: Program): void {
   changing(disk.command("grow").argument("<name>"))
     .description("Use the space that was added to a disk at the storage; its role keeps running")
     .option("--size <size>", "of a Ceph image: enlarge it to this size first, as 20G")
-    .action(grow);
+    .action(growDisk);
   changing(disk.command("replace").argument("<name>"))
     .description("Replace or rebuild one copy of a replicated disk; its role keeps running")
     .requiredOption("--copy <node:device>", "the new copy; the present device of a copy rebuilds that")
@@ -126,7 +126,7 @@ async function add(
   return addDisk(client, command, options, untilMs, warnings);
 }
 
-async function grow(name: string, options: ChangeOptions & { readonly size?: string }): Promise<void> {
+export async function growDisk(name: string, options: ChangeOptions & { readonly size?: string }): Promise<void> {
   const size = options.size === undefined ? undefined : { sizeBytes: String(sizeOf(options.size)) };
   const request = { query: { dryRun: String(options.dryRun === true), ...size }, timeoutMs: timeoutMs(options) };
   const client = await connect(options);

@@ -6,7 +6,7 @@ import type { Command, FieldsOf } from "../../model/commands/index.ts";
 import { isPair, namedCommands } from "../../model/commands/words.ts";
 import { adviceOnDatabase } from "../../model/database-templates.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { newRole } from "../../model/new-role.ts";
+import { newRole, volumesOfRole } from "../../model/new-role.ts";
 import type { NewRole, RolePart } from "../../model/new-role.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
@@ -27,12 +27,14 @@ import { templatePart } from "../template.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
 import { disksOfRole } from "./disks.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
+import { findVolume } from "./volumes.ts";
 
 interface CreateOptions extends ChangeOptions, PartOptions {
   readonly preferredOwners?: string;
   readonly instances?: string;
   readonly address?: string;
   readonly disk?: readonly string[];
+  readonly volume?: readonly string[];
   readonly directory?: string;
   readonly template?: string;
   readonly force?: boolean;
@@ -65,6 +67,7 @@ export function createCommand(role: Program): void {
       "a cluster disk and where it is mounted, by default /srv/NAME; can be repeated",
       collect,
     )
+    .option("--volume <name>", "a shared volume that it uses; a path below /ClusterStorage says so too", collect)
     .option("--port <port>", "the port it serves: it is watched there, and a program gets it as PORT")
     .option("--user <name>", "the user that its program runs as")
     .option("--unit <name>", "it runs this service of systemd")
@@ -89,7 +92,7 @@ export function createCommand(role: Program): void {
       if (options.port !== undefined && part?.word !== "program" && part?.word !== "service")
         throw invalid("--port", "it is the port of a program, which follows after --, or of a service");
       if (options.fix === true && part?.word !== "service") throw invalid("--fix", "it goes with --unit");
-      if (options.address === undefined && options.disk === undefined && part === null)
+      if (options.address === undefined && (options.disk ?? options.volume) === undefined && part === null)
         return runWords(create, given, { ...options });
       return createWhole(given, part, options);
     });
@@ -114,10 +117,12 @@ async function createWhole(words: readonly string[], given: RolePart | null, opt
     ...role!,
     address: await addressOf(client, options.address),
     disks,
+    volumes: options.volume ?? [],
     part: part === null ? null : await withPairs(client, name, part, [...ofPart, ...more]),
     port: port === undefined || template !== undefined ? null : portOf(port),
     force: options.force === true,
   };
+  for (const volume of volumesOfRole(whole)) await findVolume(client, volume);
   const limitMs = timeoutMs(options);
   const start: Command = { verb: "group.online", group: name };
   if (options.dryRun === true)

@@ -14,6 +14,7 @@ import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, incompleteDisks } from "./disks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
+import { unhealthyVolumes } from "./volumes.ts";
 
 /**
  * How the cluster is. Without views that are at hand, it describes only the roles that may have something to say.
@@ -61,6 +62,7 @@ export function brokenThings(
     ...brokenRoles(groups),
     ...failedInside(state, groups),
     ...incompleteDisks(state),
+    ...unhealthyVolumes(state),
     ...unsavedFiles(state),
     ...failedWithNewFiles(state),
     ...rolesOnHold(state, groups),

@@ -126,6 +126,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
   affinity: "kept away by a rule",
   room: "no room",
   staleCopy: "no complete copy of its disk",
+  noVolume: "cannot mount its volume",
   notReady: "could not start it",
   noMajority: "no majority",
 };

@@ -4,6 +4,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import { quote } from "../context/words.ts";
 import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";
@@ -109,7 +110,7 @@ const ADDRESS_AGENT = /^ocf:[^:]+:IP/;
 export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): string[] {
   const { groups } = state.tables;
   const isKnown = (one: ResourceRecord): boolean =>
-    WITHOUT_FILES.test(one.type) || ADDRESS_AGENT.test(one.type) || diskOf(one) !== null;
+    WITHOUT_FILES.test(one.type) || ADDRESS_AGENT.test(one.type) || diskOf(one) !== null || one.type === VOLUME_ACCESS;
   if (!allProviders(state, resource).every(isKnown)) return ["/"];
   const group = groups.get(resource.group)!;
   const isTied = peersOf(state, group).some(({ type, hard }) => hard && type === "SameNode");
@@ -117,10 +118,11 @@ export function pathsThatFollow(state: ClusterState, resource: ResourceRecord): 
   return pathsOfRole(state, group.id);
 }
 
-/** The files that follow a role, and the mount points of its disks. */
+/** The files that follow a role, and the mount points of its disks and volumes. */
 export function pathsOfRole(state: ClusterState, group: string): string[] {
   return state.resourceIdsOf(group).flatMap((id) => {
     const other = state.tables.resources.get(id)!;
+    if (other.type === VOLUME_ACCESS) return [volumePath(volumeNameOf(other))];
     const mountPoint = diskOf(other) === null ? "" : String(other.privateProperties["MountPoint"] ?? "");
     return [...(other.checkpoints ?? []), ...(mountPoint === "" ? [] : [mountPoint])];
   });

@@ -18,7 +18,9 @@ import { findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, newestCopyCheck, uncheckedNodes } from "../state/unmanaged-copies.ts";
+import { sharedVolumes } from "../state/volumes.ts";
 import { step } from "../step.ts";
+import { expectedVolumesReport, hasVolumesReport } from "../storage/volume-duties.ts";
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
@@ -109,7 +111,7 @@ export class Rehearsal {
       const effect = this.#pending.shift();
       if (effect !== undefined) {
         this.#answer(effect);
-      } else if (!this.#answerCopyCheck()) {
+      } else if (!this.#answerCopyCheck() && !this.#followVolumes()) {
         this.#leaveOutRegularWork();
         const deadline = this.#state.nextDeadline();
         if (deadline === null) return;
@@ -384,6 +386,19 @@ export class Rehearsal {
       exited: [],
     });
     return true;
+  }
+
+  /** The nodes do their duties for shared volumes. @returns false if none has any left */
+  #followVolumes(): boolean {
+    const state = this.#state;
+    if (sharedVolumes(state).length === 0) return false;
+    const steps = this.#steps;
+    for (const from of state.tables.view.get(ONLY)?.members ?? []) {
+      const report = expectedVolumesReport(state, from.node);
+      const isKnown = !state.tables.nodes.has(String(from.node)) || hasVolumesReport(state, from.node, report);
+      if (!isKnown) this.#step({ kind: "volumes", from, ...report });
+    }
+    return this.#steps > steps;
   }
 
   #pass(ms: number): void {

@@ -32,6 +32,7 @@ import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
 import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
+import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
 
 /** What carries out each command. The compiler asks for a handler for every verb there is. */
@@ -46,6 +47,7 @@ const handlers: Handlers = {
   ...checkpointHandlers,
   ...disksHandlers,
   ...diskCopiesHandlers,
+  ...volumesHandlers,
   ...operationsHandlers,
   ...diskClaimsHandlers,
   ...nodesHandlers,

@@ -19,6 +19,8 @@ const ACTING: ReadonlySet<Verb> = new Set<Verb>([
   "resource.rollback",
   "resource.fail",
   "resource.move",
+  "volume.add",
+  "volume.remove",
   "cluster.balance",
   "cluster.stop",
   "cluster.start",

@@ -11,6 +11,7 @@ import { affinityOf } from "./affinity.ts";
 import type { AffinityView } from "./affinity.ts";
 import { obstacleOfInstance } from "./instances.ts";
 import { whyNotPrimary } from "./primary.ts";
+import { whyNoVolume } from "./volumes.ts";
 
 /** What speaks against a role on a node, but for capacity and for roles that have to go along. */
 
@@ -73,6 +74,8 @@ export function ownObstacle(
   // An owner whose own copy has failed goes on with that of its peer.
   if (stale !== undefined && !runsOn(context.state, stale.id, node))
     return { code: "staleCopy", text: `has no complete copy of disk '${stale.name}'` };
+  const unmounted = whyNoVolume(context.state, group, node);
+  if (unmounted !== null) return { code: "noVolume", text: unmounted };
   const instance = obstacleOfInstance(context, group, node);
   if (instance !== null) return instance;
   const declines = whyNotPrimary(context, group, node);

@@ -35,6 +35,7 @@ import { tryQueuedMove } from "./queued-moves.ts";
 import { leaveUnreadyNode } from "./readiness.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
 import { endCopyCheck, isFreeOfCopies, waitForCopies } from "./unmanaged-copies.ts";
+import { hasVolumes, leaveWithoutVolume, touchVolumeUsers, waitsForUnmounts } from "./volumes.ts";
 
 /** Placing, starting where it is placed, and the end of a move may follow each other in one step. */
 const ROUNDS_MAX = 8;
@@ -63,6 +64,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   if (primary !== undefined) context.touched.add(primary.id);
   touchWaitingInstance(context, group);
   touchFollowing(context, group);
+  touchVolumeUsers(context, group);
 }
 
 function sayClusterStopped(context: StepContext, group: GroupRecord): void {
@@ -76,10 +78,13 @@ function sayClusterStopped(context: StepContext, group: GroupRecord): void {
 /** Orders the stop of every resource on which nothing that runs depends. @returns whether it gave an order */
 export function stopGroup(context: StepContext, group: GroupRecord, why: string): boolean {
   const { owner } = context.group(group.id);
-  const next = context.resourcesOf(group.id).filter(({ id }) => {
+  const next = context.resourcesOf(group.id).filter((resource) => {
+    const { id } = resource;
     const { state } = context.resource(id);
     const isNeeded = context.state.dependentIdsOf(id).some((dependent) => runsOn(context, dependent, owner));
-    return (state === "Online" || state === "OnlinePending") && !isNeeded;
+    return (
+      (state === "Online" || state === "OnlinePending") && !isNeeded && !waitsForUnmounts(context, group, resource)
+    );
   });
   for (const resource of next) stop(context, group, resource, { rule: "shutdown", why });
   return next.length > 0;
@@ -102,7 +107,8 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   if (followScores(context, group) || leaveFailedAdapter(context, group) || leaveWhenPossible(context, group))
     return true;
-  if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group)) return true;
+  if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group) || leaveWithoutVolume(context, group))
+    return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   const resources = providersFirst(context.resourcesOf(group.id));
   forgetFailuresNobodyMinds(context, group, resources);
@@ -218,7 +224,7 @@ function stopTheRest(
     const waits = context.state
       .dependentIdsOf(resource.id)
       .some((dependent) => !staying.has(dependent) && runsOn(context, dependent, row.owner));
-    if (waits) continue;
+    if (waits || (!broken.has(resource.id) && waitsForUnmounts(context, group, resource))) continue;
     // What is locked is kept until it is not, unless somebody insists or what it needs has failed.
     if (isLocked(context.resource(resource.id)) && !row.ignoreLocked && !broken.has(resource.id)) {
       sayLocked(context, resource);
@@ -324,7 +330,7 @@ function startWhatCan(
         : null;
     if (provider !== null) sayResourceWaits(context, resourceRow, provider, null);
     else if (copy !== null) sayResourceWaits(context, resourceRow, copy, "copy");
-    else if (!hasCompleteCopy(context, group, resource)) continue;
+    else if (!hasCompleteCopy(context, group, resource) || !hasVolumes(context, group, resource)) continue;
     // The claim comes before the check for copies, which is valid only in the step that completes it.
     else if (blockingCopy(context.state, group) === null && !hasClaim(context, group, resource)) continue;
     else if (!(isFree ??= isFreeOfCopies(context, group))) waitForCopies(context, group, resource.id);

@@ -13,6 +13,7 @@ import { wantsAnything } from "../state/wanted.ts";
 import { whyElectionWaits } from "./election.ts";
 import { whyInstanceIsMissing } from "./following.ts";
 import { changeOwner, isStopped, move } from "./moving.ts";
+import { whyVolumeIsOffline } from "./volumes.ts";
 
 /** What only roles on several nodes do at run time. */
 
@@ -73,7 +74,7 @@ export function followInstance(context: StepContext, group: GroupRecord): boolea
 /** Why the group cannot use the instance on its node, as the end of a sentence "it waits: …"; null = it can. */
 export function whyNotServed(context: StepContext, group: GroupRecord): string | null {
   const { owner } = context.group(group.id);
-  if (!isOfPrimary(group)) return whyInstanceIsMissing(context, group);
+  if (!isOfPrimary(group)) return whyInstanceIsMissing(context, group) ?? whyVolumeIsOffline(context, group);
   if (owner === null) return null;
   if (isServedOn(context, group, owner)) return whyElectionWaits(context, group);
   const name = context.nodeName(owner);

@@ -2,6 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
 import { deadlineKey, Deadlines, readDeadlineKey } from "./deadlines.ts";
 import { ZERO_HASH, addHash, printHash } from "./hash.ts";
 import type { Hash } from "./hash.ts";
@@ -35,6 +36,8 @@ interface Indices {
   readonly groupNames: IndexMap;
   readonly resourceNames: IndexMap;
   readonly resourcesByGroup: IndexMap;
+  /** Only the two types of volumes. */
+  readonly volumeResources: IndexMap;
   readonly dependents: IndexMap;
   readonly groupsByOwner: IndexMap;
   readonly groupsByTarget: IndexMap;
@@ -83,6 +86,7 @@ export class ClusterState {
       groupNames: new IndexMap(),
       resourceNames: new IndexMap(),
       resourcesByGroup: new IndexMap(),
+      volumeResources: new IndexMap(),
       dependents: new IndexMap(),
       groupsByOwner: new IndexMap(),
       groupsByTarget: new IndexMap(),
@@ -105,6 +109,7 @@ export class ClusterState {
       groupNames: from.groupNames.fork(),
       resourceNames: from.resourceNames.fork(),
       resourcesByGroup: from.resourcesByGroup.fork(),
+      volumeResources: from.volumeResources.fork(),
       dependents: from.dependents.fork(),
       groupsByOwner: from.groupsByOwner.fork(),
       groupsByTarget: from.groupsByTarget.fork(),
@@ -219,6 +224,15 @@ export class ClusterState {
     return this.#indices.resourcesByGroup.count(group);
   }
 
+  volumeResourceIds(type: typeof VOLUME_SERVER | typeof VOLUME_ACCESS): string[] {
+    return this.#indices.volumeResources.of(type);
+  }
+
+  /** Whether any role uses a volume. */
+  get hasVolumeUsers(): boolean {
+    return this.#indices.volumeResources.count(VOLUME_ACCESS) > 0;
+  }
+
   dependentIdsOf(resource: string): string[] {
     return this.#indices.dependents.of(resource);
   }
@@ -316,6 +330,10 @@ export class ClusterState {
       if (before?.group !== after?.group) {
         if (before !== undefined) resourcesByGroup.remove(before.group, key);
         if (after !== undefined) resourcesByGroup.add(after.group, key);
+      }
+      for (const type of before?.type === after?.type ? [] : [VOLUME_SERVER, VOLUME_ACCESS]) {
+        if (before?.type === type) this.#indices.volumeResources.remove(type, key);
+        if (after?.type === type) this.#indices.volumeResources.add(type, key);
       }
       if (before?.dependencies !== after?.dependencies) {
         for (const provider of new Set(before?.dependencies.flat())) dependents.remove(provider, key);

@@ -18,6 +18,7 @@ import type {
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
 import type { RevokedLogins } from "../../model/session.ts";
+import type { VolumesReport } from "../../model/volumes.ts";
 import type { Weights } from "../../model/votes.ts";
 import type {
   AffinityIgnoredRow,
@@ -130,6 +131,8 @@ export interface Rows {
   /** By the id of the disk. */
   readonly watchdogPromises: WatchdogPromiseRow;
   readonly awaitedNodes: AwaitedNodesRow;
+  /** By node. */
+  readonly volumes: VolumesReport & { readonly incarnation: number };
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -200,6 +203,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   endedClaims: "volatile",
   watchdogPromises: "volatile",
   awaitedNodes: "durable",
+  volumes: "volatile",
   copyChecks: "volatile",
   audit: "durable",
   auditRange: "durable",

@@ -44,6 +44,7 @@ const PACKAGES: readonly string[] = [
   "multipath-tools",
   "sg3-utils",
   "drbd-utils",
+  "nfs-kernel-server",
 ];
 
 const DEFAULT_CACHE = "/var/cache/muster-lab";

@@ -10,6 +10,7 @@ import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
 import { userCommands } from "./users.ts";
+import { volumeCommands } from "./volumes.ts";
 
 /** Every command that there is, by its verb in the log. */
 export const commands = {
@@ -17,6 +18,7 @@ export const commands = {
   ...runningCommands,
   ...resourceCommands,
   ...diskCommands,
+  ...volumeCommands,
   ...operationCommands,
   ...diskClaimCommands,
   ...nodeCommands,

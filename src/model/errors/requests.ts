@@ -56,6 +56,12 @@ export const requestsErrors = {
     message: "There is no cluster disk named '{name}'.",
     next: "Disks: muster disk list",
   },
+  MUSTER_VOLUME_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no volume named '{name}'.",
+    next: "Volumes: muster volume list",
+  },
   MUSTER_OPERATION_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

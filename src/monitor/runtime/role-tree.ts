@@ -2,6 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
 import { MusterError, invalid } from "../../model/errors.ts";
+import { isOnVolume } from "../../model/volumes.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { ControlGroup } from "../../platform/control-group.ts";
 import { insideGroup } from "../../platform/control-group.ts";
@@ -72,11 +73,9 @@ export class RoleTree {
     };
     // With it, a role would be taken for a monitor.
     delete environment[MONITOR_VARIABLE];
-    if (!(statSync(start.currentDirectory, { throwIfNoEntry: false })?.isDirectory() ?? false)) {
-      throw invalid("CurrentDirectory", `there is no directory ${start.currentDirectory}`);
-    }
-    if (findExecutable(start.command, start.currentDirectory, environment["PATH"]) === null)
-      throw new MusterError("MUSTER_COMMAND_NOT_FOUND", { command: start.command });
+    // A look at a paused volume would block this thread. The new process looks instead.
+    const mayBlock = isOnVolume(start.currentDirectory) || isOnVolume(start.command);
+    if (!mayBlock) requireProgram(start, environment["PATH"]);
 
     const mark = canMark() ? roleMark(this.#token) : 0n;
     if (!this.#used) this.#guard.expect(token, mark);
@@ -89,13 +88,14 @@ export class RoleTree {
     const [command = "", ...words] = [
       ...insideGroup(group?.directories ?? []),
       ...withLimits(mark === 0n ? options : [`--locks=${mark}:${mark}`, ...options]),
+      ...(mayBlock ? ["/bin/sh", "-c", 'cd -- "$0" && exec "$@"', start.currentDirectory] : []),
       ...(start.user === null ? [] : asUser(start.user)),
       start.command,
       ...start.words,
     ];
     const output = start.outputDescriptor ?? "pipe";
     const child = spawn(command, words, {
-      cwd: start.currentDirectory,
+      cwd: mayBlock ? "/" : start.currentDirectory,
       env: environment,
       detached: true,
       stdio: ["ignore", output, output, ...(start.lockDescriptor < 0 ? [] : [start.lockDescriptor])],
@@ -172,6 +172,13 @@ let marksWork: boolean | undefined;
 function canMark(): boolean {
   marksWork ??= readFileLocksLimit("self") === null && findExecutable("prlimit", "/", process.env["PATH"]) !== null;
   return marksWork;
+}
+
+function requireProgram({ command, currentDirectory }: TreeStart, path: string | undefined): void {
+  if (!(statSync(currentDirectory, { throwIfNoEntry: false })?.isDirectory() ?? false))
+    throw invalid("CurrentDirectory", `there is no directory ${currentDirectory}`);
+  if (findExecutable(command, currentDirectory, path) === null)
+    throw new MusterError("MUSTER_COMMAND_NOT_FOUND", { command });
 }
 
 /** The words before a program that limit it. @throws MusterError MUSTER_COMMAND_NOT_FOUND */

@@ -5,6 +5,7 @@ import {
   describeResourceTypes,
   holderText,
   resourceOfDisk,
+  resourceOfVolume,
   resourceWithAddress,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
@@ -51,6 +52,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
     checkValues(state, type, {}, privateProperties, surroundings, null),
   "disk.add": (state, command, surroundings) => checkCommand(state, resourceOfDisk(command, "-"), surroundings),
   "disk.consent": refuseConsentWhileOnline,
+  "volume.add": (state, command, surroundings) => checkCommand(state, resourceOfVolume(command), surroundings),
   "resource.set": checkChange,
   "group.offline": refuseLockedRole,
   "group.restart": refuseLockedRole,
@@ -93,7 +95,7 @@ export function checkCommand<Of extends Verb>(
  */
 export function checkOfSteps({ host }: ClusterConfiguration): (state: ClusterState, command: Command) => void {
   return (state, command) => {
-    if (["resource.create", "resource.set", "disk.add"].includes(command.verb))
+    if (["resource.create", "resource.set", "disk.add", "volume.add"].includes(command.verb))
       checkCommand(state, command, { isGated: host !== undefined });
   };
 }

@@ -8,6 +8,7 @@ import {
   pathsThatFollow,
   valuesAfter,
   resourceOfDisk,
+  resourceOfVolume,
   whyNowhere,
   withWholeFields,
 } from "../../core/index.ts";
@@ -86,6 +87,7 @@ export async function refuseNowhere({ name, nodes, excluded, ...examination }: P
 export function proposedBy(state: ClusterState, given: Command): Proposed | null {
   // Its file system is not looked at yet.
   if (given.verb === "disk.add") return proposedBy(state, resourceOfDisk(given, "-"));
+  if (given.verb === "volume.add") return proposedBy(state, resourceOfVolume(given));
   const command = given.verb === "resource.set" ? withWholeFields(state, given) : given;
   const score = "properties" in command ? command.properties?.["ScoreCommand"] : undefined;
   const scored = typeof score === "string" ? { scoreCommand: score } : {};

@@ -2,7 +2,8 @@ import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import { contentOf } from "../../content.ts";
 import { killUsers } from "../../kill-users.ts";
-import { isInUse } from "../../mounts.ts";
+import { isInUse, numberOf } from "../../mounts.ts";
+import { silenceServersOn } from "../../shared/nfs/server.ts";
 import { isInstalled, runTool } from "../../tools.ts";
 import { forgetDevice, installHandler } from "./handler.ts";
 import { readProcDrbd, RESOURCE_PREFIX, statusOf } from "./status.ts";
@@ -172,10 +173,11 @@ export async function disconnect(names: DrbdNames): Promise<void> {
  * Thaws a frozen Primary that has lost the disk, so that it can be unmounted. After `resume-io` alone, the writes that
  * it holds would succeed on its own copy. The detach prevents that, except for those that had reached the local disk
  * before the cut was noticed: DRBD acknowledges them all the same (findings/drbd-held-write-acknowledged.sh). So every
- * process that could see such an acknowledgement is killed first.
+ * process that could see such an acknowledgement is killed first, and the server of a volume is cut off.
  */
 export async function failHeldWrites(names: DrbdNames): Promise<void> {
-  await killUsers(names.device);
+  await silenceServersOn(numberOf(names.device));
+  await killUsers(numberOf(names.device), names.device);
   await drbdsetup("detach", names.minor, "--force");
   // The peer may be back by now, and must not serve what is left of the file system here.
   await disconnect(names);

@@ -1,0 +1,79 @@
+import { diskOf } from "../../model/disks.ts";
+import type { HealthLine } from "../../model/health.ts";
+import { volumePath } from "../../model/volumes.ts";
+import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
+import { quote } from "../context/words.ts";
+import { roleOf } from "../state/instances.ts";
+import { sortedText } from "../state/order.ts";
+import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
+import type { ClusterState } from "../state/state.ts";
+import { isNodeInView, runningServer, sharedVolumes, usersOfVolume, volumeStateOn } from "../state/volumes.ts";
+import type { SharedVolume } from "../state/volumes.ts";
+import { byName, describeGroup, nodeName } from "./describe.ts";
+
+/** Shared volumes as people see them. Reads only. */
+
+const FREE_PERCENT_MIN = 10;
+const OUT_OF_VIEW = "Its state is not known, because the node that answers is in no active view.";
+
+export function describeVolumes(state: ClusterState): VolumeView[] {
+  return sharedVolumes(state)
+    .map((volume) => describeVolume(state, volume))
+    .sort(byName);
+}
+
+function describeVolume(state: ClusterState, volume: SharedVolume): VolumeView {
+  const { groups, resources } = state.tables;
+  const server = state.sight === null ? runningServer(state, volume) : null;
+  const nodes = state.nodeIds().map((node): VolumeNodeView => {
+    if (state.sight !== null) return { node: nodeName(state, node), state: "Unavailable", reason: OUT_OF_VIEW };
+    const [now, why] = volumeStateOn(state, volume, node);
+    const reason = now === "Active" ? "It is mounted and answers." : `${why[0]!.toUpperCase()}${why.slice(1)}.`;
+    return { node: nodeName(state, node), state: now, reason };
+  });
+  const best = (["Active", "Paused"] as const).find((one) => nodes.some((node) => node.state === one)) ?? "Unavailable";
+  const active = nodes.filter((node) => node.state === "Active").length;
+  const disk = volume.server.dependencies.flat().find((id) => diskOf(resources.get(id)!) !== null);
+  const users = usersOfVolume(state, volume.name).map((user) => groups.get(roleOf(groups.get(user.group)!))!.name);
+  const reasonOf = (): string => {
+    if (state.sight !== null) return OUT_OF_VIEW;
+    if (!volume.isWanted) return `It is in maintenance. To end that: muster volume resume ${volume.name}`;
+    if (server === null) return `Its server is not online. ${describeGroup(state, volume.group.id).reason.text}`;
+    return `It is active on ${active} of ${nodes.length} nodes.`;
+  };
+  return {
+    name: volume.name,
+    path: volumePath(volume.name),
+    engine: volume.engine,
+    state: best,
+    isInMaintenance: !volume.isWanted,
+    coordinator: server === null ? null : nodeName(state, server.node),
+    role: volume.group.name,
+    server: volume.server.name,
+    disk: disk === undefined ? null : resources.get(disk)!.name,
+    sizeBytes: server?.report?.space?.sizeBytes ?? null,
+    freePercent: server?.report?.space?.freePercent ?? null,
+    usedBy: sortedText([...new Set(users)]),
+    nodes,
+    reason: reasonOf(),
+  };
+}
+
+/** A volume whose server is not online shows as its role, and a node that is down as itself. */
+export function unhealthyVolumes(state: ClusterState): HealthLine[] {
+  if (state.sight !== null || isClusterStopped(state)) return [];
+  const nodes = state.nodeIds().filter((node) => isNodeInView(state, node) && !nodeStops(state, node));
+  return sharedVolumes(state).flatMap((volume) => {
+    const server = volume.isWanted ? runningServer(state, volume) : null;
+    if (server === null) return [];
+    const command = `muster volume show ${volume.name}`;
+    const lines = nodes.flatMap((node): HealthLine[] => {
+      const [now, why] = volumeStateOn(state, volume, node);
+      const text = `Volume ${volume.name} is ${now} on ${nodeName(state, node)}: ${why}.`;
+      return now === "Active" ? [] : [{ text, command }];
+    });
+    const free = server.report?.space?.freePercent ?? 100;
+    const text = `Volume ${volume.name} has ${free} % free. Delete files, or enlarge its storage.`;
+    return free < FREE_PERCENT_MIN ? [...lines, { text, command: `muster volume grow ${quote(volume.name)}` }] : lines;
+  });
+}

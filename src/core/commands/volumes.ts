@@ -1,0 +1,99 @@
+import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { GroupType } from "../../model/states.ts";
+import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/volumes.ts";
+import { quote, quoted } from "../context/words.ts";
+import { findResource, groupOf, requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { sharedVolumes, usersOfVolume, volumeNamed } from "../state/volumes.ts";
+import { wantsAnything } from "../state/wanted.ts";
+import { groupsHandlers } from "./groups.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { resourceMovesHandlers } from "./resource-moves.ts";
+import { resourcesHandlers } from "./resources.ts";
+import { runningHandlers } from "./running.ts";
+
+export const volumesHandlers = {
+  "volume.add": addVolume,
+  "volume.remove": removeVolume,
+} satisfies Partial<Handlers>;
+
+/** Volumes start before the roles that use them, and avoid each other's nodes. */
+const ROLE_PROPERTIES = {
+  GroupType: GroupType.SharedVolume,
+  Priority: 3_000,
+  AntiAffinityClassNames: ["Cluster Shared Volumes"],
+};
+
+/** The resource that `volume.add` creates. */
+export function resourceOfVolume({ disk, name = disk }: CommandOf<"volume.add">): CommandOf<"resource.create"> {
+  return {
+    verb: "resource.create",
+    name: `${name} volume server`,
+    group: `${name} volume`,
+    type: VOLUME_SERVER,
+    // Only nodes of the view use it, and the disk's fence stops a former server.
+    properties: { WritesOnlyToDisks: 1 },
+    privateProperties: { Volume: name },
+  };
+}
+
+function addVolume(configuring: Configuring, command: CommandOf<"volume.add">): Reaction {
+  const { state } = configuring;
+  const disk = findResource(state, command.disk);
+  if (diskOf(disk) === null) throw invalid("disk", `'${disk.name}' is a ${disk.type}, not a disk`);
+  const role = groupOf(state, disk).name;
+  if (role !== AVAILABLE_STORAGE) throw invalid("disk", `'${disk.name}' belongs to role '${role}'`);
+  const name = checkVolumeName(command.name ?? disk.name, "name");
+  if (volumeNamed(state, name) !== undefined) throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
+  if (sharedVolumes(state).length >= VOLUMES_MAX)
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of volumes", limit: VOLUMES_MAX });
+  const server = { ...resourceOfVolume({ ...command, name }), dependency: `[${disk.name}]` };
+  const { group } = server;
+  return inOrder([
+    groupsHandlers["group.create"](configuring, { verb: "group.create", name: group, properties: ROLE_PROPERTIES }),
+    ...moveDisk(configuring, disk.id, group, `${COORDINATOR_ROOT}/${name}`),
+    resourcesHandlers["resource.create"](configuring, server),
+    runningHandlers["group.online"](configuring, { verb: "group.online", group }),
+  ]);
+}
+
+function removeVolume(configuring: Configuring, command: CommandOf<"volume.remove">): Reaction {
+  const { state } = configuring;
+  const volume = volumeNamed(state, requireText(command.volume, "volume"));
+  if (volume === undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name: command.volume });
+  const { name, server, group } = volume;
+  const users = usersOfVolume(state, name).map((user) => groupOf(state, user).name);
+  if (users.length > 0) throw invalid("volume", `'${name}' is used by ${quoted(users)}`);
+  if (wantsAnything(state, group.id))
+    throw invalid("volume", `'${name}' is set to online. Run: muster role stop ${quote(group.name)}`);
+  const deleted = resourcesHandlers["resource.delete"](configuring, { verb: "resource.delete", resource: server.id });
+  const disks = state.resourceIdsOf(group.id).filter((id) => diskOf(state.tables.resources.get(id)!) !== null);
+  const moved = disks.flatMap((id) => moveDisk(configuring, id, availableStorage(configuring.state), ""));
+  const isEmpty = state.resourceCountOf(group.id) === 0;
+  const rest = isEmpty ? [groupsHandlers["group.delete"](configuring, { verb: "group.delete", group: group.id })] : [];
+  return inOrder([deleted, ...moved, ...rest]);
+}
+
+function availableStorage(state: ClusterState): string {
+  if (state.groupIdNamed(AVAILABLE_STORAGE) !== undefined) return AVAILABLE_STORAGE;
+  throw invalid("volume", `its disk has no role to return to. Run: muster role create ${quote(AVAILABLE_STORAGE)}`);
+}
+
+function moveDisk(configuring: Configuring, resource: string, group: string, MountPoint: string): Reaction[] {
+  return [
+    resourceMovesHandlers["resource.move"](configuring, { verb: "resource.move", resource, group }),
+    resourcesHandlers["resource.set"](configuring, {
+      verb: "resource.set",
+      resource,
+      privateProperties: { MountPoint },
+    }),
+  ];
+}
+
+function inOrder(reactions: readonly Reaction[]): Reaction {
+  return (context) => {
+    for (const reaction of reactions) reaction(context);
+    return null;
+  };
+}

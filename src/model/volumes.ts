@@ -1,0 +1,130 @@
+import { invalid } from "./errors.ts";
+import type { NodeId } from "./identifiers.ts";
+import type { ResourceRecord } from "./objects.ts";
+import type { PropertyBag } from "./property-definition.ts";
+
+/** Cluster Shared Volumes: one directory tree on all nodes (docs/volumes.md; Windows: Cluster Shared Volumes). */
+
+/** A volume exists because a resource of this type does. The node that runs it is the volume's coordinator. */
+export const VOLUME_SERVER = "Volume Server";
+/** With a resource of this type, a role declares that it uses a volume. */
+export const VOLUME_ACCESS = "Volume Access";
+
+export const VOLUMES_ROOT = "/ClusterStorage";
+/** The coordinator mounts the disk below this. Only root may enter: locks do not hold between the two paths. */
+export const COORDINATOR_ROOT = `${VOLUMES_ROOT}/.coordinator`;
+/** UDP, between all nodes. */
+export const VOLUME_PORT = 3346;
+export const VOLUMES_MAX = 64;
+
+export const VOLUME_ENGINES = ["nfs"] as const;
+export type VolumeEngineName = (typeof VOLUME_ENGINES)[number];
+
+const NAME = "[A-Za-z0-9][\\w.-]{0,62}";
+
+export interface VolumeSpec {
+  readonly name: string;
+  readonly engine: VolumeEngineName;
+}
+
+/** What a node reports about its own mount of a volume. */
+export interface MountReport {
+  readonly volume: string;
+  /** `NODE-ID.NUMBER`, new for each mount. The coordinator admits and bars clients by it. null = there is none now. */
+  readonly client: string | null;
+  readonly isMounted: boolean;
+  /** The start of the server that has answered the last probe; null = a probe is overdue. */
+  readonly answeredBy: string | null;
+  /** Why the node has no mount, as a clause. */
+  readonly problem: string | null;
+}
+
+/** What a coordinator confirms. */
+export interface ServerReport {
+  readonly volume: string;
+  /** Of the server. A confirmation says nothing about another start. */
+  readonly start: string;
+  /** No other client can change anything or holds a lock. */
+  readonly admitted: readonly string[];
+  /** null = not known yet. */
+  readonly space: { readonly sizeBytes: number; readonly freePercent: number } | null;
+  /** Why it cannot admit or bar clients, as a clause. */
+  readonly problem: string | null;
+}
+
+/** A level: everything that one node has of volumes. */
+export interface VolumesReport {
+  readonly mounts: readonly MountReport[];
+  readonly servers: readonly ServerReport[];
+}
+
+export const NO_VOLUMES: VolumesReport = { mounts: [], servers: [] };
+
+/** Windows: CLUSTER_SHARED_VOLUME_STATE. While it is _Paused_, I/O waits. */
+export const VOLUME_STATES = ["Unavailable", "Paused", "Active"] as const;
+export type VolumeState = (typeof VOLUME_STATES)[number];
+
+export interface VolumeNodeView {
+  readonly node: string;
+  readonly state: VolumeState;
+  readonly reason: string;
+}
+
+/** A volume, as people see it. */
+export interface VolumeView {
+  readonly name: string;
+  readonly path: string;
+  readonly engine: string;
+  readonly state: VolumeState;
+  readonly isInMaintenance: boolean;
+  readonly coordinator: string | null;
+  /** The role that moves with the coordinator, and its resources. */
+  readonly role: string;
+  readonly server: string;
+  readonly disk: string | null;
+  /** null = not known now. */
+  readonly sizeBytes: number | null;
+  readonly freePercent: number | null;
+  /** The roles that use it. */
+  readonly usedBy: readonly string[];
+  readonly nodes: readonly VolumeNodeView[];
+  readonly reason: string;
+}
+
+export function volumePath(name: string): string {
+  return `${VOLUMES_ROOT}/${name}`;
+}
+
+/** Whether a call with this path can wait for as long as a volume is paused. */
+export function isOnVolume(path: string): boolean {
+  return path.startsWith(`${VOLUMES_ROOT}/`);
+}
+
+/** The volumes whose paths occur in the values. */
+export function volumesNamedIn(values: PropertyBag): string[] {
+  const paths = new RegExp(`(?<![\\w./-])${VOLUMES_ROOT}/(${NAME})`, "g");
+  return [...new Set(Array.from(Object.values(values).join(" ").matchAll(paths), (match) => match[1]!))];
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT unless it can be the name of a directory */
+export function checkVolumeName(value: unknown, field: string): string {
+  if (typeof value === "string" && new RegExp(`^${NAME}$`).test(value)) return value;
+  throw invalid(
+    field,
+    "the name of a volume has up to 63 letters, digits, _, . and -, and begins with a letter or digit",
+  );
+}
+
+/** @param values private properties of a Volume Server */
+export function volumeSpecOf(values: PropertyBag): VolumeSpec {
+  return { name: String(values["Volume"]), engine: (values["VolumeEngine"] ?? "nfs") as VolumeEngineName };
+}
+
+/** Of a Volume Server or a Volume Access. */
+export function volumeNameOf({ privateProperties }: Pick<ResourceRecord, "privateProperties">): string {
+  return String(privateProperties["Volume"]);
+}
+
+export function nodeOfClient(client: string): NodeId {
+  return Number.parseInt(client, 10);
+}

@@ -1,0 +1,77 @@
+import { volumePath } from "../../model/volumes.ts";
+import type { ServerReport } from "../../model/volumes.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import { mountOfVolume } from "../../storage/shared/mount-point.ts";
+import { VolumeProbe } from "../../storage/shared/probe.ts";
+import type { ProbeAnswer } from "../../storage/shared/probe.ts";
+
+const PROBE_MS = 2_000;
+/** A volume that takes longer to answer counts as paused. */
+const PAUSED_MS = 5_000;
+const ERRORS_MAX = 3;
+
+/** Whether one mount of a shared volume is still there, and answers. */
+export class MountWatch {
+  readonly #name: string;
+  readonly #number: string;
+  readonly #onAnswer: () => void;
+  readonly #probe: VolumeProbe;
+  #answeredBy: string | null;
+  /** Of the probe that is under way; null = none is. */
+  #askedAtMs: number | null = null;
+  #aloneSinceMs = 0;
+  #nextAtMs = 0;
+  #errors = 0;
+  #damage: string | null = null;
+  #isClosed = false;
+  space: ServerReport["space"] = null;
+
+  /** @param number of the file system. @param start of the server that it was mounted from */
+  constructor(name: string, number: string, start: string | null, onAnswer: () => void) {
+    this.#name = name;
+    this.#number = number;
+    this.#answeredBy = start;
+    this.#onAnswer = onAnswer;
+    this.#probe = new VolumeProbe(volumePath(name));
+  }
+
+  /** @param start of the server that requests reach now; null = not known */
+  tick(start: string | null, worksElsewhere: boolean, nowMs: number): void {
+    if (this.#askedAtMs === null || !worksElsewhere) this.#aloneSinceMs = nowMs;
+    const isNew = start !== null && start !== this.#answeredBy && this.#errors === 0;
+    if (this.#isClosed || this.#askedAtMs !== null || (nowMs < this.#nextAtMs && !isNew)) return;
+    if (mountOfVolume(this.#name)?.number !== this.#number) return void (this.#damage = "it was unmounted by hand");
+    this.#askedAtMs = nowMs;
+    void this.#probe.ask().then((answer) => this.#isClosed || this.#note(answer, start));
+  }
+
+  /** The start of the server that has answered last; null = an answer is overdue. */
+  answeredBy(nowMs: number): string | null {
+    return nowMs - (this.#askedAtMs ?? nowMs) < PAUSED_MS ? this.#answeredBy : null;
+  }
+
+  situation(nowMs: number): { isMounted: true; damage: string | null; waitedMs: number; waitedAloneMs: number } {
+    const waitedMs = nowMs - (this.#askedAtMs ?? nowMs);
+    return { isMounted: true, damage: this.#damage, waitedMs, waitedAloneMs: nowMs - this.#aloneSinceMs };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#probe.close();
+  }
+
+  #note(answer: ProbeAnswer, start: string | null): void {
+    this.#askedAtMs = null;
+    this.#nextAtMs = monotonicMs() + PROBE_MS;
+    if ("error" in answer) {
+      if (++this.#errors >= ERRORS_MAX) this.#damage = `its mount is stale (${answer.error})`;
+    } else {
+      const { sizeBytes, freeBytes } = answer;
+      // In whole percent, because each change is an entry of the log.
+      this.space = { sizeBytes, freePercent: Math.floor((100 * freeBytes) / sizeBytes) };
+      this.#answeredBy = start ?? this.#answeredBy;
+      this.#errors = 0;
+    }
+    this.#onAnswer();
+  }
+}

@@ -1,0 +1,51 @@
+import { clientsToAdmit } from "../../core/index.ts";
+import type { VolumeDuty } from "../../core/index.ts";
+import type { ServerReport } from "../../model/volumes.ts";
+import type { Site, VolumeEngine } from "../../storage/shared/contract.ts";
+import type { Lane } from "./lane.ts";
+
+interface Serving {
+  readonly start: string;
+  /** null = nothing has been confirmed. */
+  admitted: readonly string[] | null;
+  isInGrace: boolean;
+}
+
+/** While this node is the coordinator of a volume: admits and bars its clients, and ends the grace period. */
+export class VolumeCoordinator {
+  readonly lane: Lane;
+  readonly #engine: VolumeEngine;
+  readonly #site: Site;
+  #serving: Serving | null = null;
+
+  constructor(engine: VolumeEngine, site: Site, lane: Lane) {
+    this.#engine = engine;
+    this.#site = site;
+    this.lane = lane;
+  }
+
+  tick(duty: VolumeDuty | null, nowMs: number): void {
+    if (duty?.serving == null || duty.start === null) return void (this.#serving = null);
+    if (this.#serving?.start !== duty.start) this.#serving = { start: duty.start, admitted: null, isInGrace: true };
+    const serving = this.#serving;
+    const clients = clientsToAdmit(duty.serving, serving.admitted ?? []);
+    if (clients.join() !== serving.admitted?.join() || this.lane.problem !== null)
+      this.lane.run(nowMs, async () => {
+        await this.#engine.admit(this.#site, clients);
+        serving.admitted = clients;
+      });
+    else if (serving.isInGrace && duty.serving.hasAllReclaimed)
+      this.lane.run(nowMs, async () => {
+        await this.#engine.endGrace(this.#site);
+        serving.isInGrace = false;
+      });
+  }
+
+  /** null = it has nothing to confirm. */
+  report(space: ServerReport["space"]): ServerReport | null {
+    const { problem } = this.lane;
+    if (this.#serving === null || (this.#serving.admitted === null && problem === null)) return null;
+    const { start, admitted } = this.#serving;
+    return { volume: this.#site.volume.name, start, admitted: admitted ?? [], space, problem };
+  }
+}

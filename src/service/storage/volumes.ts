@@ -1,0 +1,116 @@
+import { hasVolumesReport, volumeDuties } from "../../core/index.ts";
+import type { ClusterState, VolumeDuty } from "../../core/index.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { VolumesReport } from "../../model/volumes.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import type { Topology } from "../../storage/shared/contract.ts";
+import { volumeEngines } from "../../storage/shared/engines.ts";
+import { preparedVolumes } from "../../storage/shared/mount-point.ts";
+import { removeVolume, VolumeKeeper } from "./volume-keeper.ts";
+
+/** The incarnation that the mounts belong to. */
+export interface VolumesOwner {
+  readonly self: NodeId;
+  /** null = the node is in no active view, so the state may be out of date. */
+  state(): ClusterState | null;
+  report(report: VolumesReport): void;
+}
+
+const REPORT_AGAIN_MS = 1_000;
+
+/**
+ * The shared volumes on this node. The mounts belong to one incarnation, unless a hold hands its roles on to the next:
+ * in every other case {@link Volumes.clear} must come between two.
+ */
+export class Volumes {
+  readonly #clusterId: string;
+  readonly #log: (line: string) => void;
+  readonly #keepers = new Map<string, VolumeKeeper>();
+  readonly #closing = new Map<string, Promise<void>>();
+  #owner: VolumesOwner | null = null;
+  #read: { state: ClusterState; revision: number; duties: readonly VolumeDuty[] } | null = null;
+  #reported = { text: "", atMs: 0 };
+
+  constructor(clusterId: string, log: (line: string) => void) {
+    this.#clusterId = clusterId;
+    this.#log = log;
+  }
+
+  /** From now on, the volumes follow the state of this incarnation. */
+  attach(owner: VolumesOwner): void {
+    this.#owner = owner;
+  }
+
+  tick(nowMs: number): void {
+    const owner = this.#owner;
+    const state = owner?.state() ?? null;
+    if (owner === null || state === null) return;
+    if (this.#read?.state !== state || this.#read.revision !== state.revision)
+      this.#read = { state, revision: state.revision, duties: volumeDuties(state, owner.self) };
+    const { duties } = this.#read;
+    for (const { volume } of duties)
+      if (!this.#keepers.has(volume.name) && !this.#closing.has(volume.name)) this.#add(volume);
+    for (const [name, keeper] of this.#keepers) {
+      // A volume with this name may have been added again, on another engine.
+      const duty = duties.find(({ volume }) => keeper.isFor(volume)) ?? null;
+      if (duty === null && keeper.isIdle) this.#close(name, false);
+      else keeper.tick(duty, topologyOf(state, owner.self, duty), nowMs);
+    }
+    this.#report(owner, state, nowMs);
+  }
+
+  /**
+   * Removes all mounts, also those that an earlier run of the service has left.
+   *
+   * @param isOrderly the node is still in the view, so their writes are sent first
+   */
+  async clear(isOrderly: boolean): Promise<void> {
+    this.#owner = null;
+    for (const name of this.#keepers.keys()) this.#close(name, isOrderly);
+    for (const name of preparedVolumes()) {
+      if (this.#closing.has(name)) continue;
+      this.#log(`volume ${name}: the mount of an earlier run of the service is discarded`);
+      this.#follow(name, removeVolume(this.#clusterId, name, Object.values(volumeEngines)));
+    }
+    await Promise.all(this.#closing.values());
+  }
+
+  #add(volume: VolumeDuty["volume"]): void {
+    const log = (line: string): void => this.#log(`volume ${volume.name}: ${line}`);
+    const onProgress = (): void => this.tick(monotonicMs());
+    this.#keepers.set(volume.name, new VolumeKeeper({ site: { clusterId: this.#clusterId, volume }, log, onProgress }));
+  }
+
+  #close(name: string, isOrderly: boolean): void {
+    this.#follow(name, this.#keepers.get(name)!.close(isOrderly));
+    this.#keepers.delete(name);
+  }
+
+  #follow(name: string, removal: Promise<void>): void {
+    const done = removal.catch((error: Error) => this.#log(`volume ${name}: ${error.message}`));
+    this.#closing.set(
+      name,
+      done.finally(() => this.#closing.delete(name)),
+    );
+  }
+
+  #report(owner: VolumesOwner, state: ClusterState, nowMs: number): void {
+    const keepers = [...this.#keepers.values()];
+    const mounts = keepers.flatMap((keeper) => keeper.mountReport(nowMs) ?? []);
+    const report = { mounts, servers: keepers.flatMap((keeper) => keeper.serverReport() ?? []) };
+    if (hasVolumesReport(state, owner.self, report)) return;
+    const text = JSON.stringify(report);
+    if (text === this.#reported.text && nowMs < this.#reported.atMs + REPORT_AGAIN_MS) return;
+    this.#reported = { text, atMs: nowMs };
+    owner.report(report);
+  }
+}
+
+/** Volumes use the first link. */
+function topologyOf(state: ClusterState, self: NodeId, duty: VolumeDuty | null): Topology {
+  const nodes = state.nodeIds().flatMap((id) => {
+    const address = state.tables.nodes.get(String(id))!.addresses?.[0];
+    return address === undefined ? [] : [{ id, address }];
+  });
+  return { self, nodes, coordinator: duty?.coordinator ?? null };
+}

@@ -1,0 +1,42 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { VolumeSpec } from "../../model/volumes.ts";
+
+/**
+ * What an engine must do for a shared volume. Mount points, probes, unmounts and the order of the steps are handled
+ * once, in `service/storage/volume-keeper.ts`.
+ */
+
+/** A volume on this node. */
+export interface Site {
+  readonly clusterId: string;
+  readonly volume: VolumeSpec;
+}
+
+/** How the nodes reach each other. */
+export interface Topology {
+  readonly self: NodeId;
+  readonly nodes: readonly { readonly id: NodeId; readonly address: string }[];
+  /** null = requests must go nowhere. */
+  readonly coordinator: NodeId | null;
+}
+
+/**
+ * No method blocks the thread, and each may be repeated. Errors are `Error`s whose message is a clause with the next
+ * step. A client is `NODE-ID.NUMBER`, and stands for one mount.
+ */
+export interface VolumeEngine {
+  /** Prepares this node for the volume, and sends its requests to the coordinator. Comes before all but the next two. */
+  connect(site: Site, topology: Topology): Promise<void>;
+  /** Removes what `connect` has made. */
+  disconnect(site: Pick<Site, "clusterId">, name: string): Promise<void>;
+  /** Makes sure that the client of this node, if there is one, can never reach the storage again. */
+  cutClient(site: Pick<Site, "clusterId">, name: string): Promise<void>;
+  /** Mounts the volume as a client that the coordinator has admitted. */
+  mount(site: Site, client: string, path: string): Promise<void>;
+  /** A new server has admitted the client: it retries now instead of backing off. */
+  wake(site: Site): Promise<void>;
+  /** On the coordinator. When it returns, no other client has a request under way, holds a lock, or gets in again. */
+  admit(site: Site, clients: readonly string[]): Promise<void>;
+  /** On the coordinator: every admitted client has reclaimed its locks. */
+  endGrace(site: Site): Promise<void>;
+}

@@ -1,0 +1,114 @@
+import { readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { nodeOfClient, VOLUME_PORT } from "../../../model/volumes.ts";
+import { isInstalled, runScript } from "../../tools.ts";
+import type { Site, Topology, VolumeEngine } from "../contract.ts";
+import { addressOf, LINK, macOf, namesOf, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
+import type { NfsNames } from "./names.ts";
+import { admitClients, endGrace } from "./server.ts";
+
+/** A volume on a cluster disk, which its coordinator serves by the kernel's NFS 4.2. */
+
+const LIMIT_MS = 30_000;
+/** What VXLAN adds to a packet. */
+const HEADER_BYTES = { ipv4: 50, ipv6: 70 };
+
+/** Without `lookupcache=positive`, a file that another node has created can stay invisible for half a minute. */
+export const MOUNT_OPTIONS = "vers=4.2,hard,lookupcache=positive";
+
+/** The host name of the mount's UTS namespace is the name of the NFS client. The helper mount.nfs is not needed. */
+const MOUNT_SCRIPT = `
+device=$1 namespace=$2 mac=$3 address=$4 name=$5 path=$6
+ip netns add $namespace
+ip link add link $device name ${LINK} address $mac netns $namespace type macvlan mode bridge
+ip -netns $namespace -batch - <<END
+address add $address/8 dev ${LINK}
+link set ${LINK} up
+neighbor add ${SERVER_ADDRESS} lladdr ${SERVER_MAC} dev ${LINK}
+END
+exec nsenter --net=/run/netns/$namespace unshare --uts sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' $name \\
+  mount -i -c -t nfs4 -o ${MOUNT_OPTIONS},addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"`;
+
+/** The kernel's client keeps its namespace alive, so the link has to go too. */
+const CUT_SCRIPT = `
+[ -e /run/netns/$1 ] || exit 0
+! ip -netns $1 link show ${LINK} > /dev/null 2>&1 || ip -netns $1 link delete ${LINK}
+ip netns delete $1`;
+
+/** Setting the address of a transport, as rpcctl(8) does, makes it connect again. Linux has that since 5.14. */
+const WAKE_SCRIPT = `
+for file in /sys/kernel/sunrpc/xprt-switches/*/xprt-*/dstaddr; do
+  [ ! -e $file ] || echo ${SERVER_ADDRESS} > $file
+done`;
+
+export const nfsEngine: VolumeEngine = {
+  async connect(site, topology) {
+    if (!isInstalled("bridge")) throw new Error("there is no program 'bridge'. On Debian: apt install iproute2");
+    await runScript("its network cannot be set up", connectScript(namesAt(site), topology), [], LIMIT_MS);
+  },
+
+  async disconnect({ clusterId }, name) {
+    const script = "! ip link show $1 > /dev/null 2>&1 || ip link delete $1";
+    await runScript("its network cannot be removed", script, [namesOf(clusterId, name).device], LIMIT_MS);
+  },
+
+  async cutClient({ clusterId }, name) {
+    await runScript("its client cannot be cut off", CUT_SCRIPT, [namesOf(clusterId, name).clientNamespace], LIMIT_MS);
+  },
+
+  async mount(site, client, path) {
+    const { id, device, clientNamespace } = namesAt(site);
+    const words = [device, clientNamespace, macOf(nodeOfClient(client)), addressOf(client), `muster-${id}-${client}`];
+    await runScript("it cannot be mounted", MOUNT_SCRIPT, [...words, path], LIMIT_MS).catch(({ message }: Error) => {
+      const advice = message.includes("unknown filesystem")
+        ? "Try: modprobe nfsv4"
+        : `Check that UDP port ${VOLUME_PORT} is open between the nodes`;
+      throw new Error(`${message}. ${advice}`);
+    });
+  },
+
+  async wake(site) {
+    const words = [namesAt(site).clientNamespace, WAKE_SCRIPT];
+    await runScript("its client cannot be woken", 'exec ip netns exec $1 sh -c "$2"', words, LIMIT_MS);
+  },
+
+  admit: (site, clients) => admitClients(namesAt(site), clients),
+
+  endGrace: (site) => endGrace(namesAt(site)),
+};
+
+function namesAt({ clusterId, volume }: Site): NfsNames {
+  return namesOf(clusterId, volume.name);
+}
+
+/** Nothing is learned or flooded: a frame goes only to the node that the log names for its destination. */
+function connectScript({ device, vni }: NfsNames, { self, nodes, coordinator }: Topology): string {
+  const own = nodes.find(({ id }) => id === self)?.address;
+  if (own === undefined) throw new Error("this node has no address");
+  const others = nodes.filter(({ id }) => id !== self);
+  const server = others.find(({ id }) => id === coordinator);
+  const entries = [
+    ...others.map(({ id, address }) => [macOf(id), address]),
+    ...(server === undefined ? [] : [[SERVER_MAC, server.address]]),
+  ];
+  return `
+${server === undefined ? `bridge fdb delete ${SERVER_MAC} dev ${device} 2> /dev/null || :` : ""}
+if [ "$(cat /sys/class/net/${device}/ifalias 2> /dev/null)" != ${own} ]; then
+  if ip link show ${device} > /dev/null 2>&1; then ip link set ${device} type vxlan local ${own}
+  else ip link add ${device} mtu ${mtuOver(own)} type vxlan id ${vni} dstport ${VOLUME_PORT} local ${own} nolearning
+  fi
+  ip link set ${device} addrgenmode none 2> /dev/null || :
+  ip link set ${device} alias ${own} arp off up
+fi
+bridge -batch - <<END
+${entries.map(([mac, address]) => `fdb replace ${mac} dev ${device} dst ${address}`).join("\n")}
+END`;
+}
+
+function mtuOver(address: string): number {
+  const adapters = Object.entries(networkInterfaces());
+  const [name] = adapters.find(([, all]) => all?.some((one) => one.address === address)) ?? [];
+  if (name === undefined) throw new Error(`no adapter has the address ${address} of this node`);
+  const mtu = Number(readFileSync(`/sys/class/net/${name.replace(/:.*/, "")}/mtu`, "utf8"));
+  return mtu - HEADER_BYTES[address.includes(":") ? "ipv6" : "ipv4"];
+}

@@ -1,0 +1,163 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as core from "../../../src/core/index.ts";
+import { CLOSING_MS, UNREACHABLE_MS } from "../../../src/core/storage/mount-steps.ts";
+import { newRole } from "../../../src/model/new-role.ts";
+import type { VolumesReport } from "../../../src/model/volumes.ts";
+import { Driver } from "./driver.ts";
+
+function report(driver: Driver, node: number, change = (all: VolumesReport): VolumesReport => all): void {
+  driver.step({
+    kind: "volumes",
+    from: driver.member(node),
+    ...change(core.expectedVolumesReport(driver.state, node)),
+  });
+  driver.settle();
+}
+
+/** The nodes do their duties until nothing is left to do. */
+function follow(driver: Driver, nodes = [...driver.up]): void {
+  for (let round = 0; round < 5; round++) for (const node of nodes) report(driver, node);
+}
+
+/** The volume `data` on node1, and the role `web` that uses it on node2. */
+function cluster(): Driver {
+  const driver = Driver.started(3, true);
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+  driver.do({ verb: "volume.add", disk: "data" });
+  if (coordinatorOf(driver) !== "node1") driver.do({ verb: "group.move", group: "data volume", node: "node1" });
+  const part = {
+    word: "program",
+    type: "Generic Application",
+    privateProperties: { CommandLine: "tail /ClusterStorage/data/x" },
+  } as const;
+  for (const command of newRole({ name: "web", address: null, part, port: null, preferredOwners: ["node2", "node3"] }))
+    driver.do(command);
+  driver.do({ verb: "group.online", group: "web", node: "node2" });
+  assert.equal(stateOf(driver, "web program"), "Offline");
+  follow(driver);
+  assert.equal(placeOf(driver), "Online node2");
+  return driver;
+}
+
+const stateOf = (driver: Driver, name: string): string => core.describeResource(driver.state, name).state;
+const coordinatorOf = (driver: Driver): string | null => core.describeVolumes(driver.state)[0]!.coordinator;
+const dutyOf = (driver: Driver, node: number): core.VolumeDuty => core.volumeDuties(driver.state, node)[0]!;
+
+function placeOf(driver: Driver): string {
+  return `${stateOf(driver, "web program")} ${core.describeGroup(driver.state, "web").ownerNode}`;
+}
+
+test("a role starts elsewhere only when the coordinator has confirmed the bar of the lost node", () => {
+  const driver = cluster();
+  driver.down(2);
+  driver.wait(60_000);
+  follow(driver, [3]);
+  assert.equal(placeOf(driver), "Offline node3");
+  assert.match(core.describeResource(driver.state, "web volume data").reason.text, /yet to bar the old mount of node2/);
+  assert.deepEqual(dutyOf(driver, 1).serving!.clients, ["1.0", "3.0"]);
+  follow(driver, [1]);
+  assert.equal(placeOf(driver), "Online node3");
+});
+
+test("the mount of a former incarnation is barred too", () => {
+  const driver = cluster();
+  driver.incarnations.set(2, 2);
+  driver.view({ inventories: false });
+  driver.inventory(2, []);
+  report(driver, 2, () => ({ mounts: [], servers: [] }));
+  assert.deepEqual(dutyOf(driver, 1).serving!.clients, ["1.0", "3.0"]);
+});
+
+test("a confirmation says nothing about another start of the server", () => {
+  const driver = cluster();
+  driver.do({ verb: "resource.restart", resource: "data volume server" });
+  driver.do({ verb: "group.restart", group: "web" });
+  follow(driver, [2, 3]);
+  assert.equal(placeOf(driver), "Offline node2");
+  follow(driver, [1]);
+  assert.equal(placeOf(driver), "Online node2");
+});
+
+test("the grace period ends when every living node has been answered by the new server", () => {
+  const driver = cluster();
+  driver.down(1);
+  driver.wait(60_000);
+  const coordinator = Number(coordinatorOf(driver)!.slice(-1));
+  follow(driver, [coordinator]);
+  assert.equal(dutyOf(driver, coordinator).serving!.hasAllReclaimed, false);
+  assert.equal(placeOf(driver), "Online node2");
+  follow(driver);
+  assert.equal(dutyOf(driver, coordinator).serving!.hasAllReclaimed, true);
+});
+
+test("on hold, a node that is not heard keeps its client", () => {
+  const driver = cluster();
+  driver.do({ verb: "cluster.hold", isOnHold: true });
+  driver.down(2);
+  assert.deepEqual(dutyOf(driver, 1).serving!.clients, ["1.0", "2.0", "3.0"]);
+});
+
+for (const command of [{ verb: "resource.offline", resource: "data volume server" }, { verb: "cluster.stop" }] as const)
+  test(`${command.verb}: the roles stop, then the nodes unmount, then the server stops`, () => {
+    const driver = cluster();
+    driver.command(command);
+    assert.deepEqual([dutyOf(driver, 2).isWanted, dutyOf(driver, 3).isWanted], [true, false]);
+    driver.settle();
+    follow(driver, [1, 3]);
+    assert.deepEqual([placeOf(driver), stateOf(driver, "data volume server")], ["Offline node2", "Online"]);
+    follow(driver);
+    assert.equal(stateOf(driver, "data volume server"), "Offline");
+    driver.do(
+      command.verb === "cluster.stop" ? { verb: "cluster.start" } : { verb: "group.online", group: "data volume" },
+    );
+    follow(driver);
+    assert.equal(stateOf(driver, "web program"), "Online");
+  });
+
+test("a role leaves a node that cannot mount its volume, and what-if foresees a failover", () => {
+  const driver = cluster();
+  const plan = core.whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]);
+  assert.deepEqual(plan.groups, [{ group: "web", before: "Online", after: "Online", ownerNode: "node3" }]);
+  const mounts = [{ volume: "data", client: null, isMounted: false, answeredBy: null, problem: "it is broken" }];
+  report(driver, 2, () => ({ mounts, servers: [] }));
+  follow(driver, [1, 3]);
+  assert.equal(placeOf(driver), "Online node3");
+  assert.match(core.describeHealth(driver.state, null).broken[0]!.text, /Unavailable on node2: it is broken/);
+});
+
+test("a volume is removed only when it is offline and unused, and gives its disk back", () => {
+  const driver = cluster();
+  const remove = { verb: "volume.remove", volume: "data" } as const;
+  driver.do({ verb: "group.offline", group: "data volume" });
+  driver.refused(remove, "MUSTER_INVALID_ARGUMENT");
+  driver.do({ verb: "group.delete", group: "web", force: true });
+  follow(driver);
+  driver.do(remove);
+  assert.deepEqual(
+    core.describeDisks(driver.state).map(({ role }) => role),
+    ["Available Storage"],
+  );
+  driver.refused(remove, "MUSTER_VOLUME_NOT_FOUND");
+  driver.refused({ verb: "volume.add", disk: "data", name: "../etc" }, "MUSTER_INVALID_ARGUMENT");
+});
+
+test("a mount is given up only if it alone gets no answer, or its volume is being closed", () => {
+  const duty = dutyOf(cluster(), 2);
+  const mounted = {
+    duty,
+    client: "2.0",
+    hasRemains: true,
+    isMounted: true,
+    damage: null,
+    waitedMs: 0,
+    waitedAloneMs: 0,
+  };
+  const stepOf = (change: object): string | undefined => core.nextMountStep({ ...mounted, ...change })?.kind;
+  assert.equal(stepOf({ waitedMs: 100 * UNREACHABLE_MS }), undefined);
+  assert.equal(stepOf({ waitedAloneMs: UNREACHABLE_MS }), "abandon");
+  assert.equal(stepOf({ waitedMs: CLOSING_MS, duty: { ...duty, isClosing: true } }), "abandon");
+  // The log must have the withdrawal before the roles of the node can stop.
+  assert.equal(stepOf({ client: null, isMounted: false }), undefined);
+  assert.equal(stepOf({ client: null, isMounted: false, duty: { ...duty, reported: null } }), "discard");
+});
