@@ -44,7 +44,7 @@ export function checkKernelOptions(
 /** @throws what {@link prepareKit} throws */
 export async function prepareKernel(options: KernelOptions): Promise<KernelRecord> {
   const { memoryMb = MEMORY_MB, disks = [], storage = null } = options;
-  const packages = storage === "ceph" ? CEPH_PACKAGES : [];
+  const packages = [...(options.packages ?? []), ...(storage === "ceph" ? CEPH_PACKAGES : [])];
   return { kit: await prepareKit({ ...options, packages }), memoryMb, disks, storage };
 }
 

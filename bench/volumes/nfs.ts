@@ -1,0 +1,123 @@
+import { createInterface } from "node:readline";
+import type { Lab, LabHost } from "../../src/lab/lab.ts";
+import { MOUNT_OPTIONS } from "../../src/storage/shared/nfs/engine.ts";
+import { LabCluster } from "../../test/lab/support/cluster.ts";
+import { withLab } from "../../test/lab/support/with-lab.ts";
+import { sh, until } from "../../test/storage/rounds/commands.ts";
+import { nfs } from "../../test/volumes/nfs.ts";
+import { HOSTS, PATH, untilActive } from "../../test/volumes/rig.ts";
+import { goal, summarize } from "../report.ts";
+import type { CaseResult, Goal } from "../report.ts";
+import { talk } from "../support/options.ts";
+
+/** A volume on NFS, and the same server moved by hand with the kernel's default grace period, on the same hosts. */
+
+const ADDRESS = "10.77.0.80";
+const BY_HAND = "/mnt/by-hand";
+const MIB = 32;
+const PASSES = 5;
+
+export async function measureNfs(trials: number): Promise<{ results: CaseResult[]; goals: Goal[] }> {
+  return withLab({ ...nfs.lab, hosts: HOSTS }, async (lab) => {
+    const cluster = new LabCluster(lab);
+    await nfs.setUp(cluster);
+    const server = lab.host(await untilActive(lab.host("n1")));
+    const [next, client] = lab.hosts.filter((host) => host !== server) as [LabHost, LabHost];
+    await serveByHand(lab, server, true);
+    for (const host of lab.hosts)
+      await sh(
+        host,
+        `mkdir -p ${BY_HAND}; mount -i -t nfs4 -o ${MOUNT_OPTIONS},addr=${ADDRESS},clientaddr=${host.addresses[0]!.ipv4} ${ADDRESS}:/ ${BY_HAND}; touch ${BY_HAND}/$(hostname)`,
+      );
+    const rates = await throughput(client);
+
+    // The server that is moved by hand starts at the power-off: no time is counted for detection or a fence.
+    const watchers = [PATH, BY_HAND].map((path) => watchOpens(client, path));
+    await until("both are in use", () => watchers.every((times) => times.length > 0));
+    const offMs = await powerOff(lab, server);
+    await serveByHand(lab, next, false);
+    const [first, byHand] = await Promise.all(watchers.map((times) => untilOpened(times, offMs)));
+    const lengths = [first!];
+    for (let lost = server; lengths.length < trials;) {
+      await lab.powerOn(lost.name);
+      await cluster.muster(lost.name, "node", "start");
+      lost = lab.host(await untilActive(lost));
+      const times = watchOpens(
+        lab.hosts.find((host) => host !== lost)!,
+        PATH,
+      );
+      await until("it is in use", () => times.length > 0);
+      lengths.push(await untilOpened(times, await powerOff(lab, lost)));
+    }
+    const ours = summarize("NFS: power-off to next open, Muster", "ms", lengths);
+    const theirs = summarize("NFS: power-off to next open, default grace", "ms", [byHand!]);
+    const [writes, ownWrites, reads, ownReads] = rates as [CaseResult, CaseResult, CaseResult, CaseResult];
+    return {
+      results: [ours, theirs, ...rates],
+      goals: [
+        goal("NFS: power-off to next open, Muster / default grace", ours.median / theirs.median, "<= 0.3"),
+        goal("NFS: writes, Muster / by hand", writes.median / ownWrites.median, ">= 0.95"),
+        goal("NFS: reads, Muster / by hand", reads.median / ownReads.median, ">= 0.95"),
+      ],
+    };
+  });
+}
+
+/** As the agents of other cluster managers do it: the state on the disk, one host name, and a moving address. */
+async function serveByHand(lab: Lab, host: LabHost, isNew: boolean): Promise<void> {
+  const { device } = lab.storage!.disks[1]!;
+  const script = `
+    ${isNew ? `mkfs.ext4 -q -E nodiscard ${device}` : `blockdev --flushbufs ${device}`}
+    mkdir -p /srv/by-hand /run/rpc_pipefs; mount ${device} /srv/by-hand; mkdir -p /srv/by-hand/state /srv/by-hand/data
+    modprobe nfsd; mount -t nfsd nfsd /proc/fs/nfsd; mount -t rpc_pipefs sunrpc /run/rpc_pipefs
+    nfsdcld --pipefsdir /run/rpc_pipefs --storagedir /srv/by-hand/state
+    exportfs -i -o rw,sync,no_root_squash,no_subtree_check,fsid=0 10.77.0.0/24:/srv/by-hand/data
+    rpc.mountd --no-nfs-version 3 --no-udp < /dev/null > /dev/null 2>&1
+    unshare --uts sh -c 'hostname by-hand; rpc.nfsd --no-nfs-version 3 16'
+    ip address add ${ADDRESS}/24 dev eth0; busybox arping -U -c 1 -w 1 -I eth0 ${ADDRESS} || :`;
+  await sh(host, script);
+}
+
+/** Both mounts take turns, so that a change in the load of the machine meets both. */
+async function throughput(client: LabHost): Promise<CaseResult[]> {
+  const results: CaseResult[] = [];
+  for (const kind of ["writes", "reads"]) {
+    const rates = new Map([PATH, BY_HAND].map((path) => [path, [] as number[]]));
+    for (let pass = 0; pass <= PASSES; pass++)
+      for (const [path, all] of rates) {
+        const files =
+          kind === "writes"
+            ? `if=/dev/zero of=${path}/big conv=fsync,notrunc`
+            : `if=${path}/big iflag=direct of=/dev/null`;
+        const seconds = /copied, ([\d.]+) s/.exec(await sh(client, `dd ${files} bs=1M count=${MIB} 2>&1`))![1];
+        // The first pass allocates the file.
+        if (pass > 0) all.push(MIB / Number(seconds));
+      }
+    results.push(summarize(`NFS: ${kind}, Muster`, "MiB/s", rates.get(PATH)!));
+    results.push(summarize(`NFS: ${kind}, by hand`, "MiB/s", rates.get(BY_HAND)!));
+  }
+  return results;
+}
+
+/** @returns the times at which the host has created a file; the list grows */
+function watchOpens(host: LabHost, path: string): number[] {
+  const times: number[] = [];
+  const script = `while : > ${path}/open-$$-$((count += 1)); do echo; sleep 0.2; done`;
+  const child = host.spawn(["sh", "-c", script], { stdio: ["ignore", "pipe", "ignore"] });
+  createInterface({ input: child.stdout! }).on("line", () => times.push(Date.now()));
+  return times;
+}
+
+async function powerOff(lab: Lab, host: LabHost): Promise<number> {
+  const offMs = Date.now();
+  await lab.powerOff(host.name);
+  return offMs;
+}
+
+async function untilOpened(times: readonly number[], offMs: number): Promise<number> {
+  // An answer that was on its way is not one of the next server.
+  const next = (): number | undefined => times.find((atMs) => atMs > offMs + 2_000);
+  await until("a file is opened again", () => next() !== undefined);
+  talk(`next open after ${next()! - offMs} ms`);
+  return next()! - offMs;
+}

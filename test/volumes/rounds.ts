@@ -1,0 +1,146 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import type { Lab } from "../../src/lab/lab.ts";
+import type { GroupView } from "../../src/model/views.ts";
+import { LabCluster } from "../lab/support/cluster.ts";
+import { withLab } from "../lab/support/with-lab.ts";
+import { ASK_MS, ask, sh, until } from "../storage/rounds/commands.ts";
+import { checkSafety } from "../support/safety.ts";
+import { nfs } from "./nfs.ts";
+import { HOSTS, PATH, untilActive, VOLUME } from "./rig.ts";
+import type { VolumeRig } from "./rig.ts";
+import { Workload } from "./workload.ts";
+
+/**
+ * `npm run rounds:volumes`: three nodes use a volume, while its coordinator or a client suffers one fault in each
+ * round.
+ */
+
+const RIGS: Readonly<Record<string, VolumeRig>> = { nfs };
+
+/** It keeps its file open and never syncs, so its node always has writes that it has not sent. */
+const ROLE_SCRIPT = `exec >> ${PATH}/role; while echo $MUSTER_NODE $$; do sleep 0.5; done`;
+
+interface Fault {
+  begin(cluster: LabCluster, victim: string, others: readonly string[]): Promise<unknown>;
+  end?(lab: Lab, victim: string): Promise<unknown>;
+}
+
+const FAULTS: Readonly<Record<string, Fault>> = {
+  "power-off": { begin: ({ lab }, victim) => lab.powerOff(victim), end: (lab, victim) => lab.powerOn(victim) },
+  // It still reaches the storage.
+  cut: {
+    begin: ({ lab }, victim, others) => Promise.all(others.map((from) => lab.cut(victim, { from }))),
+    end: (lab) => lab.heal(),
+  },
+  freeze: { begin: ({ lab }, victim) => lab.pause(victim), end: (lab, victim) => lab.resume(victim) },
+  move: { begin: (cluster, victim) => cluster.muster(victim, "volume", "move", VOLUME) },
+};
+const ROUNDS = [
+  ...["power-off", "cut", "freeze", "move"].map((fault) => [fault, "coordinator"] as const),
+  ...["power-off", "cut", "freeze"].map((fault) => [fault, "client"] as const),
+];
+
+async function ownerOfRole(lab: Lab, through: string, notOn = ""): Promise<string> {
+  let role: GroupView | null = null;
+  const isOnline = async (): Promise<boolean> =>
+    (role = await ask<GroupView>(lab.host(through), "/v1/groups/app"))?.state === "Online" && role.ownerNode !== notOn;
+  await until("the role is online", isOnline, ASK_MS);
+  return role!.ownerNode!;
+}
+
+async function round(
+  cluster: LabCluster,
+  workload: Workload,
+  [name, target]: (typeof ROUNDS)[number],
+): Promise<string> {
+  const { lab } = cluster;
+  const fault = FAULTS[name]!;
+  const [coordinator, owner] = [await untilActive(lab.host("n1")), await ownerOfRole(lab, "n1")];
+  const victim = target === "coordinator" ? coordinator : [owner, ...HOSTS].find((one) => one !== coordinator)!;
+  const others = HOSTS.filter((one) => one !== victim);
+  const untilWorks = async (hosts: readonly string[], sinceMs: number): Promise<void> => {
+    const nowMs = Date.now();
+    await until(`the work goes on on ${hosts}`, () => {
+      workload.checkNoErrors(hosts, sinceMs);
+      return hosts.every((host) => workload.worksOn(host, nowMs));
+    });
+  };
+  await untilWorks(HOSTS, Date.now());
+  const faultMs = Date.now();
+  await fault.begin(cluster, victim, others);
+  if (fault.end !== undefined) await ownerOfRole(lab, others[0]!, victim);
+  // An answer that was on its way does not count.
+  await until("a moment has passed", () => Date.now() > faultMs + 2_000);
+  await untilWorks(fault.end === undefined ? HOSTS : others, faultMs);
+  const pauseMs = Math.max(...others.map((host) => workload.pauseMs(host, faultMs)));
+  if (fault.end !== undefined) {
+    await fault.end(lab, victim);
+    // The hosts have no systemd that would start the service.
+    if ((await ask(lab.host(victim), "/v1/cluster")) === null) await cluster.try(victim, "node", "start");
+  }
+  const next = await untilActive(lab.host(others[0]!));
+  if (fault.end !== undefined) workload.start(lab.host(victim));
+  workload.checkNoErrors(others, faultMs);
+  await workload.check(lab.host(next));
+  const role = owner === victim && fault.end !== undefined ? ", with the role" : "";
+  return `${name} ${target} ${victim}${role}: longest pause ${(pauseMs / 1_000).toFixed(1)} s`;
+}
+
+/** A run of the role that has written after the next one shows as a name that returns. */
+async function checkRole(lab: Lab): Promise<void> {
+  const runs = (await sh(lab.host("n1"), `tr -d '\\0' < ${PATH}/role | uniq`)).trim().split("\n");
+  checkSafety("two owners", () => assert.equal(new Set(runs).size, runs.length, `runs of the role overlap: ${runs}`));
+}
+
+async function checkImageLock(lab: Lab): Promise<void> {
+  const image = `${PATH}/image.qcow2`;
+  await sh(lab.host("n1"), `qemu-img create -q -f qcow2 ${image} 1M`);
+  const holder = lab.host("n1").spawn(["qemu-io", image], { stdio: ["pipe", "pipe", "inherit"] });
+  await once(holder.stdout!, "data");
+  const { code, stderr } = await lab.host("n2").run(["qemu-io", "-c", "write 0 512", image], { timeoutMs: 60_000 });
+  checkSafety("two owners", () => assert.notEqual(code, 0));
+  assert.match(stderr, /Failed to get .*lock/);
+  holder.stdin!.end();
+  await once(holder, "exit");
+}
+
+async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
+  const cluster = new LabCluster(lab);
+  await rig.setUp(cluster);
+  await untilActive(lab.host("n1"));
+  await cluster.muster("n1", "role", "create", "app", "--timeout", "3m", "--", "sh", "-c", ROLE_SCRIPT);
+  console.log(`The volume and its role are online after ${Math.round(performance.now() / 1_000)} s.`);
+  await checkImageLock(lab);
+  const workload = new Workload(PATH);
+  for (const host of lab.hosts) workload.start(host);
+  for (let number = 1; number <= rounds; number++)
+    console.log(`round ${number}: ${await round(cluster, workload, ROUNDS[(number - 1) % ROUNDS.length]!)}`);
+  await cluster.muster("n1", "volume", "maintenance", VOLUME, "--timeout", "2m");
+  await cluster.muster("n1", "volume", "resume", VOLUME, "--timeout", "2m");
+  await ownerOfRole(lab, "n1");
+  await workload.check(lab.host("n1"));
+  await checkRole(lab);
+  await cluster.muster("n1", "role", "delete", "app", "--force");
+  await cluster.muster("n1", "volume", "remove", VOLUME, "--timeout", "2m");
+  console.log(`${rounds} rounds, ${workload.summary}: nothing lost, no lock granted twice.`);
+}
+
+const { values } = parseArgs({
+  options: { engine: { type: "string", default: "nfs" }, rounds: { type: "string", default: "12" } },
+});
+if (!Object.hasOwn(RIGS, values.engine) || !/^\d{1,4}$/.test(values.rounds)) {
+  console.log(`Usage: npm run rounds:volumes -- --engine ${Object.keys(RIGS).join("|")} [--rounds 12]`);
+  process.exit(2);
+}
+const rig = RIGS[values.engine]!;
+const logsTo = join(tmpdir(), `muster-rounds-${process.pid}`);
+await withLab({ ...rig.lab, hosts: HOSTS, logs: ["/var/lib/muster/nodes/*/*.log"], logsTo }, (lab) =>
+  play(lab, rig, Number(values.rounds)),
+).catch((error: unknown) => {
+  console.log(`The logs of the nodes are in ${logsTo}.`);
+  throw error;
+});
