@@ -1,5 +1,6 @@
 import type { Lab } from "../src/lab/lab.ts";
 import { PROFILES } from "../src/model/heartbeat.ts";
+import { sleepMs } from "../src/platform/clock.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
 import { ADDRESS, PROFILE, checkCommits } from "../test/storage/rounds/database.ts";
@@ -20,7 +21,9 @@ import { needRoot, readOptions, talk } from "./support/options.ts";
 
 const TRIALS = 3;
 const WRITE_TRIALS = 5;
-const WRITES = 300;
+const WRITES = 2_000;
+/** The service and the server are busy after their start, and a host has one processor. */
+const SETTLE_MS = 20_000;
 const MOUNT_POINT = `/srv/${DISK}`;
 
 needRoot();
@@ -31,6 +34,7 @@ await withLab({ hosts: HOSTS, kernel: { ...scsi.kernel, needsGate: true, progres
   const { device } = lab.storage!.disks[0]!;
   const muster = await Muster.start(lab);
   const writer = lab.host(await muster.settledOwner());
+  await sleepMs(SETTLE_MS);
   const managed = summarize("synchronous writes, Muster", "1/s", await writeRates(lab, writer.name));
   const committer = new Committer(lab.client, ADDRESS);
   const ours = summarize("power-off to next commit, Muster", "ms", await outages(lab, muster, committer));

@@ -1,5 +1,7 @@
 import { globSync } from "node:fs";
+import { dirname } from "node:path";
 import type { Lab } from "../../src/lab/lab.ts";
+import { recoveryOption } from "../../src/model/database-templates.ts";
 import { sh, until } from "../../test/storage/rounds/commands.ts";
 import { ADDRESS, DATA } from "../../test/storage/rounds/database.ts";
 import { DISK } from "../../test/storage/rounds/rig.ts";
@@ -88,11 +90,9 @@ function resources(lab: Lab): string {
     pcmk_host_list: lab.hosts.map(({ name }) => name).join(" "),
     pcmk_reboot_action: "off",
   };
-  const server = {
-    pgctl: globSync("/usr/lib/postgresql/*/bin/pg_ctl").sort().at(-1)!,
-    pgdata: DATA,
-    start_opt: "-h 0.0.0.0",
-  };
+  const pgctl = globSync("/usr/lib/postgresql/*/bin/pg_ctl").sort().at(-1)!;
+  // With the options of Muster's template.
+  const server = { pgctl, pgdata: DATA, start_opt: `-h 0.0.0.0${recoveryOption(dirname(pgctl))}` };
   return `<resources>
     <primitive id="fence" class="stonith" type="fence_scsi">
       ${pairs("instance_attributes", "fence", fence)}${pairs("meta_attributes", "fence", { provides: "unfencing" })}

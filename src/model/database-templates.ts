@@ -41,10 +41,19 @@ const COMMON: PropertyBag = {
 const DATA = `"${DATA_REFERENCE}"`;
 const SOCKET = `--socket="${DATA_REFERENCE}/mariadb.sock"`;
 
+/**
+ * After a crash, PostgreSQL syncs each of its files before it recovers. Since version 14 it can sync the file system
+ * instead, which is one call on a disk that has just been mounted.
+ */
+export function recoveryOption(programs: string): string {
+  const version = Number(/postgresql\/(\d+)\/bin$/.exec(programs)?.[1]);
+  return version >= 14 ? " -c recovery_init_sync_method=syncfs" : "";
+}
+
 /** The socket is in the data directory: the server that Debian's package starts on every node has the usual one. */
 const SETTINGS: Readonly<Record<DatabaseServer, (programs: string) => PropertyBag>> = {
   postgresql: (programs) => ({
-    CommandLine: `${programs}/postgres -D ${DATA} -k ${DATA} -h ${ADDRESS_REFERENCE} -p ${PORT_REFERENCE}`,
+    CommandLine: `${programs}/postgres -D ${DATA} -k ${DATA} -h ${ADDRESS_REFERENCE} -p ${PORT_REFERENCE}${recoveryOption(programs)}`,
     HealthCheckCommand: `${programs}/psql -X -h ${DATA} -p ${PORT_REFERENCE} -c "select 1" postgres`,
     Port: 5432,
     User: "postgres",

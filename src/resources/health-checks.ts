@@ -69,7 +69,9 @@ export class HealthChecks {
     let ports = "";
     let portsAtMs = PORTS_AFTER_MS;
     while (!context.signal.aborted && !hasEnded()) {
+      const askedMs = monotonicMs();
       const problem = (await this.problem()) ?? doubt();
+      const tookMs = monotonicMs() - askedMs;
       if (problem === null) return;
       const ageMs = monotonicMs() - startedMs;
       if (ageMs < Number(context.values["HealthCheckDelay"])) context.progress();
@@ -78,7 +80,9 @@ export class HealthChecks {
         portsAtMs = ageMs + PORTS_EVERY_MS;
       }
       context.stillWaiting(problem + ports);
-      const pauseMs = Math.min(Math.max(ageMs * START_CHECK_SHARE, START_CHECK_MS), START_CHECK_MAX_MS);
+      // On a slow machine, one command after another would take the processor from the program.
+      const restMs = text(context.values, "HealthCheckCommand") === "" ? 0 : 2 * tookMs;
+      const pauseMs = Math.min(Math.max(ageMs * START_CHECK_SHARE, START_CHECK_MS, restMs), START_CHECK_MAX_MS);
       await sleepMs(pauseMs, context.signal);
     }
   }

@@ -46,8 +46,10 @@ const ROUNDS = [
 
 async function ownerOfRole(lab: Lab, through: string, notOn = ""): Promise<string> {
   let role: GroupView | null = null;
-  const isOnline = async (): Promise<boolean> =>
-    (role = await ask<GroupView>(lab.host(through), "/v1/groups/app"))?.state === "Online" && role.ownerNode !== notOn;
+  const isOnline = async (): Promise<boolean> => {
+    role = await ask<GroupView>(lab.host(through), "/v1/groups/app");
+    return role?.state === "Online" && role.ownerNode !== notOn;
+  };
   await until("the role is online", isOnline, ASK_MS);
   return role!.ownerNode!;
 }

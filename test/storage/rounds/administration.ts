@@ -124,7 +124,7 @@ if (story === undefined) {
   process.exit(2);
 }
 const logs = { logs: ["/var/lib/muster/nodes/*/*.log"], logsTo: join(tmpdir(), `muster-rounds-${process.pid}`) };
-await withLab({ hosts: HOSTS, networks: 2, kernel: { ...kernel, needsGate: true }, ...logs }, async (lab) => {
+await withLab({ hosts: HOSTS, kernel: { ...kernel, needsGate: true }, ...logs }, async (lab) => {
   const cluster = new LabCluster(lab);
   await formCluster(lab, PROFILE);
   await story(cluster, async (line) => {
