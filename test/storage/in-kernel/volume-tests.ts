@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { after, before, describe, test } from "node:test";
+import { before, describe, test } from "node:test";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { numberOf } from "../../../src/storage/mounts.ts";
 import { namesOf } from "../../../src/storage/shared/nfs/names.ts";
@@ -38,13 +38,6 @@ export function testVolumes(): void {
     command({ verb: "volume.add", disk: "data" });
     await untilActive("data");
   });
-  after(async () =>
-    console.log(
-      await sh(
-        "for p in $(ps -eo pid,stat | awk '$2~/D/{print $1}'); do echo $p; cat /proc/$p/comm; done; echo w > /proc/sysrq-trigger; dmesg | tail -n 60",
-      ),
-    ),
-  );
   describe("what holds between nodes", testSemantics);
   describe("faults", testFaults);
   describe("administration", testAdministration);

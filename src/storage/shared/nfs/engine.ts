@@ -5,6 +5,7 @@ import { isInstalled, runScript } from "../../tools.ts";
 import type { Site, Topology, VolumeEngine } from "../contract.ts";
 import { addressOf, LINK, macOf, namesOf, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
 import type { NfsNames } from "./names.ts";
+import { NAMESPACE_FUNCTIONS } from "./namespaces.ts";
 import { admitClients, endGrace } from "./server.ts";
 
 /** A volume on a cluster disk, which its coordinator serves by the kernel's NFS 4.2. */
@@ -30,10 +31,9 @@ exec nsenter --net=/run/netns/$namespace unshare --uts sh -c 'echo "$0" > /proc/
   mount -i -c -t nfs4 -o ${MOUNT_OPTIONS},addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"`;
 
 /** The kernel's client keeps its namespace alive, so the link has to go too. */
-const CUT_SCRIPT = `
-[ -e /run/netns/$1 ] || exit 0
-! ip -netns $1 link show ${LINK} > /dev/null 2>&1 || ip -netns $1 link delete ${LINK}
-ip netns delete $1`;
+const CUT_SCRIPT = `${NAMESPACE_FUNCTIONS}
+cut_off $1
+retire $1`;
 
 /** Setting the address of a transport, as rpcctl(8) does, makes it connect again. Linux has that since 5.14. */
 const WAKE_SCRIPT = `

@@ -4,6 +4,7 @@ import { nodeOfClient } from "../../../model/volumes.ts";
 import { isInstalled, runScript, runTool } from "../../tools.ts";
 import { addressOf, LINK, macOf, namesOfId, RUN, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
 import type { NfsNames } from "./names.ts";
+import { NAMESPACE_FUNCTIONS } from "./namespaces.ts";
 
 /**
  * The kernel's NFS server for one volume. It has its own network namespace, so volumes stop one by one, and an NFS
@@ -62,15 +63,15 @@ has_open nfsd/cld || { echo "nfsdcld does not track the clients" >&2; exit 1; }
 wait -n`;
 
 /** Without its link, clients hear nothing of the stop, and keep their requests for the next server. */
-const STOP_SCRIPT = `
+const STOP_SCRIPT = `${NAMESPACE_FUNCTIONS}
 namespace=$1 directory=$2
 rm -f $directory/ready
-! ip -netns $namespace link show ${LINK} > /dev/null 2>&1 || ip -netns $namespace link delete ${LINK}
+cut_off $namespace
 if [ -e $directory/nfsd/threads ]; then
   echo 0 > $directory/nfsd/threads
   umount --lazy $directory/nfsd
 fi
-[ ! -e /run/netns/$namespace ] || ip netns delete $namespace
+retire $namespace
 [ ! -d $directory/nfsd ] || rmdir $directory/nfsd
 rm -rf $directory`;
 
