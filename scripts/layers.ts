@@ -58,7 +58,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "core/storage": {
     uses: [...CORE_STATE, "core/context"],
-    about: "which node may write to a disk",
+    about: "which node may write to a disk, and what each must do for a shared volume",
     isPure: true,
   },
   "core/roles": {
@@ -135,7 +135,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   storage: {
     uses: ["model", "platform"],
-    about: "cluster disks on this machine: fence, check and mount, written once over a driver for each engine",
+    about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
   resources: {
     uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage"],
@@ -250,7 +250,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "service/storage": {
     uses: ["model", "platform", "core", "storage", "security", "node"],
-    about: "keeps this node's copies of replicated disks, and does its part of operations",
+    about: "keeps this node's copies of replicated disks and its mounts of volumes, and does its part of operations",
   },
   service: {
     uses: [

@@ -1,7 +1,7 @@
 import { family } from "./table.ts";
 import type { Family } from "./table.ts";
 
-const STORAGE = "Shared volumes, file servers and storage pools come with a later release.";
+const STORAGE = "File servers and storage pools come with a later release.";
 const ACCOUNTS = "There are no accounts of computers: there is no Active Directory.";
 const TYPES = "Resource types have [an interface of their own](resource-types.md).";
 const UPGRADE = "A release replaces the other one node by node; nothing is committed by hand.";
@@ -64,8 +64,9 @@ GEN_APP_VALIDATE_*, GEN_SCRIPT_VALIDATE_PATH | muster resource test | On the nod
 WITNESS_VALIDATE_PATH, CLOUD_WITNESS_*, FSWITNESS_* | send quorum.set | A witness is tried out before it is used.
 GET_ARB_TIMEOUT | - | Witnesses are no resources.
 UPGRADE_DLL, PREPARE_UPGRADE, UPGRADE_COMPLETED, FIXUP_ON_UPGRADE, CLUSTER_VERSION_CHANGED | - | ${UPGRADE}
-*STORAGE_*, *SHARED_VOLUME*, *S2D*, POOL_*, REPLICATION_*, *SOFS*, SCALEOUT_*, SET_CSV_MAINTENANCE_MODE | - |
-  ${STORAGE}
+*SHARED_VOLUME* | ask volume list | Volumes are not renamed, and have no backup mode.
+SET_CSV_MAINTENANCE_MODE | run resource stop; run role start | With the \`server\` and the \`role\` of the volume.
+*STORAGE_*, *S2D*, POOL_*, REPLICATION_*, *SOFS*, SCALEOUT_* | - | ${STORAGE}
 DELETE, UNDELETE, INSTALL_NODE, EVICT_NODE, ADD_*, REMOVE_*, SET_NAME, *NAME_CHANGED, FORCE_QUORUM, INITIALIZE,
   STATE_CHANGE_REASON, PROVIDER_STATE_CHANGE, *ING_GROUP, GET_OPERATION_CONTEXT, *NOTIFY_*, VALIDATE_CHANGE_GROUP,
   CHECK_DRAIN_VETO, STARTING_*, *_IO | - | Sent to resource DLLs, never by programs. ${TYPES}`,

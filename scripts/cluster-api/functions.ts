@@ -6,7 +6,7 @@ const ONE_ANSWER = "One answer has all of them.";
 const CODES = "By names instead of numbers: see [control codes](#control-codes).";
 const DIRECTORY = "There is no Active Directory.";
 const CLOUD = "Nothing depends on whose machines the nodes are.";
-const STORAGE = "Shared volumes, file servers and storage pools come with a later release.";
+const STORAGE = "File servers and storage pools come with a later release.";
 const KEYS = "A key is a path and needs no opening. What belongs to an object are its properties.";
 const ALL_OF_THEM = "Names all that are in it then.";
 
@@ -172,8 +172,10 @@ AddClusterResourceDependency, AddClusterResourceDependencyEx, RemoveClusterResou
 SetClusterResourceDependencyExpression | run resource depend
 GetClusterResourceDependencyExpression | ask resource show | In \`dependency\`.
 CanResourceBeDependent | run resource depend | With \`dryRun\`: what would be refused is refused.
-AddResourceToClusterSharedVolumes, RemoveResourceFromClusterSharedVolumes, IsFileOnClusterSharedVolume,
-  ClusterSharedVolumeSetSnapshotState | - | ${STORAGE}
+AddResourceToClusterSharedVolumes | send volume.add
+RemoveResourceFromClusterSharedVolumes | send volume.remove | The role of the volume must be offline.
+IsFileOnClusterSharedVolume | ask volume list | It is if its path is below the \`path\` of a volume.
+ClusterSharedVolumeSetSnapshotState | - | There is no volume shadow copy service.
 ClusterResourceControl, ClusterResourceControlEx, ClusterResourceControlAsUser, ClusterResourceControlAsUserEx | ask
   resource show; run resource set | ${CODES}
 GetClusterResourceNetworkName | ask resource list | The resource of the type Network Name in the same role.

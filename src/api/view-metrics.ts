@@ -11,6 +11,8 @@ import type {
   QuorumView,
   ResourceView,
 } from "../model/views.ts";
+import { VOLUME_STATES } from "../model/volumes.ts";
+import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
 
 /** The cluster as all nodes of its view know it. */
@@ -19,6 +21,7 @@ export interface ViewFigures {
   readonly groups: readonly GroupView[];
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
+  readonly volumes: readonly VolumeView[];
   readonly networks: readonly NetworkView[];
   readonly interfaces: readonly NetworkInterfaceView[];
   readonly quorum: QuorumView;
@@ -34,6 +37,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...roleFamilies(view, own),
     ...readinessFamilies(view, own),
     copyFamily(view, own),
+    ...volumeFamilies(view, own),
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];
@@ -44,6 +48,40 @@ function copyFamily({ disks }: ViewFigures, { cluster = "" }: Labels): string {
     copies.map(({ node, isComplete }): Sample => [{ cluster, disk: name, member: node }, Number(isComplete)]),
   );
   return family("muster_disk_copy_complete", "gauge", "1 = this copy of a replicated disk has every write.", samples);
+}
+
+function volumeFamilies({ volumes }: ViewFigures, { cluster = "" }: Labels): string[] {
+  const each = (value: (volume: VolumeView) => number | null): Sample[] =>
+    volumes.flatMap((volume): Sample[] => {
+      const known = value(volume);
+      return known === null ? [] : [[{ cluster, volume: volume.name }, known]];
+    });
+  const states = volumes.flatMap(({ name: volume, nodes }) =>
+    nodes.flatMap(({ node: member, state: now }) =>
+      VOLUME_STATES.map((state): Sample => [{ cluster, volume, member, state }, Number(state === now)]),
+    ),
+  );
+  return [
+    family("muster_volume_state", "gauge", "1 for the state that the shared volume has on the member.", states),
+    family(
+      "muster_volume_maintenance",
+      "gauge",
+      "1 = the shared volume is in maintenance.",
+      each(({ isInMaintenance }) => Number(isInMaintenance)),
+    ),
+    family(
+      "muster_volume_size_bytes",
+      "gauge",
+      "Size of its file system, while its server is online.",
+      each(({ sizeBytes }) => sizeBytes),
+    ),
+    family(
+      "muster_volume_free_ratio",
+      "gauge",
+      "The share of that which is free, in steps of 0.01.",
+      each(({ freePercent }) => (freePercent === null ? null : freePercent / 100)),
+    ),
+  ];
 }
 
 function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {

@@ -15,6 +15,7 @@ export type ObjectName =
   | "Resource"
   | "ResourceType"
   | "Disk"
+  | "SharedVolume"
   | "Network"
   | "NetInterface";
 
@@ -147,6 +148,7 @@ const Cluster: ObjectDeclaration = {
     },
     ResourceTypes: { words: "The types that resources can have", object: "ResourceType", lists: "type list" },
     Disks: { words: "All cluster disks", object: "Disk", lists: "disk list", deletes: "Delete" },
+    SharedVolumes: { words: "All shared volumes", object: "SharedVolume", lists: "volume list" },
     Networks: { words: "The subnets that nodes share", object: "Network", lists: "network list" },
     NetInterfaces: { words: "The adapters of all nodes", object: "NetInterface", lists: "interface list" },
   },
@@ -336,6 +338,36 @@ const Disk: ObjectDeclaration = {
   },
 };
 
+const SharedVolume: ObjectDeclaration = {
+  words: "A shared volume",
+  asks: "volume list",
+  field: null,
+  failure: "MUSTER_NOT_AS_ASKED",
+  values: {
+    Name: { words: "Its name", reads: "name" },
+    Path: { words: "Its directory on every node", reads: "path" },
+    State: { words: "Active, Paused or Unavailable: the best state that it has on a node", reads: "state" },
+    Reason: { words: "Why it is in this state, as a sentence", reads: "reason" },
+    NodeStates: { words: "Its state on each node, with the reason", reads: "nodes" },
+    MaintenanceMode: { words: "Whether it is in maintenance", reads: "isInMaintenance" },
+    Size: { words: "Of its file system, in bytes", reads: "sizeBytes", isOptional: true },
+    PercentFree: { words: "How much of that is free", reads: "freePercent", isOptional: true },
+    OwnerNode: { words: "Its coordinator", reads: "coordinator", object: "Node", isOptional: true },
+    Group: { words: "Its role, which moves the coordinator", reads: "role", object: "ResourceGroup" },
+    Resource: {
+      words: "Its server; while that is set to offline, it is in maintenance",
+      reads: "server",
+      object: "Resource",
+    },
+    Disk: { words: "Its cluster disk", reads: "disk", object: "Disk", isOptional: true },
+  },
+  bags: {},
+  collections: {
+    UsedBy: { words: "The roles that use it", object: "ResourceGroup", lists: "role list", reads: "usedBy" },
+  },
+  methods: {},
+};
+
 const Network: ObjectDeclaration = {
   words: "A network: a subnet that nodes share",
   asks: "network show",
@@ -384,6 +416,7 @@ export const objects: Readonly<Record<ObjectName, ObjectDeclaration>> = {
   Resource,
   ResourceType,
   Disk,
+  SharedVolume,
   Network,
   NetInterface,
 };

@@ -54,6 +54,8 @@ export interface Cluster extends Everything {
   readonly ResourceTypes: Collection<ResourceType> & Indexed<ResourceType>;
   /** All cluster disks. */
   readonly Disks: Collection<Disk> & Deletes & Indexed<Disk>;
+  /** All shared volumes. */
+  readonly SharedVolumes: Collection<SharedVolume> & Indexed<SharedVolume>;
   /** The subnets that nodes share. */
   readonly Networks: Collection<Network> & Indexed<Network>;
   /** The adapters of all nodes. */
@@ -249,6 +251,38 @@ export interface Disk {
   Resume(): Promise<void>;
   /** Take it out of the cluster; its data stay. */
   Delete(): Promise<void>;
+}
+
+/** A shared volume. */
+export interface SharedVolume {
+  /** The cluster it belongs to. */
+  readonly Cluster: Cluster;
+  /** Its name. */
+  readonly Name: Promise<AnswerOf<"volume list">[number]["name"]>;
+  /** Its directory on every node. */
+  readonly Path: Promise<AnswerOf<"volume list">[number]["path"]>;
+  /** Active, Paused or Unavailable: the best state that it has on a node. */
+  readonly State: Promise<AnswerOf<"volume list">[number]["state"]>;
+  /** Why it is in this state, as a sentence. */
+  readonly Reason: Promise<AnswerOf<"volume list">[number]["reason"]>;
+  /** Its state on each node, with the reason. */
+  readonly NodeStates: Promise<AnswerOf<"volume list">[number]["nodes"]>;
+  /** Whether it is in maintenance. */
+  readonly MaintenanceMode: Promise<AnswerOf<"volume list">[number]["isInMaintenance"]>;
+  /** Of its file system, in bytes; null = there is none. */
+  readonly Size: Promise<AnswerOf<"volume list">[number]["sizeBytes"]>;
+  /** How much of that is free; null = there is none. */
+  readonly PercentFree: Promise<AnswerOf<"volume list">[number]["freePercent"]>;
+  /** Its coordinator; null = there is none. */
+  readonly OwnerNode: Promise<Node | null>;
+  /** Its role, which moves the coordinator. */
+  readonly Group: Promise<ResourceGroup>;
+  /** Its server; while that is set to offline, it is in maintenance. */
+  readonly Resource: Promise<Resource>;
+  /** Its cluster disk; null = there is none. */
+  readonly Disk: Promise<Disk | null>;
+  /** The roles that use it. */
+  readonly UsedBy: Collection<ResourceGroup> & Indexed<ResourceGroup>;
 }
 
 /** A network: a subnet that nodes share. */

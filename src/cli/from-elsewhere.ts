@@ -29,7 +29,8 @@ function table(tool: string, text: string): Elsewhere {
   return { tool, known };
 }
 
-const STORAGE = "Shared volumes, file servers and storage pools come with a later release.";
+const STORAGE = "File servers and storage pools come with a later release.";
+const OF_VOLUME = "The role of a volume is 'NAME volume'.";
 const MACHINES = "Virtual machines come with a later release.";
 const WINDOWS = "It is about Windows alone.";
 const ONE_BY_SSH = "The second one on the new machine. Over ssh both at once:";
@@ -60,8 +61,8 @@ Add-ClusterResourceDependency | resource depend RESOURCE --needs RESOURCES | Nam
 Add-ClusterResourceType | type new FILE; type check FILE | A module in the directory of types is known by itself.
 Add-ClusterScaleOutFileServerRole | - | ${STORAGE}
 Add-ClusterServerRole | role create ROLE --address ADDRESS
-Add-ClusterSharedVolume | - | ${STORAGE}
-Add-ClusterSharedVolumeToAffinityRule | - | ${STORAGE}
+Add-ClusterSharedVolume | volume add DISK
+Add-ClusterSharedVolumeToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}
 Add-ClusterVMMonitoredItem | - | ${MACHINES}
 Add-ClusterVirtualMachineRole | - | ${MACHINES}
 Add-ClusteriSCSITargetServerRole | - | ${STORAGE}
@@ -102,15 +103,15 @@ Get-ClusterResource | resource list
 Get-ClusterResourceDependency | resource show RESOURCE
 Get-ClusterResourceDependencyReport | role show ROLE
 Get-ClusterResourceType | type list
-Get-ClusterSharedVolume | - | ${STORAGE}
-Get-ClusterSharedVolumeState | - | ${STORAGE}
+Get-ClusterSharedVolume | volume list
+Get-ClusterSharedVolumeState | volume show VOLUME | Active, Paused or Unavailable on each node.
 Get-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Get-ClusterVMMonitoredItem | - | ${MACHINES}
 Get-VMAdaptersConnectedToEnabledIntentSwitch | - | ${WINDOWS}
 Grant-ClusterAccess | user create USER --access full; user token USER
 Move-ClusterGroup | role move ROLE --to NODE
 Move-ClusterResource | resource move RESOURCE --to-role ROLE
-Move-ClusterSharedVolume | - | ${STORAGE}
+Move-ClusterSharedVolume | volume move VOLUME --to NODE
 Move-ClusterVirtualMachineRole | - | ${MACHINES}
 New-Cluster | cluster create NAME | On the first machine.
 New-ClusterAffinityRule | rule create RULE --type different-node --roles ROLES
@@ -133,8 +134,8 @@ Remove-ClusterNode | node remove NODE
 Remove-ClusterResource | resource delete RESOURCE
 Remove-ClusterResourceDependency | resource depend RESOURCE --needs RESOURCES | Names all that it still needs.
 Remove-ClusterResourceType | - | Delete its module on every node.
-Remove-ClusterSharedVolume | - | ${STORAGE}
-Remove-ClusterSharedVolumeFromAffinityRule | - | ${STORAGE}
+Remove-ClusterSharedVolume | volume remove VOLUME
+Remove-ClusterSharedVolumeFromAffinityRule | rule set RULE --roles ROLES | Names the roles that stay. ${OF_VOLUME}
 Remove-ClusterVMMonitoredItem | - | ${MACHINES}
 Remove-WorkgroupCluster | cluster destroy
 Remove-WorkgroupClusterNode | node remove NODE
@@ -142,7 +143,7 @@ Repair-ClusterNameAccount | - | There is no Active Directory.
 Repair-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Reset-ClusterVMMonitoredState | - | ${MACHINES}
 Resume-ClusterNode | node resume NODE --failback now
-Resume-ClusterResource | disk resume DISK
+Resume-ClusterResource | disk resume DISK; volume resume VOLUME
 Set-AccelNetManagement | - | ${WINDOWS}
 Set-AccelNetVM | - | ${WINDOWS}
 Set-ClusterAffinityRule | rule set RULE --type same-node; rule set RULE --disable
@@ -167,7 +168,7 @@ Stop-ClusterGroup | role stop ROLE
 Stop-ClusterNode | node stop
 Stop-ClusterResource | resource stop RESOURCE
 Suspend-ClusterNode | node drain NODE; node pause NODE | The first one moves its roles away.
-Suspend-ClusterResource | disk maintenance DISK
+Suspend-ClusterResource | disk maintenance DISK; volume maintenance VOLUME
 Test-Cluster | status; disk fence-test DISK | Of the validation tests, only that of reservations exists.
 Test-ClusterResourceFailure | resource fail RESOURCE
 Test-WorkgroupCluster | status | A validation of its own comes with a later release.

@@ -278,6 +278,10 @@ function randomCommand(verb: Verb): fc.Arbitrary<object> {
 }
 
 const MIRROR = { verb: "disk.create", name: "mirror", copies: ["node1:a", "node2:b"] };
+const VOLUME = [
+  { verb: "disk.add", name: "shared", id: "shared", driver: "scsi" },
+  { verb: "volume.add", disk: "shared" },
+];
 /** A replicated disk as a restore creates it. */
 const RESTORED = [
   { verb: "group.create", name: "restored" },
@@ -355,6 +359,12 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       change: { kind: "observed", version: 1, complete: ["node1:x", "node2:y"] },
     },
     { verb: "disk.verify", resource: "restored" },
+  ]),
+  "volume.add": fc.constant(VOLUME),
+  "volume.remove": fc.constant([
+    ...VOLUME,
+    { verb: "group.offline", group: "shared volume" },
+    { verb: "volume.remove", volume: "shared" },
   ]),
   "checkpoint.record": fc
     .record({ node: nodeName, generation: fc.nat(9), problem: name })

@@ -87,6 +87,11 @@ class Cluster(Root):
         return Collection(self, Disk, "disk list", deletes="Delete")
 
     @property
+    def SharedVolumes(self):
+        """All shared volumes."""
+        return Collection(self, SharedVolume, "volume list")
+
+    @property
     def Networks(self):
         """The subnets that nodes share."""
         return Collection(self, Network, "network list")
@@ -495,6 +500,79 @@ class Disk(Thing):
     def Delete(self):
         """Take it out of the cluster; its data stay."""
         self._run("resource delete", {})
+
+
+class SharedVolume(Thing):
+    """A shared volume."""
+
+    _asks = "volume list"
+    _field = None
+    _failure = "MUSTER_NOT_AS_ASKED"
+
+    @property
+    def Name(self):
+        """Its name."""
+        return self._read("name")
+
+    @property
+    def Path(self):
+        """Its directory on every node."""
+        return self._read("path")
+
+    @property
+    def State(self):
+        """Active, Paused or Unavailable: the best state that it has on a node."""
+        return self._read("state")
+
+    @property
+    def Reason(self):
+        """Why it is in this state, as a sentence."""
+        return self._read("reason")
+
+    @property
+    def NodeStates(self):
+        """Its state on each node, with the reason."""
+        return self._read("nodes")
+
+    @property
+    def MaintenanceMode(self):
+        """Whether it is in maintenance."""
+        return self._read("isInMaintenance")
+
+    @property
+    def Size(self):
+        """Of its file system, in bytes; None = there is none."""
+        return self._read("sizeBytes")
+
+    @property
+    def PercentFree(self):
+        """How much of that is free; None = there is none."""
+        return self._read("freePercent")
+
+    @property
+    def OwnerNode(self):
+        """Its coordinator; None = there is none."""
+        return self._one(Node, "coordinator")
+
+    @property
+    def Group(self):
+        """Its role, which moves the coordinator."""
+        return self._one(ResourceGroup, "role")
+
+    @property
+    def Resource(self):
+        """Its server; while that is set to offline, it is in maintenance."""
+        return self._one(Resource, "server")
+
+    @property
+    def Disk(self):
+        """Its cluster disk; None = there is none."""
+        return self._one(Disk, "disk")
+
+    @property
+    def UsedBy(self):
+        """The roles that use it."""
+        return Collection(self, ResourceGroup, "role list", reads="usedBy")
 
 
 class Network(Thing):

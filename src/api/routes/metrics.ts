@@ -10,6 +10,7 @@ import {
   describeReadiness,
   describeRoleResources,
   describeRoles,
+  describeVolumes,
 } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
@@ -98,6 +99,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
       disks: describeDisks(state),
+      volumes: describeVolumes(state),
       readiness: describeReadiness(state),
       isOnHold: clusterHold(state) !== null,
       outagesOf: (role) => facade.history.events.figures.outagesOf(role),

@@ -1,5 +1,6 @@
 import type { AlertDocument, ClusterDocument, ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import type { Command } from "../../model/commands/index.ts";
+import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import {
   clusterProperties,
@@ -363,6 +364,13 @@ function othersThan(
     .filter((one) => !kept.has(foldName(one)));
   // What others need is deleted after them.
   const needed = providersFirst(goneResources.map((one) => findResource(state, one)));
+  // A deleted role returns its disks to Available Storage, where the document does not have them either.
+  const keepsDisks =
+    state.groupIdNamed(AVAILABLE_STORAGE) !== undefined &&
+    !goneRoles.some((role) => foldName(role) === foldName(AVAILABLE_STORAGE));
+  const returned = (keepsDisks ? goneRoles : [])
+    .flatMap((role) => Object.entries(is.roles![role]!.resources ?? {}))
+    .flatMap(([name, { type }]) => (type === PHYSICAL_DISK && !kept.has(foldName(name)) ? [name] : []));
   // What is in a site is deleted before it.
   const levelOf = (site: string): number => FaultDomainType[is.sites![site]!.type];
   const all: readonly (readonly [string, string[], (name: string) => Command])[] = [
@@ -376,6 +384,7 @@ function othersThan(
       (resource) => ({ verb: "resource.delete", resource, force: true }),
     ],
     ["role", goneRoles, (group) => ({ verb: "group.delete", group, force: true })],
+    ["disk", returned, (resource) => ({ verb: "resource.delete", resource })],
     [
       "site",
       missing("sites").sort((one, other) => levelOf(other) - levelOf(one)),

@@ -16,6 +16,7 @@ import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from
 import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
 import { hasCheckedRole } from "./readiness.ts";
+import { volumeAdvice } from "./volumes.ts";
 
 /** "Why?": the state of a group, the rule that made it so, the facts, and what would change it. */
 export function explainGroup(state: ClusterState, name: string): Explanation {
@@ -27,6 +28,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const waits = resourcesOf(state, group.id).find(({ row }) => row.waitsFor === "copy" || row.waitsFor === "program");
   const isOwnReason = view.known !== null || view.reason.rule === "unmanaged copy";
   const why = (isOwnReason ? undefined : waits?.row.reason.text) ?? view.reason.text;
+  const volume = isOwnReason || waits === undefined ? null : volumeAdvice(state, group);
   const isAllThere = view.reason.rule === "online" && resources.every((resource) => resource.state === "Online");
   const cutOff = view.known === null ? whyOnFailedAdapter(contextOf(state), group) : null;
   const facts = isAllThere ? "" : view.reason.text;
@@ -52,8 +54,11 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
     nodes,
     resources,
     failovers: view.failovers,
-    whatWouldChangeIt: view.known === null ? changes(state, group, nodes, resources) : [WITH_A_MAJORITY],
-    command: view.reason.command,
+    whatWouldChangeIt:
+      view.known === null
+        ? [...(volume === null ? [] : [volume.text]), ...changes(state, group, nodes, resources)]
+        : [WITH_A_MAJORITY],
+    command: volume?.command ?? view.reason.command,
   };
 }
 

@@ -1,15 +1,19 @@
 import { diskOf } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { volumePath } from "../../model/volumes.ts";
 import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
 import { quote } from "../context/words.ts";
+import { awaitedVolume } from "../roles/volumes.ts";
 import { roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isNodeInView, runningServer, sharedVolumes, usersOfVolume, volumeStateOn } from "../state/volumes.ts";
+import { volumeNamed } from "../state/volumes.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { byName, describeGroup, nodeName } from "./describe.ts";
+import { contextOf } from "./looking.ts";
 
 /** Shared volumes as people see them. Reads only. */
 
@@ -57,6 +61,22 @@ function describeVolume(state: ClusterState, volume: SharedVolume): VolumeView {
     nodes,
     reason: reasonOf(),
   };
+}
+
+/** For `why`: what ends the wait of a role, and the command that helps. null = it waits for no volume. */
+export function volumeAdvice(state: ClusterState, group: GroupRecord): { text: string; command: string } | null {
+  const name = awaitedVolume(contextOf(state), group);
+  if (name === null) return null;
+  const volume = volumeNamed(state, name);
+  if (volume === undefined)
+    return { text: `It starts when there is a volume '${name}'.`, command: "muster volume list" };
+  if (!volume.isWanted)
+    return {
+      text: `It starts when the maintenance of volume '${name}' ends.`,
+      command: `muster volume resume ${name}`,
+    };
+  const text = `It starts when volume '${name}' is active on its node, and all lost nodes are barred from it.`;
+  return { text, command: `muster volume show ${name}` };
 }
 
 /** A volume whose server is not online shows as its role, and a node that is down as itself. */

@@ -36,6 +36,13 @@ export function hasVolumes(context: StepContext, group: GroupRecord, resource: R
   return true;
 }
 
+/** The first volume that keeps the role from starting on its owner; null = none does. */
+export function awaitedVolume(context: StepContext, group: GroupRecord): string | null {
+  const { owner } = context.group(group.id);
+  const names = owner === null ? [] : volumeAccessOf(context.state, group).map(volumeNameOf);
+  return names.find((name) => whyWaits(context, name, owner!) !== null) ?? null;
+}
+
 function whyWaits(context: StepContext, name: string, node: NodeId): string | null {
   const { state } = context;
   const volume = volumeNamed(state, name);

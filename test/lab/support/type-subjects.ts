@@ -76,6 +76,12 @@ function updateName(change: string): Action {
 
 const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Copies that the cluster did not start')";
 
+/** Types that need the kernel's NFS server, which hosts made of namespaces do not have, and the tests that run them. */
+export const IN_OWN_KERNEL: Readonly<Record<string, string>> = {
+  "Volume Access": "test/storage/volumes.test.ts",
+  "Volume Server": "test/storage/volumes.test.ts",
+};
+
 export const SUBJECTS: readonly Subject[] = [
   {
     ...workload("application"),

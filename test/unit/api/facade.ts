@@ -5,8 +5,10 @@ import {
   dryRun,
   durableRows,
   events,
+  expectedVolumesReport,
   findAlert,
   lossesOf,
+  newestCopyCheck,
   risksOf,
   step,
   whatIf,
@@ -158,6 +160,25 @@ export class FacadeOfCore implements ServiceFacade {
       for (const listener of this.#databaseListeners)
         listener({ at: { epoch: 1, index: this.#index }, keys, readAgain: false });
     return result;
+  }
+
+  /** Makes the volume `data` of a new disk. All nodes mount it, and find a quarter of 4,096 bytes free. */
+  async addVolume(): Promise<void> {
+    await this.command({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+    await this.command({ verb: "volume.add", disk: "data" });
+    this.followVolumes();
+  }
+
+  /** The nodes do their duties for shared volumes. */
+  followVolumes(): void {
+    const space = { sizeBytes: 4_096, freePercent: 25 };
+    for (let round = 0; round < 3; round++)
+      for (const { id } of this.configuration.nodes) {
+        const from = { node: id, incarnation: 1 };
+        this.#step({ kind: "copies", from, checked: newestCopyCheck(this.#state), units: [], exited: [] });
+        const { mounts, servers } = expectedVolumesReport(this.#state, id);
+        this.#step({ kind: "volumes", from, mounts, servers: servers.map((one) => ({ ...one, space })) });
+      }
   }
 
   #obey(effect: Effect): void {

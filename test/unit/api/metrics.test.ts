@@ -130,6 +130,24 @@ describe("metrics of the cluster", () => {
     assert.match(clusterMetricsText(figures({ cluster: 'a "b" \\ c\nd' })), /cluster="a \\"b\\" \\\\ c\\nd"/);
   });
 
+  test("shared volumes: the state on each node, and the space while it is known", async (context) => {
+    const facade = new FacadeOfCore();
+    const api = await createApi(facade, { token: TOKEN });
+    context.after(() => api.close());
+    const read = async (): Promise<(number | undefined)[]> => {
+      const { body } = await api.inject({ url: "/metrics", headers: { authorization: `Bearer ${TOKEN}` } });
+      const of = (name: string, labels = ""): number | undefined =>
+        samplesOf(body).get(`muster_volume_${name}{cluster="test",volume="data"${labels}}`);
+      const states = ["Active", "Unavailable"].map((state) => of("state", `,member="n2",state="${state}"`));
+      return [...states, of("maintenance"), of("size_bytes"), of("free_ratio")];
+    };
+    await facade.addVolume();
+    assert.deepEqual(await read(), [1, 0, 0, 4_096, 0.25]);
+    await facade.command({ verb: "resource.offline", resource: "data volume server" });
+    facade.followVolumes();
+    assert.deepEqual(await read(), [0, 1, 1, undefined, undefined]);
+  });
+
   test("over the API: roles, resources, nodes and votes by state, and nothing of a property", async (context) => {
     const facade = new FacadeOfCore();
     const api = await createApi(facade, { token: TOKEN });

@@ -7,9 +7,12 @@ import {
   describeDocument,
   describeRoleResources,
   describeRoles,
+  describeVolumes,
+  expectedVolumesReport,
 } from "../../../src/core/index.ts";
 import type { ClusterDocument } from "../../../src/model/cluster-document.ts";
 import { writeCommand } from "../../../src/model/commands/words.ts";
+import { newRole } from "../../../src/model/new-role.ts";
 import { createAdministrator } from "../../simulation/administrator.ts";
 import { Random } from "../../simulation/random.ts";
 import { SEED } from "../../support/seed.ts";
@@ -150,4 +153,57 @@ test("a role with a disk is exported and applied to another cluster, which keeps
   assert.deepEqual(apply(other, document, false), []);
   assert.deepEqual(describeDocument(other.state), document);
   assert.deepEqual(other.state.tables.disks.get("lun")?.consent ?? {}, {}, "nothing allows formatting the disk");
+});
+
+/** The volume `data`, and the role `web` that uses it. */
+function withVolume(): Driver {
+  const driver = Driver.started(2);
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+  driver.do({ verb: "volume.add", disk: "data" });
+  const part = { word: "program", type: "Generic Application", privateProperties: { CommandLine: "serve" } } as const;
+  for (const command of newRole({
+    name: "web",
+    address: null,
+    part,
+    port: null,
+    preferredOwners: [],
+    volumes: ["data"],
+  }))
+    driver.do(command);
+  driver.do({ verb: "group.online", group: "web" });
+  return driver;
+}
+
+test("a volume and a role that uses it are exported, and run in an empty cluster", () => {
+  const driver = withVolume();
+  for (const isInMaintenance of [false, true]) {
+    if (isInMaintenance) driver.do({ verb: "resource.offline", resource: "data volume server" });
+    const document = describeDocument(driver.state);
+    assert.deepEqual(changesTo(driver.state, document, true), { commands: [], others: [] });
+    const other = Driver.started(2);
+    assert.deepEqual(apply(other, document, false), []);
+    assert.deepEqual(describeDocument(other.state), document);
+    assert.deepEqual(other.state.tables.disks.get("lun")?.consent ?? {}, {}, "nothing allows formatting the disk");
+    for (const node of [1, 2, 1, 2, 1, 2]) {
+      other.step({ kind: "volumes", from: other.member(node), ...expectedVolumesReport(other.state, node) });
+      other.settle();
+    }
+    const [volume] = describeVolumes(other.state);
+    assert.deepEqual(
+      [volume?.isInMaintenance, volume?.disk, volume?.usedBy, other.resourceState("web program")],
+      [isInMaintenance, "data", ["web"], isInMaintenance ? "Offline" : "Online"],
+    );
+  }
+});
+
+test("the disks of a role that a document deletes are deleted too, unless it names them", () => {
+  const before = Driver.started(2);
+  before.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+  const withDisk = describeDocument(before.state);
+  before.do({ verb: "resource.delete", resource: "data" });
+  for (const document of [withDisk, describeDocument(before.state), { ...withDisk, roles: {} }]) {
+    const driver = withVolume();
+    assert.deepEqual(apply(driver, document, true), []);
+    assert.deepEqual(changesTo(driver.state, document, true), { commands: [], others: [] });
+  }
 });

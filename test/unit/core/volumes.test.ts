@@ -93,7 +93,7 @@ test("the grace period ends when every living node has been answered by the new 
 
 test("on hold, a node that is not heard keeps its client", () => {
   const driver = cluster();
-  driver.do({ verb: "cluster.hold", isOnHold: true });
+  driver.do({ verb: "cluster.hold" });
   driver.down(2);
   assert.deepEqual(dutyOf(driver, 1).serving!.clients, ["1.0", "2.0", "3.0"]);
 });
@@ -124,6 +124,34 @@ test("a role leaves a node that cannot mount its volume, and what-if foresees a 
   follow(driver, [1, 3]);
   assert.equal(placeOf(driver), "Online node3");
   assert.match(core.describeHealth(driver.state, null).broken[0]!.text, /Unavailable on node2: it is broken/);
+});
+
+test("why names the volume that a role waits for, and what ends the wait", () => {
+  const driver = cluster();
+  const why = (): string => {
+    const { summary, whatWouldChangeIt, command } = core.explainRole(driver.state, "web");
+    return [summary, ...whatWouldChangeIt, command].join("\n");
+  };
+  assert.doesNotMatch(why(), /muster volume/);
+  driver.do({ verb: "resource.offline", resource: "data volume server" });
+  follow(driver);
+  assert.match(
+    why(),
+    /waits: volume 'data' is in maintenance[^]*maintenance of volume 'data' ends[^]*volume resume data$/,
+  );
+  driver.do({ verb: "group.online", group: "data volume" });
+  assert.match(why(), /waits: volume 'data' is unavailable on node2[^]*is active on its node[^]*volume show data$/);
+});
+
+test("each change of a mount is one event: paused, active again, unavailable", () => {
+  const driver = cluster();
+  const { mounts } = core.expectedVolumesReport(driver.state, 3);
+  const codesOf = (change: object): number[] => {
+    const input = { from: driver.member(3), mounts: [{ ...mounts[0]!, ...change }], servers: [] };
+    return driver.step({ kind: "volumes", ...input }).events.map(({ code }) => code);
+  };
+  const [paused, broken] = [{ answeredBy: null }, { client: null, isMounted: false, problem: "it is broken" }];
+  assert.deepEqual([paused, paused, {}, broken, broken, {}].map(codesOf), [[5120], [], [20144], [5142], [], [20144]]);
 });
 
 test("a volume is removed only when it is offline and unused, and gives its disk back", () => {

@@ -80,6 +80,37 @@ describe("CIM-XML", () => {
     assert.ok(methods.length > 30 && methods.every(({ attributes }) => attributes.get("TYPE") === "uint32"));
   });
 
+  test("a shared volume is read, found by its associations, moved, put in maintenance and removed", async () => {
+    const VOLUME = "MSCluster_ClusterSharedVolume";
+    const volume = instanceName(VOLUME, "data");
+    const call = async (name: string, on: string, given = {}): Promise<void> => {
+      await post(method(name, on, given));
+      facade.followVolumes();
+    };
+    const related = async (association: string): Promise<string> =>
+      JSON.stringify(
+        await post(operation("AssociatorNames", { ObjectName: volume, AssocClass: className(association) })),
+      );
+    const values = (...names: string[]) => Promise.all(names.map((name) => read("data", name, VOLUME)));
+    const [cluster, Resource] = [instanceName("MSCluster_Cluster", "test"), value("data")];
+    await facade.command({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+    await call("AddResourceToClusterSharedVolumes", cluster, { Resource });
+    assert.deepEqual(await values("Status", "FaultState", "Path", "Size"), ["OK", "0", "/ClusterStorage/data", "4096"]);
+    assert.match(await related(`${VOLUME}ToResource`), /"data".*"data volume server"/);
+    assert.match(await related("MSCluster_ClusterToClusterSharedVolume"), /"test"/);
+    const other = (await related(`${VOLUME}ToNode`)).includes('"n2"') ? "n3" : "n2";
+    await call("MoveToNewHost", volume, { HostName: value(other) });
+    assert.ok((await related(`${VOLUME}ToNode`)).includes(`"${other}"`));
+    await call("TurnOnMaintenance", volume);
+    assert.deepEqual(await values("Status", "FaultState"), ["Service", "4"]);
+    await call("TurnOffMaintenance", volume);
+    assert.deepEqual(await values("FaultState"), ["0"]);
+    await call("TakeOffline", role("data volume"));
+    await call("RemoveResourceFromClusterSharedVolumes", cluster, { Resource });
+    assert.equal((await errorOf(getting("data", VOLUME))).code, 6);
+    await facade.command({ verb: "group.delete", group: "Available Storage" });
+  });
+
   test("texts arrive as they are, without what XML cannot carry", async () => {
     const { text } = (await post(getting("program", RESOURCE))).children[0]!.children[0]!.children.find(
       ({ attributes }) => attributes.get("NAME") === "PrivateProperties",

@@ -5,6 +5,7 @@ import type { CimClass, CimMethod } from "../definition.ts";
 import { caption, id, nameKey, needed, renaming, status, textOf } from "../parts.ts";
 import { fromTable } from "../tables.ts";
 import { ask, command } from "./asking.ts";
+import { volumeMethodsOfCluster } from "./volumes.ts";
 
 type View = ClusterAnswer & { readonly quorum: QuorumView };
 
@@ -24,6 +25,7 @@ const methods: readonly CimMethod<View>[] = [
     parameters: [],
     asks: () => [command({ verb: "quorum.set", witness: null })],
   },
+  ...volumeMethodsOfCluster,
 ];
 
 export const cluster: CimClass<View> = {

@@ -1,5 +1,6 @@
 import type { DiskView } from "../../../model/disks.ts";
 import type { GroupView, NetworkInterfaceView, ResourceView } from "../../../model/views.ts";
+import type { VolumeView } from "../../../model/volumes.ts";
 import type { CimAssociation, CimClass, Namespace } from "../definition.ts";
 import { caption, status } from "../parts.ts";
 import { cluster } from "./cluster.ts";
@@ -10,6 +11,7 @@ import { node } from "./nodes.ts";
 import { affinityRule, faultDomain, groupSet } from "./placement.ts";
 import { resource, resourceType } from "./resources.ts";
 import { resourceGroup } from "./roles.ts";
+import { sharedVolume } from "./volumes.ts";
 
 /** The Failover Cluster Provider: the classes that Windows has, as far as there is something behind them here. */
 
@@ -54,7 +56,7 @@ function component<View>(
 }
 
 /** There is one cluster, and all is in it. */
-const inCluster = [node, resourceGroup, resource, resourceType, network, networkInterface].map((part) => {
+const inCluster = [node, resourceGroup, resource, resourceType, network, networkInterface, sharedVolume].map((part) => {
   const one = component([cluster, part], 1, () => null, "What the cluster has.");
   const roles = ["Antecedent", "Dependent"] as const;
   // This one stands on another class than the rest.
@@ -81,6 +83,7 @@ export const failoverCluster: Namespace = {
     network,
     networkInterface,
     disk,
+    sharedVolume,
     groupSet,
     affinityRule,
     faultDomain,
@@ -119,6 +122,18 @@ export const failoverCluster: Namespace = {
     ),
     component<ResourceView>([resourceType, resource], 1, ({ type }) => [type], "Resources of a type."),
     component<DiskView>([resource, disk], 1, ({ name }) => [name], "The disk of a Physical Disk resource."),
+    component<VolumeView>(
+      [sharedVolume, node],
+      0,
+      ({ coordinator }) => only(coordinator),
+      "The coordinator of a volume.",
+    ),
+    component<VolumeView>(
+      [sharedVolume, resource],
+      0,
+      ({ disk: name, server }) => [...only(name), server],
+      "The disk and the server of a volume.",
+    ),
     component<NetworkInterfaceView>(
       [network, networkInterface],
       1,
