@@ -129,8 +129,14 @@ async function reportMounts(client: ClusterClient, name: string, options: Change
   talk(`Volume '${name}' is at ${volume.path}, with ${volume.coordinator} as its coordinator. ${volume.reason}`);
 }
 
+/** A wrong --timeout is reported before the cluster is asked anything. */
+function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
+  timeoutMs(options);
+  return connect(options);
+}
+
 async function add(disk: string, options: ChangeOptions & { readonly name?: string }): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const found = await findDisk(client, disk);
   const name = options.name ?? found.name;
   const wanted = { settled: "online", noun: "role", name: `${name} volume` } as const;
@@ -139,7 +145,7 @@ async function add(disk: string, options: ChangeOptions & { readonly name?: stri
 }
 
 async function move(name: string, options: ChangeOptions & { readonly to?: string }): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const { role } = await findVolume(client, name);
   const command: Command = {
     verb: "group.move",
@@ -151,7 +157,7 @@ async function move(name: string, options: ChangeOptions & { readonly to?: strin
 }
 
 async function suspend(name: string, options: ChangeOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const { server } = await findVolume(client, name);
   const wanted = { settled: "offline", noun: "resource", name: server } as const;
   if (!(await carryOut(client, { verb: "resource.offline", resource: server }, options, wanted))) return;
@@ -160,7 +166,7 @@ async function suspend(name: string, options: ChangeOptions): Promise<void> {
 }
 
 async function resume(name: string, options: ChangeOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const { role } = await findVolume(client, name);
   if (
     await carryOut(client, { verb: "group.online", group: role }, options, {
@@ -173,13 +179,13 @@ async function resume(name: string, options: ChangeOptions): Promise<void> {
 }
 
 async function grow(name: string, options: ChangeOptions): Promise<void> {
-  const { disk } = await findVolume(await connect(options), name);
+  const { disk } = await findVolume(await connectToChange(options), name);
   if (disk === null) throw invalid("name", `volume '${name}' is not on a cluster disk`);
   return growDisk(disk, options);
 }
 
 async function remove(name: string, options: ChangeOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const volume = await findVolume(client, name);
   const stop: Command = { verb: "group.offline", group: volume.role };
   const removal: Command = { verb: "volume.remove", volume: name };

@@ -203,6 +203,7 @@ test("the disks of a role that a document deletes are deleted too, unless it nam
   before.do({ verb: "resource.delete", resource: "data" });
   for (const document of [withDisk, describeDocument(before.state), { ...withDisk, roles: {} }]) {
     const driver = withVolume();
+    driver.do({ verb: "group.offline", group: "data volume" });
     assert.deepEqual(apply(driver, document, true), []);
     assert.deepEqual(changesTo(driver.state, document, true), { commands: [], others: [] });
   }

@@ -19,6 +19,7 @@ const OBJECTS: Readonly<Record<string, string>> = {
   MSCluster_GroupSet: "first",
   MSCluster_AffinityRule: "apart",
   MSCluster_Network: "lan",
+  MSCluster_ClusterSharedVolume: "data",
 };
 /** Arguments that the methods take. */
 const ARGUMENTS: Readonly<Record<string, string>> = {
@@ -26,6 +27,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   GroupName: "made",
   NodeName: "n1",
   NodeNames: "n1",
+  HostName: "n1",
   Group: "other",
   Resource: "disk",
   ResourceName: "more",
@@ -141,6 +143,7 @@ describe("rights of management tools", () => {
     await facade.command({ verb: "resource.depend", resource: "program", dependency: "[disk]" });
     await facade.command({ verb: "groupset.create", name: "first", groups: ["web"] });
     await facade.command({ verb: "affinity.create", name: "apart", type: "DifferentNode", groups: ["web", "other"] });
+    await facade.addVolume();
     const interfaces = [{ adapter: "eth0", hardwareAddress: "", addresses: ["192.0.2.1/24"], defaultGateway: true }];
     await facade.command({ verb: "network.discover", node: "n1", interfaces });
     const asRoot = { headers: { authorization: `Bearer ${OWN}` } };

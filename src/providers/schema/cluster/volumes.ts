@@ -1,4 +1,3 @@
-import { MusterError } from "../../../model/errors.ts";
 import type { VolumeView } from "../../../model/volumes.ts";
 import type { CimClass, CimMethod } from "../definition.ts";
 import { caption, nameKey, needed, status, textOf } from "../parts.ts";
@@ -50,12 +49,11 @@ export const volumeMethodsOfCluster: readonly CimMethod[] = [
   {
     name: "RemoveResourceFromClusterSharedVolumes",
     about: "Returns the disk of a shared volume to Available Storage. The role of the volume must be offline.",
-    parameters: [needed("Resource", "The disk.")],
+    parameters: [needed("Resource", "The disk, or else the volume.")],
     async asks(given, _view, read) {
       const name = textOf(given, "Resource")!;
       const found = (await ask(read, "volume list")).find(({ disk }) => disk?.toLowerCase() === name.toLowerCase());
-      if (found === undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name });
-      return [command({ verb: "volume.remove", volume: found.name })];
+      return [command({ verb: "volume.remove", volume: found?.name ?? name })];
     },
   },
 ];
