@@ -66,8 +66,9 @@ function servingDuty(state: ClusterState, { name }: SharedVolume, { start }: Run
   const living = state.nodeIds().filter((node) => isNodeInView(state, node) || mayRunOn(state, node));
   const unknown = living.filter((node) => volumesOn(state, node) === null);
   // An NFS client sends no ordinary request before it has finished reclaiming (RFC 8881, 8.4.2.1).
+  // A client may have mounted and not reported that yet. A node whose last mount has failed must not delay the others.
   const hasReclaimed = (mount: MountReport | undefined): boolean =>
-    mount?.isMounted !== true || mount.answeredBy === start;
+    mount?.client == null || mount.answeredBy === start || (!mount.isMounted && mount.problem !== null);
   const hasAllReclaimed = unknown.length === 0 && living.every((node) => hasReclaimed(mountOn(state, name, node)));
   return { clients: validClients(state, name), unknown, hasAllReclaimed };
 }

@@ -91,6 +91,16 @@ test("the grace period ends when every living node has been answered by the new 
   assert.equal(dutyOf(driver, coordinator).serving!.hasAllReclaimed, true);
 });
 
+test("the grace period waits for a client whose mount is not reported yet, unless its last mount has failed", () => {
+  const driver = cluster();
+  const endsWith = (problem: string | null): boolean => {
+    const mounts = [{ volume: "data", client: "3.1", isMounted: false, answeredBy: null, problem }];
+    report(driver, 3, () => ({ mounts, servers: [] }));
+    return dutyOf(driver, 1).serving!.hasAllReclaimed;
+  };
+  assert.deepEqual([endsWith(null), endsWith("it cannot be mounted")], [false, true]);
+});
+
 test("on hold, a node that is not heard keeps its client", () => {
   const driver = cluster();
   driver.do({ verb: "cluster.hold" });
