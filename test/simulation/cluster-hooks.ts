@@ -70,7 +70,7 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
 }
 
 /** The cluster is on hold while a node is off the network; the hold may end before that node is back. */
-function replaceSwitch(world: World, cluster: SimulatedCluster): void {
+export function replaceSwitch(world: World, cluster: SimulatedCluster): void {
   const { network, random, scheduler } = world;
   if (scheduler.nowMs < world.partedUntilMs || world.slots.length < 3) return;
   const away = random.pick(world.slots);
@@ -117,14 +117,14 @@ export function askAnybody(world: World, cluster: SimulatedCluster, commands: re
 }
 
 /** Its service stops in good order: announced, drained, gone, and started again some time later. */
-function shutDown(world: World, cluster: SimulatedCluster, slot: Slot): void {
+export function shutDown(world: World, cluster: SimulatedCluster, slot: Slot, final = false): void {
   const { member } = slot;
   if (member === null) return;
   const name = `n${slot.node}`;
   const drain = world.random.chance(0.3) ? { drain: false } : {};
   // Its vote would go to a copy that is lost, and is not known to be: more than a minority, by the operator's hand.
   if (world.slots.some(({ lostCopy }) => lostCopy)) return;
-  cluster.command(slot.node, { verb: "node.shutdown", node: name, ...drain });
+  cluster.command(slot.node, { verb: "node.shutdown", node: name, ...drain, ...(final ? { final } : {}) });
   const giveUpMs = world.scheduler.nowMs + STOP_LIMIT_MS;
   const look = (): void => {
     if (slot.member !== member) return;

@@ -147,12 +147,15 @@ export class SimulatedCluster {
     const side = disks.replicated?.sideOf(node);
     if (side !== undefined) disks.replicated!.drbd.powerOff(side);
     disks.unmountAll(node);
+    this.machine.volumes?.clear(node);
   }
 
   /** The monitor dies with all it runs; another one takes its place. */
   killMonitor(slot: Slot): void {
     const { member } = slot;
     if (member === null) return;
+    // A killed program exits only when it has closed its files on volumes. That wait is not simulated.
+    if (this.machine.volumes?.flushAll(slot.node) === false) return;
     this.#world.trace.add(this.#world.scheduler.nowMs, slot.node, "monitor", "killed");
     const lost = this.monitors.get(slot.node)!.inventory();
     this.monitors.get(slot.node)!.die();
@@ -198,6 +201,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     this.#checkReadiness();
     this.#answerCopyCheck();
     cluster.machine.disks.replicated?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
+    cluster.machine.volumes?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
   }
 
   #checkReadiness(): void {

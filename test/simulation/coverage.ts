@@ -66,6 +66,27 @@ const EXPECTED_OF_DISKS: readonly string[] = [
   ...DISK_EVENTS.map((name) => `event ${name}`),
 ];
 
+const VOLUME_EVENTS = ["VolumeActive", "VolumePaused", "VolumeUnavailable"];
+
+const EXPECTED_OF_VOLUMES: readonly string[] = [
+  ...[
+    "a machine freezes",
+    "a role starts while its former owner has unsent writes",
+    "active on all nodes in the end",
+    "late writes arrive in time",
+    "late writes barred",
+    "mounts kept on hold",
+    "reclaimed in the grace period",
+    "report lost",
+    "unsent writes discarded",
+    "writes arrive",
+    ...["announce", "mount", "unmount", "abandon", "discard"].map((step) => `step ${step}`),
+  ].map((rule) => `volume: ${rule}`),
+  "forced start",
+  "event ClusterStopping",
+  ...VOLUME_EVENTS.map((name) => `event ${name}`),
+];
+
 const EXPECTED_FROM_SEEDS = 300;
 
 /**
@@ -101,6 +122,7 @@ const RAREST: readonly string[] = [
 const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
   ...DISK_EVENTS,
+  ...VOLUME_EVENTS,
   "ClusterStarting",
   "ClusterStopping",
   "DuplicateAddress",
@@ -152,6 +174,7 @@ const EXPECTED_OF_CLUSTERS: readonly string[] = [
 
 export function expectedOf(kind: Kind): readonly string[] {
   if (kind === "disks") return EXPECTED_OF_DISKS;
+  if (kind === "volumes") return EXPECTED_OF_VOLUMES;
   return kind === "cluster" ? [...EXPECTED_RULES, ...EXPECTED_OF_CLUSTERS] : EXPECTED_RULES;
 }
 

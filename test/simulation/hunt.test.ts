@@ -42,7 +42,14 @@ test("the command plays every simulator and counts the seeds", () => {
   const { status, stdout, stderr } = command("--minutes", "0.00001", "--from", "1", "--jobs", "1", "--json");
   assert.equal(status, 0, stderr);
   const one = { seeds: 1, failed: 0 };
-  assert.deepEqual(JSON.parse(stdout).simulators, { cluster: one, log: one, disks: one, lease: one, nlb: one });
+  assert.deepEqual(JSON.parse(stdout).simulators, {
+    cluster: one,
+    log: one,
+    disks: one,
+    volumes: one,
+    lease: one,
+    nlb: one,
+  });
 });
 
 test("the command names a wrong option", () => {

@@ -11,7 +11,8 @@ const USAGE = `Plays whole clusters under seeded faults and checks the invariant
   npm run simulate -- --seeds 500 --from 1     play 500 seeds
   npm run simulate -- --seed 42 --trace        play one again and print what happened
 
-  --kind KIND   cluster: whole clusters (default); log: the replicated log alone; disks: clusters with disks
+  --kind KIND   cluster: whole clusters (default); log: the replicated log alone; disks: clusters with disks;
+                volumes: clusters with shared volumes
   --jobs N      threads (default 2)
 `;
 

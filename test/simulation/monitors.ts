@@ -8,10 +8,12 @@ import { BrokenInvariant } from "./checker.ts";
 import type { Installations } from "./installations.ts";
 import { SharedDisks } from "./shared-disks.ts";
 import type { DriverWay } from "./shared-disks.ts";
+import type { SharedVolumes } from "./shared-volumes.ts";
 import type { Slot, World } from "./world.ts";
 
 /** What takes longer to end is killed. */
 const STOP_TIMEOUT_MS = 28;
+const FLUSH_AGAIN_MS = 50;
 /** Without a hold none is that long. */
 const LONGEST_PERMIT_MS = 100_000;
 
@@ -44,6 +46,8 @@ export class Machine {
 
   readonly installations: Installations;
   readonly disks: SharedDisks;
+  /** Is set before a node starts, or never. */
+  volumes: SharedVolumes | null = null;
 
   constructor(world: World, installations: Installations) {
     this.#world = world;
@@ -76,6 +80,7 @@ export class Machine {
     }
     this.#mustBeAlone(copy);
     this.#copies.set(copy.resource.id, copy);
+    this.volumes?.onStart(copy);
     return true;
   }
 
@@ -94,7 +99,13 @@ export class Machine {
 
   end(copy: Copy): void {
     this.disks.release(copy);
+    this.volumes?.onEnd(copy);
     if (this.#copies.get(copy.resource.id) === copy) this.#copies.delete(copy.resource.id);
+  }
+
+  /** Whether its check fails, because its disk or its mount of a volume is gone. */
+  isLost(copy: Copy): boolean {
+    return this.disks.isLost(copy) || this.volumes?.isLost(copy) === true;
   }
 
   #mustBeOut(older: Copy, taker: Copy): void {
@@ -158,6 +169,7 @@ export class SimulatedMonitor {
     this.#member = member;
     this.#report = report;
     machine.disks.unmountAll(slot.node);
+    machine.volumes?.clear(slot.node);
     this.#watchPermit();
   }
 
@@ -244,6 +256,7 @@ export class SimulatedMonitor {
   end(lateMs: number): void {
     this.#ended = true;
     this.#machine.disks.writeLate(this.#slot.node);
+    this.#machine.volumes?.writeLate(this.#slot.node);
     const kill = (): void => {
       for (const level of this.#levels.values()) if (level.copy !== null) this.#machine.end(level.copy);
     };
@@ -302,7 +315,8 @@ export class SimulatedMonitor {
     this.#acquiring.set(level.resource, copy);
     this.#machine.disks.acquire(copy, { consent, ledger }, (problem) => {
       if (!isWanted()) return;
-      const refusal = problem ?? (this.#machine.start(copy) ? null : "superseded");
+      const refusal =
+        problem ?? this.#machine.volumes?.whyNotStarted(copy) ?? (this.#machine.start(copy) ? null : "superseded");
       if (refusal !== null) return this.#set(level, "failed", refusal);
       this.#acquiring.delete(level.resource);
       level.copy = copy;
@@ -334,6 +348,11 @@ export class SimulatedMonitor {
 
   #set(level: Level, state: ReportedState, reason: string, end: End = {}): void {
     if (this.#ended || this.#levels.get(level.resource) !== level) return;
+    const { copy } = level;
+    if ((state === "failed" || state === "offline") && copy !== null && this.#machine.volumes?.isFlushing(copy)) {
+      level.state = "offlinePending";
+      return this.#later(FLUSH_AGAIN_MS, () => level.copy === copy && this.#set(level, state, reason, end));
+    }
     level.state = state;
     if (end.permitEnded === true) level.permitEnded = true;
     else delete level.permitEnded;
@@ -366,8 +385,7 @@ export class SimulatedMonitor {
             this.#set(level, "offline", "the permit ran out", { permitEnded: true });
       }
       for (const level of this.#levels.values())
-        if (level.state === "online" && this.#machine.disks.isLost(level.copy!))
-          this.#set(level, "failed", "it is lost");
+        if (level.state === "online" && this.#machine.isLost(level.copy!)) this.#set(level, "failed", "it is lost");
       this.#watchPermit();
     });
   }

@@ -70,6 +70,11 @@ export class SimulatedNetwork {
     this.#changed();
   }
 
+  /** In either direction. */
+  isCut(one: number, other: number): boolean {
+    return this.#cuts.has(`${one}>${other}`) || this.#cuts.has(`${other}>${one}`);
+  }
+
   lose(from: number, to: number, share = 0.5): void {
     this.#lossy.set(`${from}>${to}`, share);
   }

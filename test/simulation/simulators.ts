@@ -24,6 +24,10 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
     play: (seed) => play("disks", seed, false).error?.message ?? null,
     replay: (seed) => `npm run simulate -- --kind disks --seed ${seed} --trace`,
   },
+  volumes: {
+    play: (seed) => play("volumes", seed, false).error?.message ?? null,
+    replay: (seed) => `npm run simulate -- --kind volumes --seed ${seed} --trace`,
+  },
   lease: {
     play: (seed) => runLeaseSeed(seed).error,
     replay: (seed) => `npm run simulate:lease -- --seed ${seed} --trace`,
