@@ -1,11 +1,12 @@
 import type { CommandOf } from "../../model/commands/index.ts";
-import { MusterError } from "../../model/errors.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import type { EventId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
+import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { StepContext } from "../context/context.ts";
 import { quote, quoteWhole } from "../context/words.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
@@ -201,6 +202,9 @@ function setWish(state: ClusterState, group: GroupRecord, resource: ResourceReco
 /** A simulated failure counts as a real one; unlike after a real one, its monitor has yet to end it. */
 function failByHand({ state }: Configuring, command: CommandOf<"resource.fail">): Reaction {
   const resource = findResource(state, command.resource);
+  // It would send its writes before the programs have stopped, and the role could move with later ones unsent.
+  if (resource.type === VOLUME_ACCESS)
+    throw invalid("resource", `'${resource.name}' must stop after the programs that use it. Let one of those fail`);
   const group = groupOf(state, resource);
   return (context) => {
     const { owner, generation } = context.group(group.id);

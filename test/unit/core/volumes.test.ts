@@ -164,6 +164,12 @@ test("each change of a mount is one event: paused, active again, unavailable", (
   assert.deepEqual([paused, paused, {}, broken, broken, {}].map(codesOf), [[5120], [], [20144], [5142], [], [20144]]);
 });
 
+test("a Volume Access cannot be failed by hand, because it would stop before the program", () => {
+  const driver = cluster();
+  driver.refused({ verb: "resource.fail", resource: "web volume data" }, "MUSTER_INVALID_ARGUMENT");
+  assert.equal(placeOf(driver), "Online node2");
+});
+
 test("a volume is removed only when it is offline and unused, and gives its disk back", () => {
   const driver = cluster();
   const remove = { verb: "volume.remove", volume: "data" } as const;
