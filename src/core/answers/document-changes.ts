@@ -358,8 +358,12 @@ function othersThan(
   const kept = new Set(
     Object.values(wanted.roles ?? {}).flatMap(({ resources = {} }) => Object.keys(resources).map(foldName)),
   );
+  // A resource that leaves its role takes along all that is tied to it, so deleting the role would miss those.
+  const isLeft = (role: string): boolean =>
+    Object.keys(is.roles![role]!.resources ?? {}).some((one) => kept.has(foldName(one)));
+  const goneWhole = goneRoles.filter((role) => !isLeft(role));
   const goneResources = Object.entries(wanted.roles === undefined ? {} : (is.roles ?? {}))
-    .filter(([role]) => !goneRoles.includes(role))
+    .filter(([role]) => !goneWhole.includes(role))
     .flatMap(([, { resources = {} }]) => Object.keys(resources))
     .filter((one) => !kept.has(foldName(one)));
   // What others need is deleted after them.
@@ -368,9 +372,9 @@ function othersThan(
   const keepsDisks =
     state.groupIdNamed(AVAILABLE_STORAGE) !== undefined &&
     !goneRoles.some((role) => foldName(role) === foldName(AVAILABLE_STORAGE));
-  const returned = (keepsDisks ? goneRoles : [])
+  const returned = (keepsDisks ? goneWhole : [])
     .flatMap((role) => Object.entries(is.roles![role]!.resources ?? {}))
-    .flatMap(([name, { type }]) => (type === PHYSICAL_DISK && !kept.has(foldName(name)) ? [name] : []));
+    .flatMap(([name, { type }]) => (type === PHYSICAL_DISK ? [name] : []));
   // What is in a site is deleted before it.
   const levelOf = (site: string): number => FaultDomainType[is.sites![site]!.type];
   const all: readonly (readonly [string, string[], (name: string) => Command])[] = [
