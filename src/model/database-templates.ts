@@ -53,7 +53,9 @@ export function recoveryOption(programs: string): string {
 /** The socket is in the data directory: the server that Debian's package starts on every node has the usual one. */
 const SETTINGS: Readonly<Record<DatabaseServer, (programs: string) => PropertyBag>> = {
   postgresql: (programs) => ({
-    CommandLine: `${programs}/postgres -D ${DATA} -k ${DATA} -h ${ADDRESS_REFERENCE} -p ${PORT_REFERENCE}${recoveryOption(programs)}`,
+    CommandLine:
+      `${programs}/postgres -D ${DATA} -k ${DATA} -h ${ADDRESS_REFERENCE} -p ${PORT_REFERENCE}` +
+      recoveryOption(programs),
     HealthCheckCommand: `${programs}/psql -X -h ${DATA} -p ${PORT_REFERENCE} -c "select 1" postgres`,
     Port: 5432,
     User: "postgres",

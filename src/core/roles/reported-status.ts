@@ -134,7 +134,8 @@ function embeddedFailure(
   });
   if (context.resource(resource.id).state !== "Online") return;
   if (!recover) {
-    const online = `It is online on ${context.nodeName(node)}, but ${isDisk ? "" : "the application inside failed: "}${why}.`;
+    const problem = isDisk ? why : `the application inside failed: ${why}`;
+    const online = `It is online on ${context.nodeName(node)}, but ${problem}.`;
     return context.setResource(resource.id, { reason: context.reason("online", online) });
   }
   const effect = endCopy(

@@ -299,17 +299,8 @@ export class ClusterState {
   }
 
   #connect(): void {
-    const {
-      groupNames,
-      resourceNames,
-      resourcesByGroup,
-      dependents,
-      groupsByOwner,
-      groupsByTarget,
-      setsByGroup,
-      waiters,
-      deadlines,
-    } = this.#indices;
+    const { groupNames, resourceNames, resourcesByGroup, dependents } = this.#indices;
+    const { groupsByOwner, groupsByTarget, setsByGroup, waiters, deadlines } = this.#indices;
     const placement = connectPlacement(this.tables, this.#indices.placement, deadlines);
     this.tables.nodes.hook = (before, after, key) => {
       placement.node(before, after, key);
@@ -331,10 +322,7 @@ export class ClusterState {
         if (before !== undefined) resourcesByGroup.remove(before.group, key);
         if (after !== undefined) resourcesByGroup.add(after.group, key);
       }
-      for (const type of before?.type === after?.type ? [] : [VOLUME_SERVER, VOLUME_ACCESS]) {
-        if (before?.type === type) this.#indices.volumeResources.remove(type, key);
-        if (after?.type === type) this.#indices.volumeResources.add(type, key);
-      }
+      if (before?.type !== after?.type) this.#indexType(key, before?.type, after?.type);
       if (before?.dependencies !== after?.dependencies) {
         for (const provider of new Set(before?.dependencies.flat())) dependents.remove(provider, key);
         for (const provider of new Set(after?.dependencies.flat())) dependents.add(provider, key);
@@ -371,6 +359,13 @@ export class ClusterState {
     this.tables.view.hook = (_before, after, key) => {
       deadlines.set(deadlineKey("view", key), after?.inventoryDeadlineMs ?? null);
     };
+  }
+
+  #indexType(key: string, before: string | undefined, after: string | undefined): void {
+    for (const type of [VOLUME_SERVER, VOLUME_ACCESS]) {
+      if (before === type) this.#indices.volumeResources.remove(type, key);
+      if (after === type) this.#indices.volumeResources.add(type, key);
+    }
   }
 }
 

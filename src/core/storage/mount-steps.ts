@@ -36,7 +36,7 @@ export type MountStep =
 /** @returns null = nothing is to be done now */
 export function nextMountStep(situation: MountSituation): MountStep | null {
   const { duty, client, isMounted } = situation;
-  // The discard lets the roles of this node stop. They may start elsewhere only after the bar, so that is asked for first.
+  // The discard lets the roles of this node stop. They may start elsewhere only after the bar, so that comes first.
   if (client === null && situation.hasRemains) return duty?.reported == null ? { kind: "discard" } : null;
   if (client === null) return duty?.isWanted === true ? { kind: "announce" } : null;
   if (!isMounted) {
