@@ -1,3 +1,5 @@
+import { cephFileSystemOf } from "./cephfs.ts";
+import type { CephFileSystem } from "./cephfs.ts";
 import { invalid } from "./errors.ts";
 import type { NodeId } from "./identifiers.ts";
 import type { ResourceRecord } from "./objects.ts";
@@ -17,7 +19,7 @@ export const COORDINATOR_ROOT = `${VOLUMES_ROOT}/.coordinator`;
 export const VOLUME_PORT = 3346;
 export const VOLUMES_MAX = 64;
 
-export const VOLUME_ENGINES = ["nfs"] as const;
+export const VOLUME_ENGINES = ["nfs", "cephfs"] as const;
 export type VolumeEngineName = (typeof VOLUME_ENGINES)[number];
 
 const NAME = "[A-Za-z0-9][\\w.-]{0,62}";
@@ -25,6 +27,8 @@ const NAME = "[A-Za-z0-9][\\w.-]{0,62}";
 export interface VolumeSpec {
   readonly name: string;
   readonly engine: VolumeEngineName;
+  /** Only with the engine `cephfs`. Its data do not pass through the coordinator. */
+  readonly ceph?: CephFileSystem;
 }
 
 /** What a node reports about its own mount of a volume. */
@@ -117,7 +121,8 @@ export function checkVolumeName(value: unknown, field: string): string {
 
 /** @param values private properties of a Volume Server */
 export function volumeSpecOf(values: PropertyBag): VolumeSpec {
-  return { name: String(values["Volume"]), engine: (values["VolumeEngine"] ?? "nfs") as VolumeEngineName };
+  const engine = (values["VolumeEngine"] ?? "nfs") as VolumeEngineName;
+  return { name: String(values["Volume"]), engine, ...(engine === "cephfs" && { ceph: cephFileSystemOf(values) }) };
 }
 
 /** Of a Volume Server or a Volume Access. */

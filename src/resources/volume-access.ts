@@ -10,7 +10,7 @@ const REPORT_MS = 5_000;
 
 interface Access {
   readonly name: string;
-  /** The options of the mount that the role has started on, which name its client; null = it has not started. */
+  /** The source and options of the mount that the role has started on, which name its client; null = it has not started. */
   mount: string | null;
   flushed: Promise<boolean> | null;
 }
@@ -28,7 +28,7 @@ export const volumeAccess = defineResourceType<Access>({
   open: ({ values }) => ({ name: text(values, "Volume"), mount: null, flushed: null }),
 
   online(_context, access) {
-    access.mount = mountOfVolume(access.name)?.options ?? null;
+    access.mount = identityOf(access.name);
     if (access.mount === null)
       throw new Error(`${volumePath(access.name)} is not mounted. See: muster volume show ${access.name}`);
   },
@@ -47,5 +47,10 @@ export const volumeAccess = defineResourceType<Access>({
 });
 
 function hasMount({ name, mount }: Access): boolean {
-  return mount !== null && mountOfVolume(name)?.options === mount;
+  return mount !== null && identityOf(name) === mount;
+}
+
+function identityOf(name: string): string | null {
+  const mount = mountOfVolume(name);
+  return mount === null ? null : `${mount.source} ${mount.options}`;
 }

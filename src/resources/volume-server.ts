@@ -1,11 +1,13 @@
 import { chmodSync } from "node:fs";
+import { checkCephFileSystem } from "../model/cephfs.ts";
 import { PHYSICAL_DISK } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
-import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER } from "../model/volumes.ts";
+import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, volumeSpecOf } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { sleepMs } from "../platform/clock.ts";
 import { mountsOf } from "../storage/mounts.ts";
+import { whyNoClient, whyNoFileSystem } from "../storage/shared/cephfs/engine.ts";
 import { namesOf } from "../storage/shared/nfs/names.ts";
 import type { NfsNames } from "../storage/shared/nfs/names.ts";
 import { drainServer, isServing, prepareServer, stopCommand, whyNoServer } from "../storage/shared/nfs/server.ts";
@@ -18,20 +20,35 @@ const POLL_MS = 20;
 const STOP_LIMIT_MS = 60_000;
 const environment = { PATH: TOOL_PATH, LC_ALL: "C" };
 
-/** Volume Server: the NFS server of a shared volume. The service admits its clients (service/storage/volumes.ts). */
-export const volumeServer = defineResourceType<NfsNames>({
+/**
+ * Volume Server: the NFS server of a shared volume. The service admits its clients (service/storage/volumes.ts). With
+ * CephFS that is all, so nothing runs here and the state is null.
+ */
+export const volumeServer = defineResourceType<NfsNames | null>({
   ...builtIn(VOLUME_SERVER),
 
   validate(values, { isGated }) {
     checkVolumeName(values["Volume"], "Volume");
     if (!isGated) throw invalid("Volume", "the nodes of this cluster share one machine, and need no volume");
+    const { ceph } = volumeSpecOf(values);
+    if (ceph !== undefined) checkCephFileSystem(ceph);
   },
 
-  whyNotHere: whyNoServer,
+  whyNotHere(values, { isReadinessCheck }) {
+    const { ceph } = volumeSpecOf(values);
+    if (ceph === undefined) return whyNoServer();
+    // Later, the mount of each node shows whether it reaches Ceph.
+    return whyNoClient() ?? (isReadinessCheck ? null : whyNoFileSystem(ceph));
+  },
 
-  open: ({ clusterId, values }) => namesOf(clusterId, text(values, "Volume")),
+  open: ({ clusterId, values }) => volumeSpecOf(values).engine === "nfs" ? namesOf(clusterId, text(values, "Volume")) : null,
 
   async online(context, names) {
+    if (names === null) {
+      const missing = whyNoClient();
+      if (missing === null) return;
+      throw new Error(missing);
+    }
     const { path, number } = diskOf(context);
     const problem = (await whyNoServer()) ?? (isServing(names) ? await stop(names) : null);
     if (problem !== null) throw new Error(problem);
@@ -49,9 +66,10 @@ export const volumeServer = defineResourceType<NfsNames>({
     void server.exited.then(() => context.signalFailure({ reason: failure!, isFinal: true }));
   },
 
-  offline: (_context, names) => drainServer(names),
+  offline: (_context, names) => (names === null ? undefined : drainServer(names)),
 
   async clear(context, names) {
+    if (names === null) return null;
     const left = await stop(names);
     if (left === null) context.noteRemainder(null);
     return left;

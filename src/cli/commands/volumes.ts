@@ -13,6 +13,8 @@ import { list, table, talk } from "../output.ts";
 import { placesBefore, settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
 import { findDisk } from "./disk-add.ts";
+import { withCephOptions } from "./disk-create-rbd.ts";
+import type { CephOptions } from "./disk-create-rbd.ts";
 import { growDisk } from "./disks.ts";
 
 const ASK_EVERY_MS = 200;
@@ -22,9 +24,10 @@ export function volumeCommands(program: Program): void {
   const about = (verb: string, words: string): Program => volume.command(verb).argument("<name>").description(words);
   asking(volume.command("list").description("the shared volumes")).action(listVolumes);
   asking(about("show", "one volume, with its state on each node")).action(show);
-  waiting(volume.command("add").argument("<disk>", "a cluster disk in Available Storage"))
-    .description("Mount a cluster disk on all nodes, at /ClusterStorage/NAME. Its files are kept")
-    .option("--name <name>", "of the volume; default: that of the disk")
+  withCephOptions(waiting(volume.command("add").argument("[disk]", "a cluster disk in Available Storage")))
+    .description("Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept")
+    .option("--cephfs <name>", "a file system of Ceph, instead of a disk")
+    .option("--name <name>", "of the volume; default: that of the disk or file system")
     .action(add);
   waiting(about("move", "Move the coordinator of a volume. Its I/O pauses for a moment"))
     .option("--to <node>", "default: the best other node")
@@ -135,12 +138,17 @@ function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
   return connect(options);
 }
 
-async function add(disk: string, options: ChangeOptions & { readonly name?: string }): Promise<void> {
+async function add(
+  given: string | undefined,
+  options: ChangeOptions & CephOptions & { readonly name?: string; readonly cephfs?: string },
+): Promise<void> {
   const client = await connectToChange(options);
-  const found = await findDisk(client, disk);
-  const name = options.name ?? found.name;
+  const { cephfs, cephUser, cephConf } = options;
+  const disk = given === undefined ? undefined : (await findDisk(client, given)).name;
+  const name = options.name ?? disk ?? cephfs;
+  if (name === undefined) throw invalid("disk", "give either a cluster disk or a file system of Ceph (--cephfs)");
   const wanted = { settled: "online", noun: "role", name: `${name} volume` } as const;
-  if (await carryOut(client, { verb: "volume.add", disk: found.name, name }, options, wanted))
+  if (await carryOut(client, { verb: "volume.add", disk, cephfs, name, cephUser, cephConf }, options, wanted))
     await reportMounts(client, name, options);
 }
 
@@ -180,7 +188,7 @@ async function resume(name: string, options: ChangeOptions): Promise<void> {
 
 async function grow(name: string, options: ChangeOptions): Promise<void> {
   const { disk } = await findVolume(await connectToChange(options), name);
-  if (disk === null) throw invalid("name", `volume '${name}' is not on a cluster disk`);
+  if (disk === null) throw invalid("name", `volume '${name}' is not on a cluster disk. It grows with Ceph`);
   return growDisk(disk, options);
 }
 

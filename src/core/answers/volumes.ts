@@ -94,6 +94,7 @@ export function unhealthyVolumes(state: ClusterState): HealthLine[] {
     });
     const free = server.report?.space?.freePercent ?? 100;
     const text = `Volume ${volume.name} has ${free} % free. Delete files, or enlarge its storage.`;
-    return free < FREE_PERCENT_MIN ? [...lines, { text, command: `muster volume grow ${quote(volume.name)}` }] : lines;
+    const next = volume.engine === "cephfs" ? command : `muster volume grow ${quote(volume.name)}`;
+    return free < FREE_PERCENT_MIN ? [...lines, { text, command: next }] : lines;
   });
 }

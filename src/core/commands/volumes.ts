@@ -1,5 +1,6 @@
 import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
 import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/volumes.ts";
 import { quote, quoted } from "../context/words.ts";
@@ -26,33 +27,50 @@ const ROLE_PROPERTIES = {
 };
 
 /** The resource that `volume.add` creates. */
-export function resourceOfVolume({ disk, name = disk }: CommandOf<"volume.add">): CommandOf<"resource.create"> {
-  return {
-    verb: "resource.create",
-    name: `${name} volume server`,
-    group: `${name} volume`,
-    type: VOLUME_SERVER,
-    // Only nodes of the view use it, and the disk's fence stops a former server.
-    properties: { WritesOnlyToDisks: 1 },
-    privateProperties: { Volume: name },
-  };
+export function resourceOfVolume(command: CommandOf<"volume.add">): CommandOf<"resource.create"> {
+  const { disk, cephfs, cephUser, cephConf, name = disk ?? cephfs ?? "" } = command;
+  if ((disk === undefined) === (cephfs === undefined))
+    throw invalid("disk", "give either a cluster disk or a file system of Ceph (--cephfs)");
+  if (cephfs === undefined && (cephUser ?? cephConf) !== undefined)
+    throw invalid("disk", "--ceph-user and --ceph-conf are only for --cephfs");
+  const resource = { name: `${name} volume server`, group: `${name} volume`, type: VOLUME_SERVER };
+  const values =
+    cephfs === undefined
+      ? // Only nodes of the view use it, and the disk's fence stops a former server.
+        { properties: { WritesOnlyToDisks: 1 }, privateProperties: { Volume: name } }
+      : {
+          privateProperties: {
+            Volume: name,
+            VolumeEngine: "cephfs",
+            CephFileSystem: cephfs,
+            ...(cephUser !== undefined && { CephUser: cephUser }),
+            ...(cephConf !== undefined && { CephConfiguration: cephConf }),
+          },
+        };
+  return { verb: "resource.create", ...resource, ...values };
+}
+
+function availableDisk(state: ClusterState, name: string): ResourceRecord {
+  const disk = findResource(state, name);
+  if (diskOf(disk) === null) throw invalid("disk", `'${disk.name}' is a ${disk.type}, not a disk`);
+  const role = groupOf(state, disk).name;
+  if (role !== AVAILABLE_STORAGE) throw invalid("disk", `'${disk.name}' belongs to role '${role}'`);
+  return disk;
 }
 
 function addVolume(configuring: Configuring, command: CommandOf<"volume.add">): Reaction {
   const { state } = configuring;
-  const disk = findResource(state, command.disk);
-  if (diskOf(disk) === null) throw invalid("disk", `'${disk.name}' is a ${disk.type}, not a disk`);
-  const role = groupOf(state, disk).name;
-  if (role !== AVAILABLE_STORAGE) throw invalid("disk", `'${disk.name}' belongs to role '${role}'`);
-  const name = checkVolumeName(command.name ?? disk.name, "name");
+  const disk = command.disk === undefined ? null : availableDisk(state, command.disk);
+  const resource = resourceOfVolume({ ...command, name: command.name ?? disk?.name });
+  const name = checkVolumeName(resource.privateProperties!["Volume"], "name");
   if (volumeNamed(state, name) !== undefined) throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
   if (sharedVolumes(state).length >= VOLUMES_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of volumes", limit: VOLUMES_MAX });
-  const server = { ...resourceOfVolume({ ...command, name }), dependency: `[${disk.name}]` };
+  const server = disk === null ? resource : { ...resource, dependency: `[${disk.name}]` };
   const { group } = server;
   return inOrder([
     groupsHandlers["group.create"](configuring, { verb: "group.create", name: group, properties: ROLE_PROPERTIES }),
-    ...moveDisk(configuring, disk.id, group, `${COORDINATOR_ROOT}/${name}`),
+    ...(disk === null ? [] : moveDisk(configuring, disk.id, group, `${COORDINATOR_ROOT}/${name}`)),
     resourcesHandlers["resource.create"](configuring, server),
     runningHandlers["group.online"](configuring, { verb: "group.online", group }),
   ]);

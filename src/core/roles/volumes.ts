@@ -49,9 +49,12 @@ function whyWaits(context: StepContext, name: string, node: NodeId): string | nu
   if (volume === undefined) return `there is no volume '${name}'`;
   const [now, why] = volumeStateOn(state, volume, node);
   if (now !== "Active") return `volume '${name}' is ${now.toLowerCase()} on ${context.nodeName(node)}: ${why}`;
+  const admitted = runningServer(state, volume)?.report?.admitted;
+  if (admitted?.includes(mountOn(state, name, node)!.client!) !== true)
+    return `the coordinator of volume '${name}' has yet to confirm its clients`;
   // Every such client counts, whichever node the state takes for the last owner of the role.
   const valid = validClients(state, name);
-  const lost = runningServer(state, volume)!.report!.admitted.find((client) => !valid.includes(client));
+  const lost = admitted.find((client) => !valid.includes(client));
   return lost === undefined
     ? null
     : `the coordinator of volume '${name}' has yet to bar the old mount of ${context.nodeName(nodeOfClient(lost))}`;

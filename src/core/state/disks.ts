@@ -3,6 +3,7 @@ import type { DiskConsent, DiskHolder, DiskRecord } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
 import type { ClusterState } from "./state.ts";
 
 /** What can be read off the tables about cluster disks. */
@@ -33,10 +34,12 @@ export function isFencedDisk(resource: ResourceRecord): boolean {
 
 /**
  * Whether an old copy of the resource can do no harm once a new one starts: it is a fenced disk, or it declares that it
- * writes only to its disks and cannot start before all of these are fenced.
+ * writes only to its disks and cannot start before all of these are fenced. The coordinator of a volume on CephFS
+ * writes nothing, and is what fences the lost node.
  */
 export function isCoveredByFence(state: ClusterState, resource: ResourceRecord): boolean {
   const isDeclared = numberPropertyOf(resourceProperties, resource.properties, "WritesOnlyToDisks") === 1;
+  if (resource.type === VOLUME_SERVER && volumeSpecOf(resource.privateProperties).engine === "cephfs") return true;
   return isFencedDisk(resource) || (isDeclared && startsBehindFence(state, resource));
 }
 

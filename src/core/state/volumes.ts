@@ -80,12 +80,20 @@ export function isNodeInView(state: ClusterState, node: NodeId): boolean {
   return state.tables.nodeRuntime.get(String(node))?.state === "Up";
 }
 
+/** Whether the mount of the node has answered its last probe. */
+export function answersOn(state: ClusterState, name: string, node: NodeId): boolean {
+  return isNodeInView(state, node) && mountOn(state, name, node)?.answeredBy != null;
+}
+
 /** @returns with the reason as a clause; "" if it is active */
 export function volumeStateOn(state: ClusterState, volume: SharedVolume, node: NodeId): readonly [VolumeState, string] {
   const [mount, server] = [mountOn(state, volume.name, node), runningServer(state, volume)];
   if (!isNodeInView(state, node)) return ["Unavailable", "the node is not up"];
   if (mount?.problem != null) return ["Unavailable", mount.problem];
   const waiting = mount?.isMounted === true ? "Paused" : "Unavailable";
+  // The I/O of CephFS does not pass through the coordinator.
+  if (volume.engine === "cephfs" && mount?.isMounted === true && server?.report?.problem == null)
+    return mount.answeredBy === null ? ["Paused", "Ceph has not answered"] : ["Active", ""];
   if (server === null) return [waiting, volume.isWanted ? "its server is not online" : "it is offline"];
   if (server.report?.problem != null) return [waiting, `its coordinator has a problem: ${server.report.problem}`];
   if (mount?.isMounted !== true) return [waiting, volume.isWanted ? "it is not mounted yet" : "it is going offline"];

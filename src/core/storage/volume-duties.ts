@@ -1,12 +1,12 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import { nodeOfClient } from "../../model/volumes.ts";
+import { nodeOfClient, volumeSpecOf } from "../../model/volumes.ts";
 import type { MountReport, ServerReport, VolumeSpec, VolumesReport } from "../../model/volumes.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runsOn } from "../state/unmanaged-copies.ts";
 import { isNodeInView, mountOn, runningServer, sharedVolumes, usersOfVolume } from "../state/volumes.ts";
-import { validClients, volumesOn, volumeStateOn } from "../state/volumes.ts";
+import { answersOn, validClients, volumesOn, volumeStateOn } from "../state/volumes.ts";
 import type { RunningServer, SharedVolume } from "../state/volumes.ts";
 
 /** What a node has to do for each shared volume, as the log has it (docs/safety.md, "Shared volumes"). */
@@ -25,7 +25,7 @@ export interface VolumeDuty {
   readonly admitted: readonly string[];
   /** The client of this node, as the log has it. */
   readonly reported: string | null;
-  /** The volume answers on its coordinator, which is another node. If it does not here, the way there is broken. */
+  /** The volume answers on its coordinator, which is another node; with CephFS, on any other node. */
   readonly worksElsewhere: boolean;
   /** null = this node is not the coordinator. */
   readonly serving: ServingDuty | null;
@@ -41,14 +41,14 @@ export interface ServingDuty {
 
 export function volumeDuties(state: ClusterState, node: NodeId): VolumeDuty[] {
   return sharedVolumes(state).map((volume) => {
-    const { name, engine, server: resource, group } = volume;
+    const { name, server: resource, group } = volume;
     const server = runningServer(state, volume);
     const isClosing = !volume.isWanted || isClusterStopped(state) || nodeStops(state, node);
     const mayServe = /^(Online|OfflinePending|StateUnknown)$/.test(
       state.tables.resourceRuntime.get(resource.id)?.state ?? "",
     );
     return {
-      volume: { name, engine },
+      volume: volumeSpecOf(resource.privateProperties),
       isWanted: !isClosing || usersOfVolume(state, name).some(({ id }) => runsOn(state, id, node)),
       isClosing,
       coordinator: mayServe ? (state.tables.groupRuntime.get(group.id)?.owner ?? null) : null,
@@ -56,7 +56,9 @@ export function volumeDuties(state: ClusterState, node: NodeId): VolumeDuty[] {
       admitted: server?.report?.admitted ?? [],
       reported: mountOn(state, name, node)?.client ?? null,
       worksElsewhere:
-        server !== null && server.node !== node && volumeStateOn(state, volume, server.node)[0] === "Active",
+        volume.engine === "cephfs"
+          ? state.nodeIds().some((other) => other !== node && answersOn(state, name, other))
+          : server !== null && server.node !== node && volumeStateOn(state, volume, server.node)[0] === "Active",
       serving: server?.node === node ? servingDuty(state, volume, server) : null,
     };
   });

@@ -23,50 +23,59 @@ const CLIENTS = {
   "client.muster": { mon: 'profile rbd, allow command "osd blocklist"', osd: `profile rbd pool=${CEPH_POOL}` },
 };
 
+/** What the scripts need to know. */
+export interface CephPlan {
+  /** Random. */
+  readonly id: string;
+  /** Of the monitor. */
+  readonly address: string;
+}
+
 /** Secrets follow from the random id of the lab, so that the hosts can start in any order. */
-function secretOf({ id }: LabRecord, name: string): Buffer {
+function secretOf({ id }: CephPlan, name: string): Buffer {
   return createHash("sha256").update(`${id} ${name}`).digest().subarray(0, 16);
 }
 
-function uuidOf(record: LabRecord, name: string): string {
-  return secretOf(record, name)
+function uuidOf(plan: CephPlan, name: string): string {
+  return secretOf(plan, name)
     .toString("hex")
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-function keyringOf(record: LabRecord, name: string, rights: Readonly<Record<string, string>>): string {
+function keyringOf(plan: CephPlan, name: string, rights: Readonly<Record<string, string>>): string {
   // The type (AES), the time of creation, and the length of the secret.
   const header = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 16, 0]);
-  const key = Buffer.concat([header, secretOf(record, name)]).toString("base64");
+  const key = Buffer.concat([header, secretOf(plan, name)]).toString("base64");
   const caps = Object.entries(rights).map(([service, text]) => `caps ${service} = ${JSON.stringify(text)}`);
   return [`[${name}]`, `key = ${key}`, ...caps].join("\n");
 }
 
-function addressOf({ hosts }: LabRecord): string {
-  return findHost(hosts, STORAGE_NAME).addresses[0]!.ipv4;
+function planOf({ id, hosts }: LabRecord): CephPlan {
+  return { id, address: findHost(hosts, STORAGE_NAME).addresses[0]!.ipv4 };
 }
 
 function write(file: string, text: string): string {
   return `printf '%s\\n' ${quoteWord(text)} > ${file}`;
 }
 
-function clientScript(record: LabRecord): string {
-  const configuration = `[global]\nfsid = ${uuidOf(record, "fsid")}\nmon_host = ${addressOf(record)}`;
+/** Writes the configuration and the keys of a host. */
+export function clientScript(plan: CephPlan): string {
+  const configuration = `[global]\nfsid = ${uuidOf(plan, "fsid")}\nmon_host = ${plan.address}`;
   return [
     "set -eu; mkdir -p /etc/ceph",
     write("/etc/ceph/ceph.conf", configuration),
     ...Object.entries(CLIENTS).map(([name, rights]) =>
-      write(`/etc/ceph/ceph.${name}.keyring`, keyringOf(record, name, rights)),
+      write(`/etc/ceph/ceph.${name}.keyring`, keyringOf(plan, name, rights)),
     ),
   ].join("\n");
 }
 
-function serverScript(record: LabRecord): string {
-  const address = addressOf(record);
+/** Starts the monitor and the OSDs. Comes after {@link clientScript}. */
+export function serverScript(plan: CephPlan): string {
+  const { address } = plan;
   const daemons = ["mon.", ...OSDS.map((id) => `osd.${id}`)].map((name) => [name, ALL] as const);
-  const keys = [...daemons, ...Object.entries(CLIENTS)].map(([name, rights]) => keyringOf(record, name, rights));
+  const keys = [...daemons, ...Object.entries(CLIENTS)].map(([name, rights]) => keyringOf(plan, name, rights));
   return `
-mount -n -t overlay -o lowerdir=${quoteWord(`${record.kernel!.kit.tools}/usr`)}:/usr muster-lab /usr
 mkdir -p ${DATA}/mon /var/log/ceph
 ${write(`${DATA}/keyring`, keys.join("\n"))}
 cat >> /etc/ceph/ceph.conf <<'END'
@@ -82,7 +91,7 @@ osd_pool_default_size = 1
 osd_pool_default_pg_autoscale_mode = off
 osd_crush_chooseleaf_type = 0
 END
-monmaptool --create --addv a '[v2:${address}:3300,v1:${address}:6789]' --fsid ${uuidOf(record, "fsid")} ${DATA}/monmap
+monmaptool --create --addv a '[v2:${address}:3300,v1:${address}:6789]' --fsid ${uuidOf(plan, "fsid")} ${DATA}/monmap
 ceph-mon --mkfs --id a --monmap ${DATA}/monmap
 daemon() { setsid --fork "$@" --foreground < /dev/null >> /var/log/ceph/output.log 2>&1; }
 osd() {
@@ -92,7 +101,7 @@ osd() {
   daemon ceph-osd --id $1
 }
 daemon ceph-mon --id a
-${OSDS.map((id) => `osd ${id} ${uuidOf(record, `disk ${id}`)} & job${id}=$!`).join("\n")}
+${OSDS.map((id) => `osd ${id} ${uuidOf(plan, `disk ${id}`)} & job${id}=$!`).join("\n")}
 ${OSDS.map((id) => `wait $job${id}`).join("\n")}
 until ceph osd stat | grep -q ' ${OSDS.length} up'; do sleep 0.3; done
 ceph osd pool create ${CEPH_POOL} 8
@@ -105,7 +114,9 @@ rbd pool init ${CEPH_POOL}`;
  */
 export class CephHost extends LabHost {
   protected override async boot(): Promise<void> {
-    const script = clientScript(this.record) + serverScript(this.record);
+    const tools = quoteWord(`${this.record.kernel!.kit.tools}/usr`);
+    const script = `${clientScript(planOf(this.record))}
+mount -n -t overlay -o lowerdir=${tools}:/usr muster-lab /usr${serverScript(planOf(this.record))}`;
     checkResult("Starting Ceph", await this.run(["sh", "-c", script], { timeoutMs: START_LIMIT_MS }));
   }
 }
@@ -113,6 +124,6 @@ export class CephHost extends LabHost {
 /** A host that has the configuration and the keys of the lab's Ceph. */
 export class CephClientHost extends KernelHost {
   protected override startServices(): Promise<void> {
-    return this.runScript("configuring Ceph", clientScript(this.record));
+    return this.runScript("configuring Ceph", clientScript(planOf(this.record)));
   }
 }

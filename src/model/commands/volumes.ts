@@ -1,13 +1,19 @@
 import { command } from "./declaration.ts";
-import { name, optional } from "./field.ts";
+import { name, optional, text } from "./field.ts";
 
 /** A volume is a role, so it is moved, started and stopped by the commands for roles and resources. */
 export const volumeCommands = {
   "volume.add": command({
     names: [],
     api: "POST /volumes",
-    words: "Make a cluster disk in Available Storage a shared volume, and mount it on all nodes",
-    fields: { disk: name("the disk"), name: optional(name("of the volume; default: that of the disk")) },
+    words: "Make a cluster disk in Available Storage, or a file system of Ceph, a shared volume, and mount it on all nodes",
+    fields: {
+      disk: optional(name("the disk")),
+      cephfs: optional(name("the file system of Ceph, instead of a disk")),
+      name: optional(name("of the volume; default: that of the disk or file system")),
+      cephUser: optional(name("Ceph's user, without 'client.'; default: muster")),
+      cephConf: optional(text("the path of ceph.conf on the nodes; default: /etc/ceph/ceph.conf", 4_096)),
+    },
   }),
   "volume.remove": command({
     names: [],

@@ -1,3 +1,4 @@
+import { CEPH_USER } from "../cephfs.ts";
 import { propertyTable } from "../property-definition.ts";
 import { VOLUME_ENGINES } from "../volumes.ts";
 
@@ -17,6 +18,14 @@ export const volumeServerProperties = propertyTable([
     default: "nfs",
     oneOf: VOLUME_ENGINES,
     description: "What carries its data.",
+  },
+  { name: "CephFileSystem", type: "string", default: "", description: "With cephfs: the file system in Ceph." },
+  { name: "CephUser", type: "string", default: CEPH_USER, description: "With cephfs: Ceph's user, without 'client.'." },
+  {
+    name: "CephConfiguration",
+    type: "string",
+    default: "",
+    description: "With cephfs: the path of ceph.conf on the nodes. Empty = /etc/ceph/ceph.conf.",
   },
 ]);
 

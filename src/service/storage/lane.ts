@@ -20,6 +20,10 @@ export class Lane {
     return this.#work !== null;
   }
 
+  get isClosed(): boolean {
+    return this.#notBeforeMs === Number.POSITIVE_INFINITY;
+  }
+
   /** The error of the last step; null = it has succeeded. */
   get problem(): string | null {
     return this.#problem;

@@ -27,12 +27,12 @@ export class MountWatch {
   space: ServerReport["space"] = null;
 
   /** @param number of the file system. @param start of the server that it was mounted from */
-  constructor(name: string, number: string, start: string | null, onAnswer: () => void) {
+  constructor(name: string, number: string, start: string | null, onAnswer: () => void, probedDirectory?: string) {
     this.#name = name;
     this.#number = number;
     this.#answeredBy = start;
     this.#onAnswer = onAnswer;
-    this.#probe = new VolumeProbe(volumePath(name));
+    this.#probe = new VolumeProbe(volumePath(name), probedDirectory);
   }
 
   /** @param start of the server that requests reach now; null = not known */
@@ -67,8 +67,8 @@ export class MountWatch {
       if (++this.#errors >= ERRORS_MAX) this.#damage = `its mount is stale (${answer.error})`;
     } else {
       const { sizeBytes, freeBytes } = answer;
-      // In whole percent, because each change is an entry of the log.
-      this.space = { sizeBytes, freePercent: Math.floor((100 * freeBytes) / sizeBytes) };
+      // In whole percent, because each change is an entry of the log. Ceph reports no size without a manager.
+      this.space = sizeBytes === 0 ? null : { sizeBytes, freePercent: Math.floor((100 * freeBytes) / sizeBytes) };
       this.#answeredBy = start ?? this.#answeredBy;
       this.#errors = 0;
     }

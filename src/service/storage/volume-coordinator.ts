@@ -28,17 +28,25 @@ export class VolumeCoordinator {
     if (duty?.serving == null || duty.start === null) return void (this.#serving = null);
     if (this.#serving?.start !== duty.start) this.#serving = { start: duty.start, admitted: null, isInGrace: true };
     const serving = this.#serving;
-    const clients = clientsToAdmit(duty.serving, serving.admitted ?? []);
+    const wanted = duty.serving;
+    const clients = clientsToAdmit(wanted, serving.admitted ?? []);
     if (clients.join() !== serving.admitted?.join() || this.lane.problem !== null)
-      this.lane.run(nowMs, async () => {
-        await this.#engine.admit(this.#site, clients);
-        serving.admitted = clients;
-      });
+      this.lane.run(nowMs, () => this.#admit(serving, wanted));
     else if (serving.isInGrace && duty.serving.hasAllReclaimed)
       this.lane.run(nowMs, async () => {
         await this.#engine.endGrace(this.#site);
         serving.isInGrace = false;
       });
+  }
+
+  async #admit(serving: Serving, duty: NonNullable<VolumeDuty["serving"]>): Promise<void> {
+    const inherits = serving.admitted === null && duty.unknown.length > 0;
+    const before = inherits ? await this.#engine.inheritedClients?.(this.#site) : serving.admitted;
+    const clients = clientsToAdmit(duty, before ?? []);
+    await this.#engine.admit(this.#site, clients, () => {
+      if (this.#serving !== serving || this.lane.isClosed) throw new Error("this node is no longer its coordinator");
+    });
+    serving.admitted = clients;
   }
 
   /** null = it has nothing to confirm. */

@@ -25,6 +25,8 @@ export interface Topology {
  * step. A client is `NODE-ID.NUMBER`, and stands for one mount.
  */
 export interface VolumeEngine {
+  /** A directory of the volume that the probe lists too, if asking for the size proves too little. */
+  readonly probedDirectory?: string;
   /** Prepares this node for the volume, and sends its requests to the coordinator. Comes before all but the next two. */
   connect(site: Site, topology: Topology): Promise<void>;
   /** Removes what `connect` has made. */
@@ -35,8 +37,14 @@ export interface VolumeEngine {
   mount(site: Site, client: string, path: string): Promise<void>;
   /** A new server has admitted the client: it retries now instead of backing off. */
   wake(site: Site): Promise<void>;
-  /** On the coordinator. When it returns, no other client has a request under way, holds a lock, or gets in again. */
-  admit(site: Site, clients: readonly string[]): Promise<void>;
+  /** On a new coordinator: the clients that earlier ones have admitted and not barred, if they outlast a server. */
+  inheritedClients?(site: Site): Promise<string[]>;
+  /**
+   * On the coordinator. When it returns, no other client has a request under way, holds a lock, or gets in again.
+   *
+   * @param requireCurrent throws if this node is no longer the coordinator
+   */
+  admit(site: Site, clients: readonly string[], requireCurrent: () => void): Promise<void>;
   /** On the coordinator: every admitted client has reclaimed its locks. */
   endGrace(site: Site): Promise<void>;
 }

@@ -4,7 +4,9 @@ import { createInterface } from "node:readline";
 import { TOOL_PATH } from "../tools.ts";
 
 /** One line for each line of its input. */
-const SCRIPT = `while read -r _; do echo $(stat --file-system --format='%b %a %S' -- "$0" 2>&1); done`;
+const SCRIPT = `while read -r _; do
+  echo $({ [ -z "$1" ] || ls -f -- "$0/$1" > /dev/null && stat --file-system --format='%b %a %S' -- "$0"; } 2>&1)
+done`;
 
 export type ProbeAnswer = { readonly sizeBytes: number; readonly freeBytes: number } | { readonly error: string };
 
@@ -14,11 +16,14 @@ export type ProbeAnswer = { readonly sizeBytes: number; readonly freeBytes: numb
  */
 export class VolumeProbe {
   readonly #path: string;
+  readonly #directory: string;
   #child: ChildProcessWithoutNullStreams | null = null;
   #answer: ((line: string) => void) | null = null;
 
-  constructor(path: string) {
+  /** @param directory below `path`, which is listed too */
+  constructor(path: string, directory = "") {
     this.#path = path;
+    this.#directory = directory;
   }
 
   /** One at a time. It waits for as long as the volume is paused. */
@@ -27,8 +32,9 @@ export class VolumeProbe {
       this.#answer = resolve;
       (this.#child ??= this.#start()).stdin.write("\n");
     });
-    const [blocks = 0, free = 0, size = 0] = /^\d+ \d+ \d+$/.test(line) ? line.split(" ").map(Number) : [];
-    return blocks === 0 ? { error: line } : { sizeBytes: blocks * size, freeBytes: free * size };
+    if (!/^\d+ \d+ \d+$/.test(line)) return { error: line };
+    const [blocks = 0, free = 0, size = 0] = line.split(" ").map(Number);
+    return { sizeBytes: blocks * size, freeBytes: free * size };
   }
 
   close(): void {
@@ -40,7 +46,7 @@ export class VolumeProbe {
 
   #start(): ChildProcessWithoutNullStreams {
     const env = { PATH: TOOL_PATH, LC_ALL: "C" };
-    const child = spawn("sh", ["-c", SCRIPT, this.#path], { cwd: "/", env, detached: true });
+    const child = spawn("sh", ["-c", SCRIPT, this.#path, this.#directory], { cwd: "/", env, detached: true });
     const onExit = (): void => {
       if (this.#child === child) this.#child = null;
       this.#answer?.("its probe has exited");

@@ -4,7 +4,7 @@ import { afterEach, describe, test } from "node:test";
 import { EMPTY_LEDGER } from "../../../src/model/disk-ledger.ts";
 import { rbdImageOf } from "../../../src/model/rbd.ts";
 import type { Work } from "../../../src/storage/contract.ts";
-import { FENCE_MS } from "../../../src/storage/drivers/rbd/blocklist.ts";
+import { FENCE_MS } from "../../../src/storage/ceph/blocklist.ts";
 import { rbdDriver } from "../../../src/storage/drivers/rbd/driver.ts";
 import { addOwner, readOwners, startOf } from "../../../src/storage/drivers/rbd/owners.ts";
 import { checkSafety } from "../../support/safety.ts";

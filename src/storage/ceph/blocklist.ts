@@ -1,5 +1,5 @@
-import type { RbdImage } from "../../../model/rbd.ts";
-import { failure, run, runAtMonitors } from "./ceph.ts";
+import { failure, run, runAtMonitors } from "./programs.ts";
+import type { CephTarget } from "./programs.ts";
 
 /** Ceph's blocklist: the OSDs refuse every request of a client that is on it. */
 
@@ -24,7 +24,7 @@ export type Blocklist = ReadonlyMap<string, number>;
  * @throws Error unless all are on it for at least a year
  */
 export async function fence(
-  image: RbdImage,
+  target: CephTarget,
   clients: readonly string[],
   fresh: readonly string[],
   beforeReplacing: () => Promise<unknown>,
@@ -35,12 +35,12 @@ export async function fence(
   const add = (client: string): string => `osd blocklist add ${client} ${FENCE_MS / 1_000}`;
   const unfenced = (list: Blocklist): string[] =>
     clients.filter((client) => !((list.get(client) ?? 0) > Date.now() + LEFT_MS_MIN));
-  const first = await change(image, fresh.map(add));
+  const first = await change(target, fresh.map(add));
   if (unfenced(first).length === 0) return first;
   // Adding an entry that exists prints the new date and keeps the old one. Ceph adds short ones when it breaks a lock.
   await beforeReplacing();
   const replace = (client: string): string[] => [...(first.has(client) ? [removal(client)] : []), add(client)];
-  const second = await change(image, unfenced(first).flatMap(replace));
+  const second = await change(target, unfenced(first).flatMap(replace));
   const [left] = unfenced(second);
   if (left === undefined) return second;
   throw new Error(
@@ -54,19 +54,19 @@ function removal(client: string): string {
 }
 
 /** Removes entries. Only for clients that are proven gone. @returns the list afterwards */
-export function lift(image: RbdImage, clients: readonly string[]): Promise<Blocklist> {
-  return change(image, clients.map(removal));
+export function lift(target: CephTarget, clients: readonly string[]): Promise<Blocklist> {
+  return change(target, clients.map(removal));
 }
 
 /** Changes nothing. @throws Error unless the key may remove entries, which `profile rbd` alone does not allow */
-export async function requireRights(image: RbdImage): Promise<void> {
-  await run(image, "ceph", removal(NO_CLIENT).split(" "));
+export async function requireRights(target: CephTarget, limitMs?: number): Promise<void> {
+  await run(target, "ceph", removal(NO_CLIENT).split(" "), limitMs);
 }
 
 /** As text: with `--format json`, Ceph 16 prints two documents. */
-async function change(image: RbdImage, commands: readonly string[]): Promise<Blocklist> {
-  const result = await runAtMonitors(image, [...commands, "osd blocklist ls"]);
-  if (result.code !== 0 || /^Error|\bE[A-Z]{4,}\b/.test(result.errors)) throw failure(image, "ceph", result);
+async function change(target: CephTarget, commands: readonly string[]): Promise<Blocklist> {
+  const result = await runAtMonitors(target, [...commands, "osd blocklist ls"]);
+  if (result.code !== 0 || /^Error|\bE[A-Z]{4,}\b/.test(result.errors)) throw failure(target, "ceph", result);
   const entries = [...result.output.matchAll(/^(\S+) (\d{4}-\S+)$/gm)];
   return new Map(entries.map(([, client, until]) => [client!, Date.parse(until!)]));
 }

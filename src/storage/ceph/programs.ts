@@ -1,0 +1,124 @@
+import type { CephFileSystem } from "../../model/cephfs.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { RbdImage } from "../../model/rbd.ts";
+import { isInstalled, runTool } from "../tools.ts";
+import type { ToolResult } from "../tools.ts";
+
+/** Runs Ceph's programs for an image or a file system, and turns their errors into clauses with the next step. */
+
+export type CephTarget = RbdImage | CephFileSystem;
+
+type Program = "rbd" | "rados" | "ceph" | "ceph-fuse";
+
+/** Of the keys that Muster keeps at the monitors. */
+export const KEY_PREFIX = "muster/";
+
+const PROGRAMS: readonly Program[] = ["rbd", "rados", "ceph"];
+/** The programs themselves wait 50 minutes for a monitor, and for ever for an OSD. */
+const LIMIT_MS = 45_000;
+
+/** The words that choose the cluster and the key. */
+function identityOf({ user, configuration }: CephTarget): string[] {
+  return ["--id", user, ...(configuration === null ? [] : ["--conf", configuration])];
+}
+
+/** A command for a message. */
+export function commandFor(target: CephTarget, program: Program, ...words: readonly string[]): string {
+  return [program, ...identityOf(target), ...words].map(quoteWord).join(" ");
+}
+
+/** @throws Error if one of Ceph's programs is missing */
+export function requirePrograms(): void {
+  const missing = PROGRAMS.find((program) => !isInstalled(program));
+  if (missing !== undefined) throw new Error(`there is no program '${missing}'. On Debian: apt install ceph-common`);
+}
+
+/** The caller judges the result, and uses {@link failure} for what it does not expect. */
+export function attempt(
+  target: CephTarget,
+  program: Program,
+  words: readonly string[],
+  limitMs = LIMIT_MS,
+): Promise<ToolResult> {
+  return runTool(program, [...identityOf(target), ...words], limitMs);
+}
+
+/** @returns the output @throws Error with the next step */
+export async function run(
+  target: CephTarget,
+  program: Program,
+  words: readonly string[],
+  limitMs = LIMIT_MS,
+): Promise<string> {
+  const result = await attempt(target, program, words, limitMs);
+  if (result.code !== 0) throw failure(target, program, result);
+  return result.output;
+}
+
+/**
+ * Runs commands of the monitors, in order, in one process: `ceph` is slow to start. It goes on after a command that
+ * fails, so the caller must read back what it has changed.
+ */
+export function runAtMonitors(target: CephTarget, commands: readonly string[]): Promise<ToolResult> {
+  // Not a pipe: the process that is killed at the time limit must be `ceph` itself.
+  const script = 'commands=$1; shift; exec ceph "$@" <<END\n$commands\nEND';
+  const words = ["-c", script, "sh", commands.join("\n"), ...identityOf(target)];
+  return runTool("sh", words, LIMIT_MS);
+}
+
+/** What the key needs, as the words of `ceph auth`. */
+export function rightsOf(target: CephTarget): string {
+  const { user } = target;
+  if ("pool" in target)
+    return `client.${user} mon 'profile rbd, allow command "osd blocklist"' osd 'profile rbd pool=${target.pool}'`;
+  const commands = [
+    '"osd blocklist"',
+    '"mds fail"',
+    ...["dump", "set", "rm"].map((verb) => `"config-key ${verb}" with key prefix ${KEY_PREFIX}`),
+  ];
+  const mon = ["allow r", ...commands.map((command) => `allow command ${command}`)].join(", ");
+  return `client.${user} mon '${mon}' mds 'allow *' osd 'allow rw tag cephfs data=${target.fileSystem}'`;
+}
+
+/** Why a program has failed. */
+export function failure(target: CephTarget, program: Program, { code, errors }: ToolResult): Error {
+  const { user, configuration } = target;
+  const keyring = `/etc/ceph/ceph.client.${user}.keyring`;
+  const says = (pattern: RegExp): boolean => pattern.test(errors);
+  if (says(/unable to open config file|did not load config file|conf_read_file|no monitors specified/))
+    return new Error(
+      `${configuration ?? "/etc/ceph/ceph.conf"} is missing or names no monitor. ` +
+        "Fill it with the output of: ceph config generate-minimal-conf",
+    );
+  if (says(/no keyring found|unable to find a keyring|only support \[1\]/))
+    return new Error(
+      `this node has no key of client.${user}. Put the output of this into ${keyring}: ` +
+        `ceph auth get-or-create ${rightsOf(target)}`,
+    );
+  if (says(/handle_auth_bad_method/))
+    return new Error(
+      `Ceph refuses the key of client.${user}. Put the output of this into ${keyring}: ceph auth get client.${user}`,
+    );
+  if (code === null || says(/timed out|ETIMEDOUT/i))
+    return new Error(`Ceph does not answer. Check the network and: ${commandFor(target, "ceph", "status")}`);
+  if (says(/not permitted|permission denied|access denied|EACCES/i))
+    return new Error(
+      `client.${user} lacks rights in Ceph. To replace them with the right ones: ceph auth caps ${rightsOf(target)}`,
+    );
+  if (says(/transport endpoint shutdown/))
+    return new Error(`this node's address is on Ceph's blocklist. See: ceph osd blocklist ls`);
+  return missingPart(target, says) ?? new Error(`${program} failed: ${errors}`);
+}
+
+function missingPart(target: CephTarget, says: (pattern: RegExp) => boolean): Error | null {
+  if ("fileSystem" in target)
+    return says(/filesystem '.*' not found|mount failed with \(2\)/)
+      ? new Error(`Ceph has no file system '${target.fileSystem}'. See: ${commandFor(target, "ceph", "fs", "ls")}`)
+      : null;
+  const { pool, name } = target;
+  if (says(/error opening pool/))
+    return new Error(`Ceph has no pool '${pool}'. To create it: ceph osd pool create ${pool} && rbd pool init ${pool}`);
+  if (says(/error opening image .*No such file/))
+    return new Error(`Ceph has no image ${pool}/${name}. See: ${commandFor(target, "rbd", "list", pool)}`);
+  return null;
+}
