@@ -15,6 +15,8 @@ export interface VolumeRig {
   readonly lab: Omit<WithLabOptions, "hosts">;
   /** Forms the cluster, and adds the volume {@link VOLUME}. */
   setUp(cluster: LabCluster): Promise<void>;
+  /** Comes before the service is started on a host that was off. */
+  afterPowerOn?(host: LabHost): Promise<void>;
 }
 
 /** Waits until the volume is active on all hosts. @returns its coordinator */
@@ -22,7 +24,7 @@ export async function untilActive(through: LabHost): Promise<string> {
   let volume: VolumeView | undefined;
   const isActive = async (): Promise<boolean> => {
     volume = (await ask<VolumeView[]>(through, "/v1/volumes"))?.[0];
-    return volume?.nodes.filter(({ state }) => state === "Active").length === HOSTS.length;
+    return volume?.coordinator != null && volume.nodes.filter(({ state }) => state === "Active").length === HOSTS.length;
   };
   await until("the volume is active on all nodes", isActive, ASK_MS).catch((error: Error) => {
     throw new Error(`${error.message}: ${JSON.stringify(volume)}`);

@@ -9,6 +9,7 @@ import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { ASK_MS, ask, sh, until } from "../storage/rounds/commands.ts";
 import { checkSafety } from "../support/safety.ts";
+import { cephfsRig } from "./cephfs.ts";
 import { nfs } from "./nfs.ts";
 import { HOSTS, PATH, untilActive, VOLUME } from "./rig.ts";
 import type { VolumeRig } from "./rig.ts";
@@ -19,7 +20,7 @@ import { Workload } from "./workload.ts";
  * round.
  */
 
-const RIGS: Readonly<Record<string, VolumeRig>> = { nfs };
+const RIGS: Readonly<Record<string, VolumeRig>> = { nfs, cephfs: cephfsRig() };
 
 /** It keeps its file open and never syncs, so its node always has writes that it has not sent. */
 const ROLE_SCRIPT = `exec >> ${PATH}/role; while echo $MUSTER_NODE $$; do sleep 0.5; done`;
@@ -56,6 +57,7 @@ async function ownerOfRole(lab: Lab, through: string, notOn = ""): Promise<strin
 
 async function round(
   cluster: LabCluster,
+  rig: VolumeRig,
   workload: Workload,
   [name, target]: (typeof ROUNDS)[number],
 ): Promise<string> {
@@ -81,6 +83,7 @@ async function round(
   const pauseMs = Math.max(...others.map((host) => workload.pauseMs(host, faultMs)));
   if (fault.end !== undefined) {
     await fault.end(lab, victim);
+    if (name === "power-off") await rig.afterPowerOn?.(lab.host(victim));
     // The hosts have no systemd that would start the service.
     if ((await ask(lab.host(victim), "/v1/cluster")) === null) await cluster.try(victim, "node", "start");
   }
@@ -120,7 +123,7 @@ async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
   const workload = new Workload(PATH);
   for (const host of lab.hosts) workload.start(host);
   for (let number = 1; number <= rounds; number++)
-    console.log(`round ${number}: ${await round(cluster, workload, ROUNDS[(number - 1) % ROUNDS.length]!)}`);
+    console.log(`round ${number}: ${await round(cluster, rig, workload, ROUNDS[(number - 1) % ROUNDS.length]!)}`);
   await cluster.muster("n1", "volume", "maintenance", VOLUME, "--timeout", "2m");
   await cluster.muster("n1", "volume", "resume", VOLUME, "--timeout", "2m");
   await ownerOfRole(lab, "n1");
