@@ -7,7 +7,7 @@ import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { sleepMs } from "../platform/clock.ts";
 import { mountsOf } from "../storage/mounts.ts";
-import { whyNoClient, whyNoFileSystem } from "../storage/shared/cephfs/engine.ts";
+import { requireFileSystem, whyNoClient } from "../storage/shared/cephfs/engine.ts";
 import { namesOf } from "../storage/shared/nfs/names.ts";
 import type { NfsNames } from "../storage/shared/nfs/names.ts";
 import { drainServer, isServing, prepareServer, stopCommand, whyNoServer } from "../storage/shared/nfs/server.ts";
@@ -34,11 +34,12 @@ export const volumeServer = defineResourceType<NfsNames | null>({
     if (ceph !== undefined) checkCephFileSystem(ceph);
   },
 
-  whyNotHere(values, { isReadinessCheck }) {
+  async whyNotHere(values, { isReadinessCheck }) {
     const { ceph } = volumeSpecOf(values);
     if (ceph === undefined) return whyNoServer();
-    // Later, the mount of each node shows whether it reaches Ceph.
-    return whyNoClient() ?? (isReadinessCheck ? null : whyNoFileSystem(ceph));
+    // Later, or if Ceph is too slow for this check, the mount of each node shows whether it reaches Ceph.
+    if (isReadinessCheck || whyNoClient() !== null) return whyNoClient();
+    return requireFileSystem(ceph).then(() => null, (error: Error) => error.message);
   },
 
   open: ({ clusterId, values }) => volumeSpecOf(values).engine === "nfs" ? namesOf(clusterId, text(values, "Volume")) : null,

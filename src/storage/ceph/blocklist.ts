@@ -1,4 +1,4 @@
-import { failure, run, runAtMonitors } from "./programs.ts";
+import { run, runAll } from "./programs.ts";
 import type { CephTarget } from "./programs.ts";
 
 /** Ceph's blocklist: the OSDs refuse every request of a client that is on it. */
@@ -12,6 +12,8 @@ const LEFT_MS_MIN = YEAR_MS;
 const ONE_CLIENT = /^([\d.]+|\[[\da-f:.]+\]):\d+\/[1-9]\d*$/;
 /** Reserved for documentation. */
 const NO_CLIENT = "192.0.2.1:0/1";
+/** A command that changes nothing, and fails unless the key may remove entries. */
+export const RIGHTS_TEST = removal(NO_CLIENT);
 
 /** When the entry of each client expires, in milliseconds since 1970. */
 export type Blocklist = ReadonlyMap<string, number>;
@@ -59,14 +61,13 @@ export function lift(target: CephTarget, clients: readonly string[]): Promise<Bl
 }
 
 /** Changes nothing. @throws Error unless the key may remove entries, which `profile rbd` alone does not allow */
-export async function requireRights(target: CephTarget, limitMs?: number): Promise<void> {
-  await run(target, "ceph", removal(NO_CLIENT).split(" "), limitMs);
+export async function requireRights(target: CephTarget): Promise<void> {
+  await run(target, "ceph", RIGHTS_TEST.split(" "));
 }
 
 /** As text: with `--format json`, Ceph 16 prints two documents. */
 async function change(target: CephTarget, commands: readonly string[]): Promise<Blocklist> {
-  const result = await runAtMonitors(target, [...commands, "osd blocklist ls"]);
-  if (result.code !== 0 || /^Error|\bE[A-Z]{4,}\b/.test(result.errors)) throw failure(target, "ceph", result);
-  const entries = [...result.output.matchAll(/^(\S+) (\d{4}-\S+)$/gm)];
+  const output = await runAll(target, [...commands, "osd blocklist ls"]);
+  const entries = [...output.matchAll(/^(\S+) (\d{4}-\S+)$/gm)];
   return new Map(entries.map(([, client, until]) => [client!, Date.parse(until!)]));
 }

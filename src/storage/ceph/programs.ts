@@ -59,11 +59,18 @@ export async function run(
  * Runs commands of the monitors, in order, in one process: `ceph` is slow to start. It goes on after a command that
  * fails, so the caller must read back what it has changed.
  */
-export function runAtMonitors(target: CephTarget, commands: readonly string[]): Promise<ToolResult> {
+function runAtMonitors(target: CephTarget, commands: readonly string[]): Promise<ToolResult> {
   // Not a pipe: the process that is killed at the time limit must be `ceph` itself.
   const script = 'commands=$1; shift; exec ceph "$@" <<END\n$commands\nEND';
   const words = ["-c", script, "sh", commands.join("\n"), ...identityOf(target)];
   return runTool("sh", words, LIMIT_MS);
+}
+
+/** As {@link runAtMonitors}. @returns the output @throws Error with the next step if any of them has failed */
+export async function runAll(target: CephTarget, commands: readonly string[]): Promise<string> {
+  const result = await runAtMonitors(target, commands);
+  if (result.code !== 0 || /^Error|\bE[A-Z]{4,}\b/.test(result.errors)) throw failure(target, "ceph", result);
+  return result.output;
 }
 
 /** What the key needs, as the words of `ceph auth`. */

@@ -1,6 +1,6 @@
 import type { CephFileSystem } from "../../../model/cephfs.ts";
-import { fence, requireRights } from "../../ceph/blocklist.ts";
-import { KEY_PREFIX, requirePrograms, run } from "../../ceph/programs.ts";
+import { fence, RIGHTS_TEST } from "../../ceph/blocklist.ts";
+import { KEY_PREFIX, requirePrograms, runAll } from "../../ceph/programs.ts";
 import type { Site, VolumeEngine } from "../contract.ts";
 import { killFuse, mountByFuse, whyNoFuse } from "./fuse.ts";
 import { confirmFence } from "./metadata-servers.ts";
@@ -8,9 +8,6 @@ import { addRecord, readRecords, removeRecords } from "./records.ts";
 import type { CephSite } from "./records.ts";
 
 /** A file system of Ceph. No data pass through the coordinator: it only fences (docs/safety.md, "Volumes on CephFS"). */
-
-/** A check of a node that takes 10 s has no result. */
-const LOOK_LIMIT_MS = 9_000;
 
 export const cephfsEngine: VolumeEngine = {
   // The client answers from its cache for everything else, or asks only a monitor.
@@ -26,6 +23,8 @@ export const cephfsEngine: VolumeEngine = {
   cutClient: ({ clusterId }, name) => killFuse(clusterId, name),
 
   async mount(site, client, path) {
+    // Otherwise a missing right would show only when a node is lost.
+    await requireFileSystem(cephSiteOf(site).ceph);
     const address = await mountByFuse(cephSiteOf(site), client, path);
     await addRecord(cephSiteOf(site), { client, address });
   },
@@ -64,14 +63,8 @@ export function whyNoClient(): string | null {
   return whyNoFuse();
 }
 
-/** Asks Ceph, and changes nothing. @returns as a clause; null = the file system exists, and the key may fence */
-export function whyNoFileSystem(ceph: CephFileSystem): Promise<string | null> {
-  return Promise.all([
-    run(ceph, "ceph", ["fs", "get", ceph.fileSystem], LOOK_LIMIT_MS),
-    run(ceph, "ceph", ["config-key", "rm", `${KEY_PREFIX}none`], LOOK_LIMIT_MS),
-    requireRights(ceph, LOOK_LIMIT_MS),
-  ]).then(
-    () => null,
-    (error: Error) => error.message,
-  );
+/** Changes nothing. @throws Error, with the next step, unless the file system exists and the key may fence */
+export async function requireFileSystem(ceph: CephFileSystem): Promise<void> {
+  const commands = [`fs get ${ceph.fileSystem}`, `config-key rm ${KEY_PREFIX}none`, "mds fail muster-none", RIGHTS_TEST];
+  await runAll(ceph, commands);
 }

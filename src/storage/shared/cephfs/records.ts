@@ -1,5 +1,5 @@
 import type { CephFileSystem } from "../../../model/cephfs.ts";
-import { failure, KEY_PREFIX, run, runAtMonitors } from "../../ceph/programs.ts";
+import { KEY_PREFIX, run, runAll } from "../../ceph/programs.ts";
 
 /**
  * The addresses of the clients of a volume, kept by Ceph's monitors. The log forgets a client when its node returns, or
@@ -36,6 +36,5 @@ export async function addRecord(site: CephSite, { client, address }: ClientRecor
 /** Only for clients that are fenced. */
 export async function removeRecords(site: CephSite, records: readonly ClientRecord[]): Promise<void> {
   const commands = records.map(({ client }) => `config-key rm ${prefixOf(site)}${client}`);
-  const result = await runAtMonitors(site.ceph, commands);
-  if (result.code !== 0 || /^Error/.test(result.errors)) throw failure(site.ceph, "ceph", result);
+  await runAll(site.ceph, commands);
 }

@@ -1,0 +1,31 @@
+import { test } from "node:test";
+import { LabCluster } from "../lab/support/cluster.ts";
+import { withLab } from "../lab/support/with-lab.ts";
+import { IS_SAMPLE } from "../support/sample.ts";
+import * as faults from "../volumes/cephfs-faults.ts";
+import { testSemantics } from "../volumes/cephfs-semantics.ts";
+import { cephfsRig } from "../volumes/cephfs.ts";
+import { HOSTS } from "../volumes/rig.ts";
+
+/** CI runs the first. */
+const FAULTS = {
+  "a frozen coordinator is fenced, its late write fails, and no other client is touched": faults.frozenCoordinator,
+  "a move of the coordinator pauses nothing, and fences no client": faults.movedCoordinator,
+  "an evicted mount fails its role, is fenced for years, and is replaced": faults.evictedMount,
+  "an MDS on a lost node is failed after the fence": faults.lostMds,
+  "a coordinator that does not reach Ceph gives way to one that can fence": faults.coordinatorWithoutCeph,
+  "mistakes are explained, and a removal leaves nothing on the nodes": faults.mistakesAndRemoval,
+};
+
+test("a volume on CephFS", (t) =>
+  withLab({ hosts: HOSTS, logs: ["/var/lib/muster/nodes/*/*.log"] }, async (lab) => {
+    const cluster = new LabCluster(lab);
+    await cephfsRig().setUp(cluster);
+    await testSemantics(t, lab.host("n1"), lab.host("n2"));
+    for (const [name, fault] of Object.entries(FAULTS).slice(0, IS_SAMPLE ? 1 : undefined)) {
+      let failure: unknown;
+      await t.test(name, () => fault(cluster).catch((error: unknown) => Promise.reject((failure = error))));
+      // The next one would begin with a damaged cluster.
+      if (failure !== undefined) throw failure;
+    }
+  }));
