@@ -80,10 +80,10 @@ export function rightsOf(target: CephTarget): string {
     return `client.${user} mon 'profile rbd, allow command "osd blocklist"' osd 'profile rbd pool=${target.pool}'`;
   const commands = [
     '"osd blocklist"',
-    '"mds fail"',
     ...["dump", "set", "rm"].map((verb) => `"config-key ${verb}" with key prefix ${KEY_PREFIX}`),
   ];
-  const mon = ["allow r", ...commands.map((command) => `allow command ${command}`)].join(", ");
+  // The right to the command "mds fail" is not enough for it.
+  const mon = ["allow r", "allow service mds rw", ...commands.map((command) => `allow command ${command}`)].join(", ");
   return `client.${user} mon '${mon}' mds 'allow *' osd 'allow rw tag cephfs data=${target.fileSystem}'`;
 }
 
