@@ -1,12 +1,13 @@
 import { print } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, readOptions } from "./support/options.ts";
+import { measureCephfs } from "./volumes/cephfs.ts";
 import { measureNfs } from "./volumes/nfs.ts";
 
 /** `sudo npm run bench:volumes` [-- --only nfs] [-- --trials 3] [-- --json]. See docs/benchmarks.md. */
 
 const TRIALS = 3;
-const ENGINES = { nfs: measureNfs };
+const ENGINES = { nfs: measureNfs, cephfs: measureCephfs };
 
 needRoot();
 cleanUpAfterExit();

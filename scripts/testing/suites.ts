@@ -316,9 +316,9 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "storage",
-    covers: "the drivers of cluster disks with their real engines, in user-mode Linux",
+    covers: "the drivers of cluster disks with their real engines, in user-mode Linux; shared volumes",
     command: nodeTest(1, "test/storage/*.test.ts"),
-    needs: ["ip", "nft", "mkfs.ext4"],
+    needs: [...MACHINES, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
   },
   {
     name: "lab",
