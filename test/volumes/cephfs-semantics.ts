@@ -57,7 +57,7 @@ export async function testSemantics(t: TestContext, a: LabHost, b: LabHost): Pro
     await both[0]("db.execute('create table t (n)')");
     for (const n of [0, 1, 2, 3, 4, 5]) await both[n % 2]!(`db.execute('insert into t values (${n})')`);
     for (const python of both) assert.equal(await python("db.execute('select count(*) from t').fetchone()"), "(6,)");
-    const wal = `${connect("wal.db")}.execute('pragma journal_mode=wal'), db.execute('create table t (n)')`;
+    const wal = `${connect("wal.db")}.execute('pragma journal_mode=wal').fetchall(), db.execute('create table t (n)')`;
     assert.match(await both[0](wal), /disk I\/O error/);
   });
 }
