@@ -34,7 +34,10 @@ export async function measureCephfs(trials: number): Promise<{ results: CaseResu
     }
     await untilActive(lab.host("n1"));
     for (const host of lab.hosts)
-      await sh(host, `mkdir ${BY_HAND}; ceph-fuse --id muster --client_fs=${FILE_SYSTEM} ${FUSE_OPTIONS.join(" ")} ${BY_HAND}`);
+      await sh(
+        host,
+        `mkdir ${BY_HAND}; ceph-fuse --id muster --client_fs=${FILE_SYSTEM} ${FUSE_OPTIONS.join(" ")} ${BY_HAND}`,
+      );
     const [writes, reads] = [await throughput(lab.host("n1"), "writes"), await throughput(lab.host("n1"), "reads")];
     // Muster does not fence a mount that is not its own.
     const alone = await pauseMs(lab, lab.host("n3"), `${BY_HAND}/lock`);

@@ -39,10 +39,14 @@ export const volumeServer = defineResourceType<NfsNames | null>({
     if (ceph === undefined) return whyNoServer();
     // Later, or if Ceph is too slow for this check, the mount of each node shows whether it reaches Ceph.
     if (isReadinessCheck || whyNoClient() !== null) return whyNoClient();
-    return requireFileSystem(ceph).then(() => null, (error: Error) => error.message);
+    return requireFileSystem(ceph).then(
+      () => null,
+      (error: Error) => error.message,
+    );
   },
 
-  open: ({ clusterId, values }) => volumeSpecOf(values).engine === "nfs" ? namesOf(clusterId, text(values, "Volume")) : null,
+  open: ({ clusterId, values }) =>
+    volumeSpecOf(values).engine === "nfs" ? namesOf(clusterId, text(values, "Volume")) : null,
 
   async online(context, names) {
     if (names === null) {

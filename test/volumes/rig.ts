@@ -24,7 +24,9 @@ export async function untilActive(through: LabHost): Promise<string> {
   let volume: VolumeView | undefined;
   const isActive = async (): Promise<boolean> => {
     volume = (await ask<VolumeView[]>(through, "/v1/volumes"))?.[0];
-    return volume?.coordinator != null && volume.nodes.filter(({ state }) => state === "Active").length === HOSTS.length;
+    return (
+      volume?.coordinator != null && volume.nodes.filter(({ state }) => state === "Active").length === HOSTS.length
+    );
   };
   await until("the volume is active on all nodes", isActive, ASK_MS).catch((error: Error) => {
     throw new Error(`${error.message}: ${JSON.stringify(volume)}`);

@@ -6,7 +6,8 @@ export const volumeCommands = {
   "volume.add": command({
     names: [],
     api: "POST /volumes",
-    words: "Make a cluster disk in Available Storage, or a file system of Ceph, a shared volume, and mount it on all nodes",
+    words:
+      "Make a cluster disk in Available Storage, or a file system of Ceph, a shared volume, and mount it on all nodes",
     fields: {
       disk: optional(name("the disk")),
       cephfs: optional(name("the file system of Ceph, instead of a disk")),

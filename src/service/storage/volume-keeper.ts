@@ -140,7 +140,13 @@ export class VolumeKeeper {
     await this.#engine.mount(this.#options.site, this.#client!, volumePath(this.#name));
     const mount = mountOfVolume(this.#name);
     if (mount === null) throw new Error("its directory was unmounted by hand");
-    this.#watch = new MountWatch(this.#name, mount.number, start, this.#options.onProgress, this.#engine.probedDirectory);
+    this.#watch = new MountWatch(
+      this.#name,
+      mount.number,
+      start,
+      this.#options.onProgress,
+      this.#engine.probedDirectory,
+    );
     [this.#wokenFor, this.#problem] = [start, null];
   }
 

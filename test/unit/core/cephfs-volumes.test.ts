@@ -9,7 +9,12 @@ import type { VolumeEngine } from "../../../src/storage/shared/contract.ts";
 import { Driver } from "./driver.ts";
 
 function report(driver: Driver, node: number, change: Partial<VolumesReport> = {}): void {
-  driver.step({ kind: "volumes", from: driver.member(node), ...core.expectedVolumesReport(driver.state, node), ...change });
+  driver.step({
+    kind: "volumes",
+    from: driver.member(node),
+    ...core.expectedVolumesReport(driver.state, node),
+    ...change,
+  });
   driver.settle();
 }
 
@@ -78,7 +83,13 @@ test("a new coordinator keeps the clients of a node that has not reported, and a
   const coordinator = new VolumeCoordinator(engine as VolumeEngine, { clusterId: "test", volume: duty.volume }, lane);
   coordinator.tick({ ...duty, serving: { clients: ["1.5"], unknown: [3], hasAllReclaimed: false } }, 0);
   await lane.settled();
-  assert.deepEqual([calls[0]!.clients, coordinator.report(null)!.admitted], [["1.5", "3.7"], ["1.5", "3.7"]]);
+  assert.deepEqual(
+    [calls[0]!.clients, coordinator.report(null)!.admitted],
+    [
+      ["1.5", "3.7"],
+      ["1.5", "3.7"],
+    ],
+  );
   calls[0]!.requireCurrent();
   coordinator.tick({ ...duty, serving: null }, 1);
   assert.throws(calls[0]!.requireCurrent, /no longer its coordinator/);

@@ -2,9 +2,9 @@ import type { SeenDisk } from "../../../model/disks.ts";
 import { rbdImageOf } from "../../../model/rbd.ts";
 import type { ImageAnswer, ImageOrder, RbdImage } from "../../../model/rbd.ts";
 import { writeSize } from "../../../model/sizes.ts";
-import { contentOf } from "../../content.ts";
 import { requireRights } from "../../ceph/blocklist.ts";
 import { commandFor, requirePrograms, run } from "../../ceph/programs.ts";
+import { contentOf } from "../../content.ts";
 import { ask, requireImage, watchersOf } from "./images.ts";
 import { mapImage, unmap } from "./mappings.ts";
 

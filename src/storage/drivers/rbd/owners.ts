@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import type { RbdImage } from "../../../model/rbd.ts";
-import type { Claimant } from "../../contract.ts";
 import { attempt, failure, run } from "../../ceph/programs.ts";
+import type { Claimant } from "../../contract.ts";
 
 /**
  * The clients that have owned an image, kept in Ceph: a forced start or a restore can lose the list in the cluster's

@@ -65,6 +65,11 @@ export function whyNoClient(): string | null {
 
 /** Changes nothing. @throws Error, with the next step, unless the file system exists and the key may fence */
 export async function requireFileSystem(ceph: CephFileSystem): Promise<void> {
-  const commands = [`fs get ${ceph.fileSystem}`, `config-key rm ${KEY_PREFIX}none`, "mds fail muster-none", RIGHTS_TEST];
+  const commands = [
+    `fs get ${ceph.fileSystem}`,
+    `config-key rm ${KEY_PREFIX}none`,
+    "mds fail muster-none",
+    RIGHTS_TEST,
+  ];
   await runAll(ceph, commands);
 }

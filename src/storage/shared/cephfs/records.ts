@@ -3,8 +3,8 @@ import { KEY_PREFIX, run, runAll } from "../../ceph/programs.ts";
 
 /**
  * The addresses of the clients of a volume, kept by Ceph's monitors. The log forgets a client when its node returns, or
- * after a forced start, and an MDS cannot list its sessions when it was on the lost node. Each mount writes only its own
- * key, so no address here belongs to a client outside the cluster.
+ * after a forced start, and an MDS cannot list its sessions when it was on the lost node. Each mount writes only its
+ * own key, so no address here belongs to a client outside the cluster.
  */
 
 export interface CephSite {
