@@ -10,7 +10,7 @@ const REPORT_MS = 5_000;
 
 interface Access {
   readonly name: string;
-  /** The source and options of the mount that the role has started on, which name its client; null = it has not started. */
+  /** The source and options of the mount that the role has started on; null = it has not started. */
   mount: string | null;
   flushed: Promise<boolean> | null;
 }

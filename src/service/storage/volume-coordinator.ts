@@ -31,7 +31,12 @@ export class VolumeCoordinator {
     const wanted = duty.serving;
     const clients = clientsToAdmit(wanted, serving.admitted ?? []);
     if (clients.join() !== serving.admitted?.join() || this.lane.problem !== null)
-      this.lane.run(nowMs, () => this.#admit(serving, wanted));
+      this.lane.run(nowMs, () =>
+        this.#admit(serving, wanted).catch((error: unknown) => {
+          // The failure of a start that is over must not delay the next one.
+          if (this.#serving === serving) throw error;
+        }),
+      );
     else if (serving.isInGrace && duty.serving.hasAllReclaimed)
       this.lane.run(nowMs, async () => {
         await this.#engine.endGrace(this.#site);

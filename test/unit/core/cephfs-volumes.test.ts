@@ -3,6 +3,7 @@ import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import type { VolumesReport } from "../../../src/model/volumes.ts";
+import { sleepMs } from "../../../src/platform/clock.ts";
 import { Lane } from "../../../src/service/storage/lane.ts";
 import { VolumeCoordinator } from "../../../src/service/storage/volume-coordinator.ts";
 import type { VolumeEngine } from "../../../src/storage/shared/contract.ts";
@@ -93,4 +94,16 @@ test("a new coordinator keeps the clients of a node that has not reported, and a
   calls[0]!.requireCurrent();
   coordinator.tick({ ...duty, serving: null }, 1);
   assert.throws(calls[0]!.requireCurrent, /no longer its coordinator/);
+});
+
+test("an admission that fails after its start is over does not delay the next start", async () => {
+  const duty = core.volumeDuties(cluster().state, 1)[0]!;
+  const admit: VolumeEngine["admit"] = (_site, _clients, requireCurrent) => sleepMs(1).then(requireCurrent);
+  const [lane, site] = [new Lane(String, String), { clusterId: "test", volume: duty.volume }];
+  const coordinator = new VolumeCoordinator({ admit } as VolumeEngine, site, lane);
+  for (const duties of [[duty, null], [{ ...duty, start: "next" }]]) {
+    for (const one of duties) coordinator.tick(one, 0);
+    await lane.settled();
+  }
+  assert.deepEqual(coordinator.report(null)!.admitted, ["1.0", "2.0", "3.0"]);
 });
