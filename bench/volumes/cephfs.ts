@@ -54,12 +54,15 @@ export async function measureCephfs(trials: number): Promise<{ results: CaseResu
   });
 }
 
-/** From the power-off of the holder of a lock until another host has the lock, and has written the file. */
+/**
+ * From the power-off of the holder of a lock until another host has opened, locked and written the file. This is the
+ * better case for Ceph alone, which waits much longer if the other host has the file open and needs only the lock.
+ */
 async function pauseMs(lab: Lab, lost: LabHost, path: string): Promise<number> {
   const survivor = lab.hosts.find((host) => host !== lost)!;
-  const [holder, next] = [await openIn(lost, path), await openIn(survivor, path)];
+  const [holder, next] = [await openIn(lost, path), await openIn(survivor, `${path}-other`)];
   const lock = async (python: typeof holder): Promise<void> => {
-    const answer = await python(LOCK);
+    const answer = await python(`(f := os.open('${path}', os.O_RDWR)) and (${LOCK})`);
     if (answer !== "(None, 1, None)") throw new Error(`${path} cannot be locked and written: ${answer}`);
   };
   await lock(holder);
