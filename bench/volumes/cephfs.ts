@@ -14,8 +14,8 @@ import { talk } from "../support/options.ts";
 /** A volume on CephFS, and the same file system mounted by hand with the same options, on the same hosts. */
 
 const BY_HAND = "/run/by-hand";
-const MIB = 32;
-const PASSES = 15;
+const MIB = 8;
+const PASSES = 11;
 const LOCK = "fcntl.flock(f, fcntl.LOCK_EX), os.pwrite(f, b'x', 0), os.fsync(f)";
 
 export async function measureCephfs(trials: number): Promise<{ results: CaseResult[]; goals: Goal[] }> {
@@ -38,9 +38,9 @@ export async function measureCephfs(trials: number): Promise<{ results: CaseResu
         host,
         `mkdir ${BY_HAND}; ceph-fuse --id muster --client_fs=${FILE_SYSTEM} ${FUSE_OPTIONS.join(" ")} ${BY_HAND}`,
       );
-    const [writes, reads] = [await throughput(lab.host("n1"), "writes"), await throughput(lab.host("n1"), "reads")];
     // Muster does not fence a mount that is not its own.
     const alone = await pauseMs(lab, lab.host("n3"), `${BY_HAND}/lock`);
+    const [writes, reads] = [await throughput(lab.host("n1"), "writes"), await throughput(lab.host("n1"), "reads")];
     const ours = summarize("CephFS: power-off to next lock and write, Muster", "ms", lengths);
     const theirs = summarize("CephFS: power-off to next lock and write, Ceph alone", "ms", [alone]);
     return {
