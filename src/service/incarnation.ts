@@ -350,7 +350,7 @@ async function startParts(
 }
 
 function monitorListener(
-  { log }: IncarnationOptions,
+  { log, volumes }: IncarnationOptions,
   listener: IncarnationListener,
   incarnation: Beginning,
 ): MonitorListener {
@@ -365,6 +365,11 @@ function monitorListener(
       if (incarnation.over) return;
       // Before its resources are started again.
       incarnation.subsystems.separate.died(reason, loss);
+      const running = loss.lost.filter(({ state }) => state !== "offline" && state !== "failed");
+      volumes?.resourcesLost(
+        incarnation.node.machine.state,
+        running.map(({ resource }) => resource),
+      );
       listener.guarded(() => incarnation.node.onMonitorDied(reason, loss.lost));
     },
   };

@@ -113,6 +113,17 @@ async function checkImageLock(lab: Lab): Promise<void> {
   await once(holder, "exit");
 }
 
+/** The role has not sent its writes then, so its node must get a new mount before the role runs again. */
+async function killMonitor(lab: Lab): Promise<void> {
+  const host = lab.host(await ownerOfRole(lab, "n1"));
+  const mountNow = (): Promise<string> => sh(host, `grep -v muster-volume /proc/mounts | grep ' ${PATH} ' || :`);
+  const before = await mountNow();
+  await lab.kill(host.name, /monitor-main/);
+  await until("the volume is mounted anew", async () => !["", before].includes(await mountNow()), ASK_MS);
+  await untilActive(host);
+  await ownerOfRole(lab, "n1");
+}
+
 async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
   const cluster = new LabCluster(lab);
   await rig.setUp(cluster);
@@ -124,6 +135,7 @@ async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
   for (const host of lab.hosts) workload.start(host);
   for (let number = 1; number <= rounds; number++)
     console.log(`round ${number}: ${await round(cluster, rig, workload, ROUNDS[(number - 1) % ROUNDS.length]!)}`);
+  await killMonitor(lab);
   await cluster.muster("n1", "volume", "maintenance", VOLUME, "--timeout", "2m");
   await cluster.muster("n1", "volume", "resume", VOLUME, "--timeout", "2m");
   await ownerOfRole(lab, "n1");

@@ -68,6 +68,11 @@ export class VolumeKeeper {
     return JSON.stringify(volume) === JSON.stringify(this.#options.site.volume);
   }
 
+  /** Gives the mount up now, so that the coordinator bars it. @param why a clause */
+  withdraw(why: string): void {
+    if (this.#watch !== null && !this.#mounting.isBusy) this.#abandon(`${why}. Writes that were not synced are lost`);
+  }
+
   /** Nothing is mounted or under way. */
   get isIdle(): boolean {
     return this.#client === null && !this.#hasRemains && !this.#mounting.isBusy && !this.#network.isBusy;

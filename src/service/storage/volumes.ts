@@ -1,6 +1,7 @@
 import { hasVolumesReport, volumeDuties } from "../../core/index.ts";
 import type { ClusterState, VolumeDuty } from "../../core/index.ts";
-import type { NodeId } from "../../model/identifiers.ts";
+import type { NodeId, ResourceId } from "../../model/identifiers.ts";
+import { VOLUME_ACCESS, volumeNameOf } from "../../model/volumes.ts";
 import type { VolumesReport } from "../../model/volumes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { Topology } from "../../storage/shared/contract.ts";
@@ -57,6 +58,19 @@ export class Volumes {
       else keeper.tick(duty, topologyOf(state, owner.self, duty), nowMs);
     }
     this.#report(owner, state, nowMs);
+  }
+
+  /**
+   * These resources are gone without having sent their writes, which a file that was mapped can still hold. Must come
+   * before they are reported, so that their roles start again only after the bar.
+   */
+  resourcesLost(state: ClusterState, ids: readonly ResourceId[]): void {
+    const users = ids
+      .flatMap((id) => state.tables.resources.get(id) ?? [])
+      .filter(({ type }) => type === VOLUME_ACCESS);
+    for (const user of users)
+      this.#keepers.get(volumeNameOf(user))?.withdraw(`the resource monitor of '${user.name}' has died`);
+    this.tick(monotonicMs());
   }
 
   /**

@@ -40,6 +40,7 @@ export function testVolumes(): void {
   });
   describe("what holds between nodes", testSemantics);
   describe("faults", testFaults);
+  describe("bars", testBars);
   describe("administration", testAdministration);
 }
 
@@ -144,7 +145,9 @@ function testFaults(): void {
     await untilActive("data");
     assert.equal(await lost.sh(`cat ${DATA}/lost`), "unsynced");
   });
+}
 
+function testBars(): void {
   test("a lost client is barred: its lock is free, its writes never arrive, and it returns with a new mount", async () => {
     const [, lost, other] = await untilActive("data");
     const [old, next] = [await open(lost, "barred"), await open(other, "barred")];
