@@ -27,7 +27,8 @@ export async function measureNfs(trials: number): Promise<{ results: CaseResult[
     for (const host of lab.hosts)
       await sh(
         host,
-        `mkdir -p ${BY_HAND}; mount -i -t nfs4 -o ${MOUNT_OPTIONS},addr=${ADDRESS},clientaddr=${host.addresses[0]!.ipv4} ${ADDRESS}:/ ${BY_HAND}; touch ${BY_HAND}/$(hostname)`,
+        `mkdir -p ${BY_HAND}; options=${MOUNT_OPTIONS},addr=${ADDRESS},clientaddr=${host.addresses[0]!.ipv4}
+        mount -i -t nfs4 -o $options ${ADDRESS}:/ ${BY_HAND}; touch ${BY_HAND}/$(hostname)`,
       );
     const rates = await throughput(client);
 

@@ -27,7 +27,7 @@ export interface Topology {
 export interface VolumeEngine {
   /** A directory of the volume that the probe lists too, if asking for the size proves too little. */
   readonly probedDirectory?: string;
-  /** Prepares this node for the volume, and sends its requests to the coordinator. Comes before all but the next two. */
+  /** Prepares this node, and sends its requests to the coordinator. Comes before all methods but the next two. */
   connect(site: Site, topology: Topology): Promise<void>;
   /** Removes what `connect` has made. */
   disconnect(site: Pick<Site, "clusterId">, name: string): Promise<void>;

@@ -8,7 +8,7 @@ import { mountsOf, oneInEachNamespace, pathsOf } from "../mounts.ts";
 import type { Mount } from "../mounts.ts";
 import { runScript, runTool } from "../tools.ts";
 
-/** The directory of a shared volume, the same for every engine. Nothing here waits for a paused volume without a limit. */
+/** The directory of a shared volume, for every engine. Nothing here waits for a paused volume without a limit. */
 
 /** An empty read-only file system lies under each volume, so that nothing is written to the machine's own disk. */
 const COVER = "muster-volume";

@@ -72,7 +72,8 @@ export class VolumeNode {
   async killServers(): Promise<void> {
     await this.sh(`for directory in /run/muster-volumes/*; do
       namespace=muster-\${directory##*/}-server
-      ip -netns $namespace link delete muster-volume; kill -KILL $(ip netns pids $namespace); echo 0 > $directory/nfsd/threads
+      ip -netns $namespace link delete muster-volume; kill -KILL $(ip netns pids $namespace)
+      echo 0 > $directory/nfsd/threads
     done; umount --lazy /ClusterStorage/.coordinator/*`);
   }
 
@@ -84,7 +85,7 @@ export class VolumeNode {
     return succeeds(this.#inside(script));
   }
 
-  /** Starts Python, which keeps its files open. The result runs one line, and gives its value or the name of its error. */
+  /** Starts Python, which keeps its files open. The result runs one line, and returns its value or its error. */
   python(): ((line: string) => Promise<string>) & { readonly process: ChildProcess } {
     const child = spawn("nsenter", [...this.#enter, "python3", "-uc", PYTHON], { stdio: ["pipe", "pipe", "inherit"] });
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]();

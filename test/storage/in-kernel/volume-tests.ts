@@ -91,7 +91,7 @@ function testSemantics(): void {
     ["delete", true],
     ["wal", false],
   ] as const)
-    test(`SQLite from two nodes with journal_mode=${mode} ${isSafe ? "keeps every row" : "shows each node other data"}`, async () => {
+    test(`SQLite with journal_mode=${mode} ${isSafe ? "keeps every row" : "shows each node other data"}`, async () => {
       const both = [await open(a, "other"), await open(b, "other")];
       const connect = `(db := sqlite3.connect('${DATA}/${mode}.db', isolation_level=None, timeout=0))`;
       for (const python of both) await python(`os.close(f), ${connect}.execute('pragma journal_mode=${mode}')`);
@@ -148,7 +148,7 @@ function testFaults(): void {
 }
 
 function testBars(): void {
-  test("a lost client is barred: its lock is free, its writes never arrive, and it returns with a new mount", async () => {
+  test("a lost client is barred: its lock is free, its writes never arrive, and it mounts anew", async () => {
     const [, lost, other] = await untilActive("data");
     const [old, next] = [await open(lost, "barred"), await open(other, "barred")];
     await old(`${LOCKS.fcntl}, os.write(f, b'loser')`);
@@ -236,7 +236,8 @@ function testAdministration(): void {
     assert.equal(python.process.signalCode, "SIGTERM");
     await sleepMs(3_000);
     command({ verb: "volume.remove", volume: "logs" });
-    const left = `ls /ClusterStorage /run/netns /run/muster-volumes /sys/class/net | grep -e ^logs -e ${namesOf("test", "logs").id}`;
+    const { id } = namesOf("test", "logs");
+    const left = `ls /ClusterStorage /run/netns /run/muster-volumes /sys/class/net | grep -e ^logs -e ${id}`;
     for (const node of nodes) await until("nothing is left", async () => !(await node.succeeds(left)));
     assert.doesNotMatch(await sh("dmesg"), /lost \d+ locks/);
   });

@@ -27,7 +27,8 @@ address add $address/8 dev ${LINK}
 link set ${LINK} up
 neighbor add ${SERVER_ADDRESS} lladdr ${SERVER_MAC} dev ${LINK}
 END
-exec nsenter --net=/run/netns/$namespace unshare --uts sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' $name \\
+exec nsenter --net=/run/netns/$namespace unshare --uts \\
+  sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' $name \\
   mount -i -c -t nfs4 -o ${MOUNT_OPTIONS},addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"`;
 
 /** The kernel's client keeps its namespace alive, so the link has to go too. */

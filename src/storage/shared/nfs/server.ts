@@ -12,14 +12,14 @@ import { NAMESPACE_FUNCTIONS } from "./namespaces.ts";
  */
 
 const LIMIT_MS = 60_000;
-/** The grace period is ended long before, and lost clients are expired at once. A living one keeps its locks this long. */
+/** A living client keeps its locks this long. A lost one is expired at once, and the grace period is ended early. */
 const LEASE_S = 90;
 const THREADS = 16;
 /** On the disk, so that the next coordinator knows which clients may reclaim their locks. */
 const STATE_DIRECTORY = ".muster-nfs";
 const PROGRAMS = ["rpc.nfsd", "rpc.mountd", "nfsdcld", "exportfs"];
 
-/** Priorities of routing rules in the server's namespace. Packets from the link pass only with a rule for their source. */
+/** Priorities of routing rules in the server's namespace. A packet passes only with a rule for its source. */
 const RULES = { cut: 1, admitted: 10, others: 20, local: 30 };
 
 /** Mounts the control files of the new server where the service sees them. */
