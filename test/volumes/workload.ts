@@ -76,7 +76,8 @@ export class Workload {
 
   get summary(): string {
     const count = (kind: string): number => this.lines.filter((line) => line.kind === kind).length;
-    return `${count("file")} files, ${count("count")} locks, ${count("row")} rows, ${count("retry")} errors of SQLite`;
+    const errors = this.lines.flatMap(({ host, kind, value }) => (kind === "retry" ? [`${host} ${value}`] : []));
+    return `${count("file")} files, ${count("count")} locks, ${count("row")} rows, errors of SQLite: [${errors}]`;
   }
 
   #since(ms: number): Line[] {
