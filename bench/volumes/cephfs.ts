@@ -55,8 +55,8 @@ export async function measureCephfs(trials: number): Promise<{ results: CaseResu
 }
 
 /**
- * From the power-off of the holder of a lock until another host has opened, locked and written the file. This is the
- * better case for Ceph alone, which waits much longer if the other host has the file open and needs only the lock.
+ * From the power-off of the holder of a lock until another host has opened, locked and written the file. Ceph alone
+ * takes between its session timeout (60 s) and the closing of the session (300 s).
  */
 async function pauseMs(lab: Lab, lost: LabHost, path: string): Promise<number> {
   const survivor = lab.hosts.find((host) => host !== lost)!;
