@@ -109,16 +109,20 @@ function testSemantics(): void {
 
 function testFaults(): void {
   /** A client holds a lock and has written without a sync, and another has work in flight during the fault. */
-  async function survives(name: string, fault: (coordinator: VolumeNode, next: VolumeNode) => Promise<void>) {
+  async function survives(
+    name: string,
+    lock: string,
+    fault: (coordinator: VolumeNode, next: VolumeNode) => Promise<void>,
+  ) {
     const [coordinator, holder, other] = await untilActive("data");
     const [held, rival] = [await open(holder, name), await open(other, name)];
-    assert.equal(await held(`${LOCKS.fcntl}, os.write(f, b'unsynced')`), "(None, 8)");
+    assert.equal(await held(`${lock}, os.write(f, b'unsynced')`), "(None, 8)");
     const busy = other.sh(`for n in $(seq 30); do echo $n | dd of=${DATA}/${name}-busy conv=fsync status=none; done`);
     const faultMs = performance.now();
     await fault(coordinator, other);
     await until("it has moved", () => ![null, coordinator.name].includes(volumeOf("data").coordinator));
     await untilActive("data");
-    const answer = await rival(LOCKS.fcntl);
+    const answer = await rival(lock);
     checkSafety("two owners", () => assert.equal(answer, "EAGAIN"));
     // The kernel alone would keep its grace period for 90 s.
     assert.ok(performance.now() - faultMs < 80_000);
@@ -128,14 +132,15 @@ function testFaults(): void {
     return coordinator;
   }
 
-  test("locks and unsynced writes survive a move of the coordinator", async () => {
-    await survives("moved", async (_old, next) =>
-      command({ verb: "group.move", group: "data volume", node: next.name }),
-    );
-  });
+  for (const kind of ["flock", "OFD"] as const)
+    test(`a lock by ${kind} and unsynced writes survive a move of the coordinator`, async () => {
+      await survives(`moved-${kind}`, LOCKS[kind], async (_old, next) =>
+        command({ verb: "group.move", group: "data volume", node: next.name }),
+      );
+    });
 
   test("locks and unsynced writes survive the loss of the coordinator", async () => {
-    const lost = await survives("lost", async (coordinator) => {
+    const lost = await survives("lost", LOCKS.fcntl, async (coordinator) => {
       await coordinator.unplug();
       await coordinator.killServers();
       coordinator.lose();

@@ -61,6 +61,7 @@ async function replicated(cluster: LabCluster, muster: Muster): Promise<void> {
   await muster("disk grow data");
   assert.ok(Number(await sh(lab.host("n1"), "df --output=size -m /srv/data | tail -n 1")) > 80);
   await untilWhole();
+  assert.equal((await ask<GroupView>(lab.host("n1"), "/v1/groups/files"))!.ownerNode, "n1", "the role has moved");
   await muster("role move files --to n3");
   await checkFile("n3");
 
