@@ -122,7 +122,11 @@ async function add(
   const { driver, fileSystem, force } = options;
   const command = commandToAdd(nodes, { name, disk, driver, fileSystem, force });
   const absent = nodes.filter((one) => one.disks?.some(({ id }) => id === command.id) !== true);
-  const warnings = absent.map(({ node }) => `${node} does not see this disk, and cannot run a role that uses it`);
+  const warnings = absent.map(({ node, disks }) =>
+    disks === null
+      ? `${node} did not answer, so it is not known whether it sees this disk. See: muster disk list`
+      : `${node} does not see this disk, and cannot run a role that uses it`,
+  );
   return addDisk(client, command, options, untilMs, warnings);
 }
 
