@@ -31,6 +31,11 @@ export function hasData(status: DrbdStatus): boolean {
   return status.disk === "UpToDate" || (status.peerDisk === "UpToDate" && (isInStep(status) || isResyncing(status)));
 }
 
+/** It has just attached a stale copy. Its I/O waits for the moment until the resynchronization from its peer begins. */
+export function awaitsResync({ connection, peerDisk }: DrbdStatus): boolean {
+  return peerDisk === "UpToDate" && /^(StartingSyncT|WFBitMapT|WFSyncUUID)$/.test(connection);
+}
+
 /** @param disk the state of a side's disk */
 export function isAttached(disk: string): boolean {
   return /^(Inconsistent|Outdated|Consistent|UpToDate)$/.test(disk);

@@ -246,6 +246,14 @@ describe("drbd: administration", () => {
     assert.ok(a.status!.readKib - readKib < SECTORS / 4);
   });
 
+  test("the owner keeps its disk while its own copy is rebuilt", async () => {
+    const owner = await take(a);
+    setCopies({ complete: [b.copy], fresh: [{ copy: a.copy, force: false, version: 8 }] });
+    // The states before the resynchronization last only a moment.
+    for (; a.status!.connection !== "SyncTarget"; await sleepMs(1)) assert.equal(await owner.check(), null);
+    await until("a is rebuilt", () => complete() === "ab");
+  });
+
   test("a copy that was promoted by hand loses its writes to the next start, and is demoted", async () => {
     await sh(`drbdsetup primary ${a.names.minor}`);
     const owner = await take(b);

@@ -1,5 +1,5 @@
 import { copyOn } from "../../../model/disk-ledger.ts";
-import { DRBD_ID, hasData, isAttached, isInStep } from "../../../model/drbd.ts";
+import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../model/drbd.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
@@ -43,7 +43,7 @@ export const drbdDriver: DiskDriver = {
   async check(disk) {
     const status = statusOf(namesOf(disk));
     if (status?.role !== "Primary") return { text: "its DRBD device was demoted or removed by hand", isLost: true };
-    if (!hasData(status))
+    if (!hasData(status) && !awaitsResync(status))
       return { text: "the other node has taken it, or neither of its copies can be used", isLost: true };
     return status.isSuspended
       ? { text: "its writes wait until the cluster has decided which copy continues", isLost: false }
