@@ -247,10 +247,14 @@ describe("drbd: administration", () => {
   });
 
   test("the owner keeps its disk while its own copy is rebuilt", async () => {
-    const owner = await take(a);
+    const claimant = nextClaimant(a);
+    await take(a, claimant);
     setCopies({ complete: [b.copy], fresh: [{ copy: a.copy, force: false, version: 8 }] });
     // The states before the resynchronization last only a moment.
-    for (; a.status!.connection !== "SyncTarget"; await sleepMs(1)) assert.equal(await owner.check(), null);
+    for (const untilMs = performance.now() + 60_000; a.status!.connection !== "SyncTarget"; await sleepMs(1)) {
+      assert.equal(await drbdDriver.check(a.disk, claimant), null);
+      assert.ok(performance.now() < untilMs, "the copy is not being rebuilt");
+    }
     await until("a is rebuilt", () => complete() === "ab");
   });
 
