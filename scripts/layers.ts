@@ -137,8 +137,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform"],
     about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
+  "file-server": {
+    uses: ["model", "platform", "monitor", "storage"],
+    about: "Samba, CTDB and nfs-ganesha for a role: their configuration, their processes and their clients",
+  },
   resources: {
-    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage"],
+    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage", "file-server"],
     about: "the types of resources that come with Muster, and the two programs that run types",
   },
   checkpoints: {
@@ -268,6 +272,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "monitor/*",
       "checkpoints",
       "storage",
+      "file-server",
       "resources",
       "network",
       "security",

@@ -37,6 +37,7 @@ import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
 import { queryRoutes } from "./routes/queries.ts";
 import { readinessRoutes } from "./routes/readiness.ts";
+import { shareSessionRoutes } from "./routes/share-sessions.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
 import { userRoutes } from "./routes/users.ts";
@@ -97,6 +98,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
       diskRoutes(routes as ApiServer, facade);
+      shareSessionRoutes(routes as ApiServer, facade);
       readinessRoutes(routes as ApiServer, facade);
       unitRoutes(routes as ApiServer, facade);
       crashRoutes(routes as ApiServer, facade);

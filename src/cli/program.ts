@@ -23,6 +23,7 @@ import { placementCommands } from "./commands/placement.ts";
 import { quorumCommands } from "./commands/quorum.ts";
 import { resourceCommands, typeCommands } from "./commands/resources.ts";
 import { roleCommands } from "./commands/roles.ts";
+import { shareCommands } from "./commands/shares.ts";
 import { statusCommand } from "./commands/status.ts";
 import { topCommand } from "./commands/top.ts";
 import { tryCommands } from "./commands/try.ts";
@@ -38,7 +39,7 @@ import { data } from "./output.ts";
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history"]],
-  ["Keep roles running:", ["role", "resource", "disk", "volume", "type", "order", "rule", "site"]],
+  ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
     ["cluster", "node", "user", "alert", "network", "interface", "quorum", "witness", "database"],
@@ -64,6 +65,7 @@ export function createProgram(): Program {
   resourceCommands(program);
   diskCommands(program);
   volumeCommands(program);
+  shareCommands(program);
   operationCommands(program);
   typeCommands(program);
   placementCommands(program);

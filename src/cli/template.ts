@@ -1,29 +1,67 @@
 import { existsSync, readdirSync } from "node:fs";
-import { DATABASE_SERVERS, databasePart } from "../model/database-templates.ts";
+import { databasePart } from "../model/database-templates.ts";
 import { invalid } from "../model/errors.ts";
+import { FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
 import type { NewRole, RolePart } from "../model/new-role.ts";
+import type { PropertyBag } from "../model/property-definition.ts";
+import { GroupType } from "../model/states.ts";
 
 /** Debian has a directory for each major version. */
 const POSTGRESQL = "/usr/lib/postgresql";
 
-/**
- * What `role create --template NAME` runs. The major version of PostgreSQL becomes part of the command line: its data
- * fit no other, and nodes without it are then known not to be ready.
- *
- * @param name `mariadb`, `postgresql` for the newest version on this machine, or `postgresql-15`
- * @throws MusterError MUSTER_INVALID_ARGUMENT
- */
-export function templatePart(name: string, disks: NonNullable<NewRole["disks"]>): RolePart {
-  const [, server, version] = /^(?:mariadb|(postgresql)(?:-(\d+))?)$/.exec(name) ?? refuse();
-  if (disks.length === 0) throw invalid("--template", "a database needs --disk NAME. See: muster disk list");
-  const { mountPoint } = disks[0]!;
-  return server === undefined
-    ? databasePart("mariadb", "/usr/sbin", mountPoint)
-    : databasePart("postgresql", `${POSTGRESQL}/${version ?? newestVersion()}/bin`, mountPoint);
+/** What the command line says of the role. */
+type Given = Pick<NewRole, "name" | "address" | "disks" | "volumes">;
+
+/** What a template adds to it. */
+export interface Templated extends Pick<NewRole, "instances"> {
+  readonly part: RolePart;
+  /** Of the role. */
+  readonly properties?: PropertyBag;
 }
 
-function refuse(): never {
-  throw invalid("--template", `one of ${DATABASE_SERVERS.join(", ")}`);
+/**
+ * By the word of `role create --template`. The major version of PostgreSQL becomes part of the command line: its data
+ * fit no other, and nodes without it are then known not to be ready.
+ */
+const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Templated>> = {
+  postgresql: (role, version) => {
+    const mountPoint = firstDisk(role, "a database");
+    return { part: databasePart("postgresql", `${POSTGRESQL}/${version ?? newestVersion()}/bin`, mountPoint) };
+  },
+  mariadb: (role) => ({ part: databasePart("mariadb", "/usr/sbin", firstDisk(role, "a database")) }),
+  "file-server": (role) => {
+    const StateDirectory = `${firstDisk(role, "a file server")}/${STATE_FOLDER}`;
+    if (role.address === null) throw invalid("--template", "a file server needs --address ADDRESS");
+    const settings = { ServerName: role.name, StateDirectory };
+    return {
+      properties: { GroupType: GroupType.FileServer },
+      part: {
+        word: "server",
+        type: FILE_SERVER,
+        properties: { WritesOnlyToDisks: 1 },
+        privateProperties: {},
+        settings,
+      },
+    };
+  },
+};
+
+export const TEMPLATE_NAMES = Object.keys(TEMPLATES);
+
+/**
+ * @param name one of {@link TEMPLATE_NAMES}. `postgresql` is the newest version on this machine, `postgresql-15` that
+ *   one
+ * @throws MusterError MUSTER_INVALID_ARGUMENT
+ */
+export function applyTemplate(name: string, role: Given): Templated {
+  const [, server = name, version] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
+  if (!Object.hasOwn(TEMPLATES, server)) throw invalid("--template", `one of ${TEMPLATE_NAMES.join(", ")}`);
+  return TEMPLATES[server]!(role, version);
+}
+
+function firstDisk({ disks = [] }: Given, what: string): string {
+  if (disks.length === 0) throw invalid("--template", `${what} needs --disk NAME. See: muster disk list`);
+  return disks[0]!.mountPoint;
 }
 
 function newestVersion(): number {

@@ -1,8 +1,10 @@
 import { databaseProperties } from "./database-templates.ts";
 import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
+import { FILE_SERVER } from "./file-servers.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
+import { fileServerProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { healthCheckProperties } from "./properties/health-checks.ts";
 import { networkNameProperties } from "./properties/network-name.ts";
@@ -29,6 +31,8 @@ export interface BuiltInResourceType extends ResourceTypeRecord {
    * the first that is not empty counts.
    */
   readonly unique?: readonly (readonly string[])[];
+  /** Its embedded failures are problems of the resource itself: it has no application inside. */
+  readonly reportsProblems?: true;
 }
 
 /**
@@ -36,6 +40,16 @@ export interface BuiltInResourceType extends ResourceTypeRecord {
  * `resources/`.
  */
 export const builtInResourceTypes: readonly BuiltInResourceType[] = [
+  {
+    name: FILE_SERVER,
+    description: "SMB and NFS shares at the role's address, by Samba and nfs-ganesha.",
+    // Changes of shares are applied at the next LooksAlive. A share with a problem restarts nothing.
+    properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
+    privateProperties: fileServerProperties,
+    protection: "process",
+    unique: [["ServerName"]],
+    reportsProblems: true,
+  },
   {
     name: "Generic Application",
     description: "A program that is started, watched and ended; it fails when its process ends.",
@@ -138,6 +152,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: physicalDiskProperties,
     protection: "diskReservation",
     unique: [["DiskId"]],
+    reportsProblems: true,
   },
   {
     name: "Scheduled Task",

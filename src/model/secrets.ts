@@ -79,7 +79,7 @@ export function mapSecrets(
     return (value as readonly string[]).map((pair) => {
       const [, variable, text = ""] = /^([^=]*)=([^]+)$/.exec(pair) ?? [];
       if (variable === undefined) return pair;
-      const isSecret = secret === "byName" ? looksSecret(variable, text) : isSealed(text);
+      const isSecret = secret === true || (secret === "byName" ? looksSecret(variable, text) : isSealed(text));
       return `${variable}=${mapText(text, `${name}: ${variable}`, isSecret)}`;
     });
   };
@@ -119,10 +119,9 @@ export function mapSecretsOf<One extends Command>(
     if (BAGS.includes(name) && isBag(value))
       return [name, mapSecrets(table, value as PropertyBag, change, isAlsoSecret)];
     if (fields[name]?.isSecret !== true) return [name, value];
-    return [
-      name,
-      typeof value === "string" ? changeTarget(value, (text) => change(text, name)) : inside(value, change),
-    ];
+    if (typeof value !== "string") return [name, inside(value, change)];
+    // Of an alert's target, only parts are secret.
+    return [name, name === "to" ? changeTarget(value, (text) => change(text, name)) : change(value, name)];
   });
   return Object.fromEntries(changed) as One;
 }

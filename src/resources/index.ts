@@ -1,4 +1,5 @@
 import type { ResourceType } from "../monitor/resource-type.ts";
+import { fileServer } from "./file-server.ts";
 import { genericApplication } from "./generic-application.ts";
 import { ipAddress, networkClaims } from "./ip-address.ts";
 import { ipv6Address } from "./ipv6-address.ts";
@@ -12,6 +13,7 @@ import { volumeServer } from "./volume-server.ts";
 
 /** The types every cluster has; model/resource-types.ts lists what the cluster knows of them. */
 export const builtInTypes: readonly ResourceType[] = [
+  fileServer,
   genericApplication,
   genericScript,
   genericService,

@@ -3,6 +3,7 @@ import type { Requester } from "../model/audit.ts";
 import type { GrownDisk, SeenDisk } from "../model/disks.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
 import type { FenceTest } from "../model/fence-test.ts";
+import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
 import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
@@ -104,6 +105,8 @@ export interface ServiceFacade {
   disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */
   growDisk(name: string, dryRun: boolean, sizeBytes?: number): Promise<GrownDisk>;
+  /** The SMB sessions of a file server that match, closed if asked. @throws MusterError */
+  shareSessions(role: string, filter: SessionFilter, closes: boolean): Promise<readonly ShareSession[]>;
   /** Has a node create or inspect a Ceph image; null when it does not answer. */
   imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
   /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */

@@ -1,4 +1,5 @@
 import { describeNodes } from "../core/index.ts";
+import type { SessionOrder } from "../file-server/sessions.ts";
 import type { EventQuery } from "../history/events.ts";
 import type { FailoverQuery } from "../history/waterfall.ts";
 import type { AgentName } from "../model/agents.ts";
@@ -79,6 +80,7 @@ export class RpcHandlers implements Rpc {
       growDisk: async (_life, order) => ({ problem: await growFileSystem(order as GrowOrder) }),
       rbdImage: async (_life, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order as ImageOrder),
+      shareSessions: async (_life, order) => (await import("./share-sessions.ts")).sessionsHere(order as SessionOrder),
       fenceStep: ({ node }, step) => fenceStepHere(node, step as FenceStep),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),
       agent: (_life, about) => describeAgent(about as AgentName),

@@ -335,6 +335,9 @@ export class ClusterService implements ServiceFacade {
 
   readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.#rpc, ...request);
 
+  readonly shareSessions: ServiceFacade["shareSessions"] = async (...words) =>
+    (await import("./share-sessions.ts")).shareSessions(this.state(), this.#rpc, ...words);
+
   readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
 
   readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.#rpc, name, dryRun);

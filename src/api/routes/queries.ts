@@ -10,6 +10,7 @@ import {
   describeAlerts,
   describeCluster,
   describeDisks,
+  describeFileServers,
   describeVolumes,
   describeDocument,
   withUnits,
@@ -52,6 +53,7 @@ import { NameSchema, ReadQuerySchema } from "../schemas/common.ts";
 import { DiskSchema } from "../schemas/disks.ts";
 import { ClusterDocumentSchema } from "../schemas/document.ts";
 import { ExplanationSchema, NodeExplanationSchema, ResourceExplanationSchema } from "../schemas/explanations.ts";
+import { FileServerSchema } from "../schemas/file-servers.ts";
 import { GroupSetSchema } from "../schemas/group-sets.ts";
 import { LeaseSchema } from "../schemas/lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "../schemas/networks.ts";
@@ -115,6 +117,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource show": one(ResourceSchema, describeRoleResource),
   "resource why": one(ResourceExplanationSchema, explainResource),
   "disk list": all(DiskSchema, describeDisks),
+  "share list": all(FileServerSchema, describeFileServers),
   "volume list": all(VolumeSchema, describeVolumes),
   "operation list": {
     schema: Type.Array(ref(OperationSchema)),

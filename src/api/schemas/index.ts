@@ -14,6 +14,7 @@ import {
   ResourceExplanationSchema,
 } from "./explanations.ts";
 import { FailoverSchema } from "./failovers.ts";
+import { FileServerSchema } from "./file-servers.ts";
 import { GroupSetSchema } from "./group-sets.ts";
 import { LeaseSchema } from "./lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "./networks.ts";
@@ -48,6 +49,7 @@ export const components = [
   NetworkSchema,
   DiskSchema,
   VolumeSchema,
+  FileServerSchema,
   OperationSchema,
   ReadinessSchema,
   NetworkInterfaceSchema,

@@ -6,6 +6,7 @@ import type { Command, FieldsOf } from "../../model/commands/index.ts";
 import { isPair, namedCommands } from "../../model/commands/words.ts";
 import { adviceOnDatabase } from "../../model/database-templates.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
+import { isFileServer } from "../../model/file-servers.ts";
 import { newRole, volumesOfRole } from "../../model/new-role.ts";
 import type { NewRole, RolePart } from "../../model/new-role.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
@@ -23,7 +24,7 @@ import { partOf, sortPairs, withPairs } from "../role-part.ts";
 import type { PartOptions } from "../role-part.ts";
 import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
-import { templatePart } from "../template.ts";
+import { applyTemplate, TEMPLATE_NAMES } from "../template.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
 import { disksOfRole } from "./disks.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
@@ -45,6 +46,7 @@ const EXAMPLES = `
 Examples:
   muster role create shop --address 10.0.0.60 --user www -- python3 /srv/shop.py
   muster role create db --address 10.0.0.70 --template postgresql --disk data
+  muster role create files --address 10.0.0.61 --template file-server --disk data
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`;
 const PORT_MAX = 65_535;
@@ -73,7 +75,7 @@ export function createCommand(role: Program): void {
     .option("--unit <name>", "it runs this service of systemd")
     .option("--agent <name>", "it runs what this OCF agent controls")
     .option("--script <path>", "it runs what this script controls")
-    .option("--template <name>", "it runs a database server on its disk: postgresql or mariadb")
+    .option("--template <name>", `it runs a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)
     .option("--type <type>", "program, service, agent or script: asks at a terminal for what is missing")
     .option("--fix", "with --unit: no node goes on starting the service by itself, as its package wants it")
     .option("--force", "also when no node can run it or have the address")
@@ -111,13 +113,14 @@ async function createWhole(words: readonly string[], given: RolePart | null, opt
   const { name } = role!;
   const client = await connect(options);
   const disks = await disksOfRole(client, options.disk ?? []);
-  const part = template === undefined ? given : templatePart(template, disks);
+  const named = { name, address: await addressOf(client, options.address), disks, volumes: options.volume ?? [] };
+  const templated = template === undefined ? null : applyTemplate(template, named);
+  const part = templated?.part ?? given;
   const more = template === undefined ? [] : [...(user ? [`User=${user}`] : []), ...(port ? [`Port=${port}`] : [])];
   const whole: NewRole = {
     ...role!,
-    address: await addressOf(client, options.address),
-    disks,
-    volumes: options.volume ?? [],
+    ...named,
+    ...(templated && { ...templated, properties: { ...templated.properties, ...role!.properties } }),
     part: part === null ? null : await withPairs(client, name, part, [...ofPart, ...more]),
     port: port === undefined || template !== undefined ? null : portOf(port),
     force: options.force === true,
@@ -183,6 +186,8 @@ async function make(client: ClusterClient, role: NewRole, isFixing: boolean, sig
 function adviceOn({ name, part }: NewRole): readonly string[] {
   const values = part?.privateProperties ?? {};
   if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];
+  if (isFileServer(part?.type ?? ""))
+    return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
   const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
   if (known === null) return [];
   const resource = quoteWord(`${name} ${part!.word}`);

@@ -30,6 +30,7 @@ import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
+import { sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
@@ -48,6 +49,7 @@ const handlers: Handlers = {
   ...disksHandlers,
   ...diskCopiesHandlers,
   ...volumesHandlers,
+  ...sharesHandlers,
   ...operationsHandlers,
   ...diskClaimsHandlers,
   ...nodesHandlers,

@@ -1,10 +1,10 @@
 import { AVAILABLE_STORAGE, diskOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import type { DiskConsent, DiskHolder } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
+import { hashText, printHash } from "../../model/hash.ts";
 import type { Stamp } from "../../model/inputs.ts";
 import { GroupType } from "../../model/states.ts";
 import { diskRecord } from "../state/disks.ts";
-import { hashText, printHash } from "../state/hash.ts";
 import { findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";

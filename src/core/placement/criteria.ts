@@ -1,8 +1,8 @@
+import { hashText } from "../../model/hash.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
-import { hashText } from "../state/hash.ts";
 import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
 import { lastOwner } from "../state/last-owner.ts";
 import { compareStart } from "../state/start-priority.ts";

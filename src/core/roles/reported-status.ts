@@ -2,6 +2,7 @@ import { diskOf } from "../../model/disks.ts";
 import type { Generation, NodeId } from "../../model/identifiers.ts";
 import type { ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { withReported } from "../context/status-bits.ts";
@@ -120,10 +121,9 @@ function embeddedFailure(
 ): void {
   const group = context.state.tables.groups.get(resource.group);
   const why = reason === "" ? "no reason was given" : trimEnd(reason);
-  // A disk has no application inside.
-  const isDisk = diskOf(resource) !== null;
-  const text = isDisk
-    ? `Disk '${resource.name}' has a problem: ${why}.`
+  const isProblem = builtInResourceTypes.some(({ name, reportsProblems }) => name === resource.type && reportsProblems);
+  const text = isProblem
+    ? `${diskOf(resource) === null ? "Resource" : "Disk"} '${resource.name}' has a problem: ${why}.`
     : `The application inside resource '${resource.name}' failed: ${why}.`;
   context.event("EmbeddedFailure", {
     node,
@@ -134,7 +134,7 @@ function embeddedFailure(
   });
   if (context.resource(resource.id).state !== "Online") return;
   if (!recover) {
-    const problem = isDisk ? why : `the application inside failed: ${why}`;
+    const problem = isProblem ? why : `the application inside failed: ${why}`;
     const online = `It is online on ${context.nodeName(node)}, but ${problem}.`;
     return context.setResource(resource.id, { reason: context.reason("online", online) });
   }

@@ -1,7 +1,7 @@
+import { addHash, hashText, printHash, subtractHash } from "../../model/hash.ts";
+import type { Hash } from "../../model/hash.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
-import { addHash, hashText, printHash, subtractHash } from "./hash.ts";
-import type { Hash } from "./hash.ts";
 
 /** Digests of the configuration that readiness checks read. They show whether a result is still current. */
 

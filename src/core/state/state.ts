@@ -1,11 +1,11 @@
 import { MusterError } from "../../model/errors.ts";
+import { ZERO_HASH, addHash, printHash } from "../../model/hash.ts";
+import type { Hash } from "../../model/hash.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
 import { deadlineKey, Deadlines, readDeadlineKey } from "./deadlines.ts";
-import { ZERO_HASH, addHash, printHash } from "./hash.ts";
-import type { Hash } from "./hash.ts";
 import { IndexMap } from "./index-map.ts";
 import { foldName } from "./order.ts";
 import { connectPlacement, emptyPlacementIndices, forkPlacementIndices } from "./placement-indices.ts";

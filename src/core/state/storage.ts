@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
+import { printHash } from "../../model/hash.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { printHash } from "./hash.ts";
 import { ClusterState, ONLY, tableKinds, tableNames } from "./state.ts";
 import type { TableName } from "./state.ts";
 

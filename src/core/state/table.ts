@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
-import { ZERO_HASH, addHash, hashText, subtractHash } from "./hash.ts";
-import type { Hash } from "./hash.ts";
+import { ZERO_HASH, addHash, hashText, subtractHash } from "../../model/hash.ts";
+import type { Hash } from "../../model/hash.ts";
 import { sortedText } from "./order.ts";
 import { SharedMap } from "./shared-map.ts";
 

@@ -9,6 +9,7 @@ import { placementCommands } from "./placement.ts";
 import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
+import { shareCommands } from "./shares.ts";
 import { userCommands } from "./users.ts";
 import { volumeCommands } from "./volumes.ts";
 
@@ -19,6 +20,7 @@ export const commands = {
   ...resourceCommands,
   ...diskCommands,
   ...volumeCommands,
+  ...shareCommands,
   ...operationCommands,
   ...diskClaimCommands,
   ...nodeCommands,

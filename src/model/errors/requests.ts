@@ -62,6 +62,18 @@ export const requestsErrors = {
     message: "There is no volume named '{name}'.",
     next: "Volumes: muster volume list",
   },
+  MUSTER_SHARE_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no share named '{name}'.",
+    next: "Shares: muster share list",
+  },
+  MUSTER_SHARE_USER_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "The file server has no local user named '{name}'.",
+    next: "Users: muster share user list",
+  },
   MUSTER_OPERATION_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

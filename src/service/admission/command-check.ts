@@ -1,4 +1,5 @@
 import {
+  changeOfFileServer,
   describeDisks,
   describeNodes,
   describeResources,
@@ -53,6 +54,9 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "disk.add": (state, command, surroundings) => checkCommand(state, resourceOfDisk(command, "-"), surroundings),
   "disk.consent": refuseConsentWhileOnline,
   "volume.add": (state, command, surroundings) => checkCommand(state, resourceOfVolume(command), surroundings),
+  // The core cannot check a hash that is encrypted.
+  "share.user-add": (state, command) => void changeOfFileServer(state, command),
+  "share.user-set": (state, command) => void changeOfFileServer(state, command),
   "resource.set": checkChange,
   "group.offline": refuseLockedRole,
   "group.restart": refuseLockedRole,

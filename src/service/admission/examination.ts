@@ -1,5 +1,6 @@
 import {
   agentTypeOf,
+  changeOfFileServer,
   describeNodes,
   describeResources,
   describeResourceTypes,
@@ -88,6 +89,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
   // Its file system is not looked at yet.
   if (given.verb === "disk.add") return proposedBy(state, resourceOfDisk(given, "-"));
   if (given.verb === "volume.add") return proposedBy(state, resourceOfVolume(given));
+  if (given.verb === "share.add") return proposedBy(state, changeOfFileServer(state, given));
   const command = given.verb === "resource.set" ? withWholeFields(state, given) : given;
   const score = "properties" in command ? command.properties?.["ScoreCommand"] : undefined;
   const scored = typeof score === "string" ? { scoreCommand: score } : {};

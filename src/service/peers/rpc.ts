@@ -13,6 +13,7 @@ export const ANSWER_LIMITS_MS = {
   rescanDisk: 120_000,
   growDisk: 120_000,
   rbdImage: 120_000,
+  shareSessions: 60_000,
   fenceStep: 120_000,
   fixUnits: 120_000,
   agent: 12_000,

@@ -54,6 +54,7 @@ export class FacadeOfCore implements ServiceFacade {
   progressOf: ServiceFacade["progressOf"] = async () => ({});
 
   disksOf: ServiceFacade["disksOf"] = async () => [];
+  shareSessions: ServiceFacade["shareSessions"] = async () => [];
   imageOn: ServiceFacade["imageOn"] = async () => null;
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {

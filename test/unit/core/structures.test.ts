@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Deadlines } from "../../../src/core/state/deadlines.ts";
-import { addHash, hashText, printHash, subtractHash, ZERO_HASH } from "../../../src/core/state/hash.ts";
 import { IndexMap } from "../../../src/core/state/index-map.ts";
 import { SharedMap } from "../../../src/core/state/shared-map.ts";
 import { createGuard, Table } from "../../../src/core/state/table.ts";
+import { addHash, hashText, printHash, subtractHash, ZERO_HASH } from "../../../src/model/hash.ts";
 import { Dice } from "./driver.ts";
 
 test("a shared map behaves like a map, and forks do not see each other", () => {

@@ -1,0 +1,28 @@
+import { invalid } from "../../model/errors.ts";
+import { isFileServer } from "../../model/file-servers.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { originalId, roleOf } from "./instances.ts";
+import { findGroup } from "./resolve.ts";
+import type { ClusterState } from "./state.ts";
+
+/** Of a role with several instances, only the resource of the first. */
+export function fileServers(state: ClusterState): ResourceRecord[] {
+  const { resources } = state.tables;
+  return resources
+    .keys()
+    .toSorted()
+    .flatMap((id) => (originalId(id) === id && isFileServer(resources.get(id)!.type) ? [resources.get(id)!] : []));
+}
+
+/** @throws MusterError if there is no such role, or it is not a file server */
+export function findFileServer(state: ClusterState, role: unknown): ResourceRecord {
+  const group = findGroup(state, role, "role");
+  const resources = state.resourceIdsOf(roleOf(group)).map((id) => state.tables.resources.get(id)!);
+  const found = resources.find(({ type }) => isFileServer(type));
+  if (found === undefined) throw invalid("role", `'${group.name}' is not a file server. See: muster share list`);
+  return found;
+}
+
+export function providersOf(state: ClusterState, resource: ResourceRecord): ResourceRecord[] {
+  return resource.dependencies.flat().map((id) => state.tables.resources.get(id)!);
+}

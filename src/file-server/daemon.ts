@@ -1,0 +1,48 @@
+import { describeExit } from "../monitor/resource-type.ts";
+import type { ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
+import { sleepMs, withinMs } from "../platform/clock.ts";
+import { TOOL_PATH } from "../storage/tools.ts";
+
+const POLL_MS = 50;
+
+/** One program of a file server. If it exits by itself, the resource fails. */
+export class Daemon {
+  readonly #context: ResourceContext;
+  readonly #process: RoleProcess;
+  #failure: string | null = null;
+  #isStopping = false;
+
+  /** @param name for messages */
+  constructor(context: ResourceContext, name: string, [program, words]: readonly [string, readonly string[]]) {
+    this.#context = context;
+    const environment = { PATH: TOOL_PATH, LC_ALL: "C.UTF-8" };
+    this.#process = context.spawn(program, words, { environment, isBare: true, currentDirectory: "/" });
+    void this.#process.exited.then(({ code, signal }) => {
+      const line = context.lastOutputLine();
+      this.#failure = `${name} ${describeExit(code, signal)}${line === null ? "" : `, last output: ${line}`}`;
+      if (!this.#isStopping && !context.signal.aborted) context.signalFailure({ reason: this.#failure, isFinal: true });
+    });
+  }
+
+  /** @param whyNot a clause; null = it is ready @throws Error if it exits first */
+  async untilReady(whyNot: () => Promise<string | null>): Promise<void> {
+    for (let problem = await whyNot(); problem !== null; problem = await whyNot()) {
+      this.#context.signal.throwIfAborted();
+      if (this.#failure !== null) throw new Error(this.#failure);
+      this.#context.stillWaiting(problem);
+      await sleepMs(POLL_MS);
+    }
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    if (this.#failure === null) process.kill(this.#process.processId, signal);
+  }
+
+  /** The monitor kills what is left when the resource has stopped. */
+  async stop(limitMs: number): Promise<void> {
+    this.#isStopping = true;
+    this.#process.signalGroup("SIGTERM");
+    this.#process.signalGroup("SIGCONT");
+    await withinMs<unknown, null>(this.#process.exited, limitMs, null);
+  }
+}

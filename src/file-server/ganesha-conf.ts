@@ -1,0 +1,41 @@
+import type { Share } from "../model/file-servers.ts";
+
+/** The configuration of nfs-ganesha, as text. Pure. */
+
+export const NFS_PORT = 2049;
+/** The grace period ends earlier when all clients have reclaimed their state. It must not be shorter than the lease. */
+const LEASE_S = 30;
+const GRACE_S = 60;
+
+export interface GaneshaSite {
+  /** The same on every node. A client reclaims its locks only from a server with the same owner and scope. */
+  readonly owner: string;
+  readonly address: string;
+  /** Records which clients may reclaim. */
+  readonly recoveryRoot: string;
+}
+
+export function ganeshaConf({ owner, address, recoveryRoot }: GaneshaSite, shares: readonly Share[]): string {
+  const general = `NFS_CORE_PARAM {
+  Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; Bind_addr = ${address};
+}
+NFSv4 {
+  Minor_Versions = 1, 2; Lease_Lifetime = ${LEASE_S}; Grace_Period = ${GRACE_S}; Only_Numeric_Owners = true;
+  Server_Owner = "${owner}"; RecoveryRoot = "${recoveryRoot}";
+}
+NFS_KRB5 { Active_krb5 = false; }
+`;
+  return [general, ...shares.map(exportOf)].join("");
+}
+
+/** The first CLIENT block that matches counts, so a client in both lists may write. */
+function exportOf({ id, name, path, write, read, rootAccess }: Share): string {
+  const clients = (list: readonly string[], access: string): string =>
+    list.length === 0 ? "" : `  CLIENT { Clients = ${list.join(", ")}; Access_Type = ${access}; }\n`;
+  return `EXPORT {
+  Export_Id = ${id}; Path = "${path}"; Pseudo = "/${name}"; Protocols = 4; SecType = sys;
+  Access_Type = None; Squash = ${rootAccess ? "No_Root_Squash" : "Root_Squash"};
+  Anonymous_uid = 65534; Anonymous_gid = 65534; FSAL { Name = VFS; }
+${clients(write, "RW")}${clients(read, "RO")}}
+`;
+}

@@ -1,0 +1,62 @@
+import { existsSync, mkdirSync } from "node:fs";
+import type { Share, ShareProblem } from "../model/file-servers.ts";
+import type { ResourceContext } from "../monitor/resource-type.ts";
+import { wildcardPorts } from "../platform/listening-ports.ts";
+import { writeWhole } from "../platform/whole-file.ts";
+import { isInstalled } from "../storage/tools.ts";
+import { Daemon } from "./daemon.ts";
+import { ganeshaConf, NFS_PORT } from "./ganesha-conf.ts";
+import type { GaneshaSite } from "./ganesha-conf.ts";
+import type { Layout } from "./layout.ts";
+import { probeNfs } from "./probes.ts";
+
+const PROGRAM = "ganesha.nfsd";
+const STOP_LIMIT_MS = 10_000;
+const MODULE_DIRECTORIES = ["x86_64-linux-gnu", "aarch64-linux-gnu", "../lib64", "."];
+
+/** null = this node can serve NFS shares. */
+export async function whyNoGanesha(): Promise<ShareProblem | null> {
+  // Without its module for local file systems, the server runs and exports nothing.
+  const hasModule = MODULE_DIRECTORIES.some((name) => existsSync(`/usr/lib/${name}/ganesha/libfsalvfs.so`));
+  if (!isInstalled(PROGRAM) || !hasModule) return "package";
+  return (await wildcardPorts()).has(NFS_PORT) ? "port" : null;
+}
+
+/** The NFS server of one start of a file server. It is started when there is a share for it. */
+export class Ganesha {
+  readonly #context: ResourceContext;
+  readonly #layout: Layout;
+  readonly #site: GaneshaSite;
+  #daemon: Daemon | null = null;
+  #written = "";
+
+  constructor(context: ResourceContext, layout: Layout, site: GaneshaSite) {
+    this.#context = context;
+    this.#layout = layout;
+    this.#site = site;
+  }
+
+  /** It starts with all its exports, because a client that finds one missing gets "Stale file handle". */
+  async serve(shares: readonly Share[]): Promise<void> {
+    const text = ganeshaConf(this.#site, shares);
+    if (text === this.#written || (this.#daemon === null && shares.length === 0)) return;
+    const { ganeshaConf: file, run } = this.#layout;
+    writeWhole(file, text);
+    this.#written = text;
+    if (this.#daemon !== null) return this.#daemon.signal("SIGHUP");
+    mkdirSync(this.#site.recoveryRoot, { recursive: true });
+    const words = ["-F", "-L", "STDOUT", "-N", "NIV_WARN", "-f", file, "-p", `${run}/ganesha.pid`];
+    const daemon = new Daemon(this.#context, PROGRAM, [PROGRAM, words]);
+    await daemon.untilReady(() => probeNfs(this.#site.address));
+    this.#daemon = daemon;
+  }
+
+  /** A clause; null = it answers, or is not needed. */
+  async problem(): Promise<string | null> {
+    return this.#daemon === null ? null : probeNfs(this.#site.address);
+  }
+
+  async stop(): Promise<void> {
+    await this.#daemon?.stop(STOP_LIMIT_MS);
+  }
+}

@@ -1,0 +1,101 @@
+import { mkdirSync } from "node:fs";
+import type { Share, ShareConfiguration } from "../model/file-servers.ts";
+import type { Examining, ResourceContext } from "../monitor/resource-type.ts";
+import { wildcardPorts } from "../platform/listening-ports.ts";
+import { writeWhole } from "../platform/whole-file.ts";
+import { TOOL_PATH } from "../storage/tools.ts";
+import { groupFile, nsswitchFile, passwdFile, passwordFile } from "./accounts.ts";
+import { Daemon } from "./daemon.ts";
+import { inNamespace } from "./namespace.ts";
+import { probeSmb, SMB_PORT } from "./probes.ts";
+import { runSambaTool } from "./sessions.ts";
+import type { SmbStatus } from "./sessions.ts";
+import { readSambaOptions, smbConf } from "./smb-conf.ts";
+import type { SambaOptions, SambaSite } from "./smb-conf.ts";
+
+const STOP_LIMIT_MS = 10_000;
+const READABLE = 0o644;
+
+/** Why this node cannot run Samba for a role, as a clause; null = it can. */
+export async function whyNoSamba({ probe }: Examining): Promise<string | null> {
+  if (process.getuid?.() !== 0) return "the Cluster Service must run as root to serve files";
+  if ((await probe.whyNoProgram("smbd", "/", TOOL_PATH)) !== null)
+    return "there is no program 'smbd'. On Debian: apt install samba";
+  return (await wildcardPorts()).has(SMB_PORT)
+    ? `another server has port ${SMB_PORT} on all addresses. Run: systemctl disable --now smbd nmbd`
+    : null;
+}
+
+/** The smbd of one start of a file server. */
+export class Samba {
+  readonly #context: ResourceContext;
+  readonly #site: SambaSite;
+  readonly #options: readonly SambaOptions[];
+  #smbd: Daemon | null = null;
+  #served: ShareConfiguration = { shares: [], users: [], groups: [] };
+
+  /** @param options global options that this kind of server needs; an administrator cannot replace them */
+  constructor(context: ResourceContext, site: SambaSite, options: SambaOptions = {}) {
+    this.#context = context;
+    this.#site = site;
+    this.#options = [readSambaOptions(context.values["SambaOptions"] as readonly string[]), options];
+    for (const name of ["private", "state"]) mkdirSync(`${site.stateDirectory}/${name}`, { recursive: true });
+    writeWhole(`${site.layout.etc}/nsswitch.conf`, nsswitchFile([]), READABLE);
+  }
+
+  /** Writes the configuration. A running server reloads it, and disconnects the clients that have lost a right. */
+  async configure(configuration: ShareConfiguration, passwords: readonly string[]): Promise<void> {
+    const { layout } = this.#site;
+    writeWhole(`${layout.etc}/group`, groupFile(configuration), READABLE);
+    writeWhole(`${layout.etc}/passwd`, passwdFile(configuration), READABLE);
+    writeWhole(layout.passwords, passwordFile(configuration, passwords));
+    writeWhole(layout.smbConf, smbConf(this.#site, this.#options, configuration.shares), READABLE);
+    if (this.#smbd !== null) {
+      await this.#control("smbd", "reload-config");
+      await this.#disconnect(this.#served, configuration);
+    }
+    this.#served = configuration;
+  }
+
+  async start(): Promise<void> {
+    const { layout } = this.#site;
+    // It needs a session of its own, which the monitor gives it, and also the option.
+    const words = ["smbd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
+    this.#smbd = new Daemon(this.#context, "smbd", inNamespace(layout, words));
+    await this.#smbd.untilReady(() => this.problem());
+  }
+
+  /** A clause; null = it answers. */
+  problem(): Promise<string | null> {
+    return probeSmb(this.#site.addresses[0]!);
+  }
+
+  async stop(): Promise<void> {
+    await this.#smbd?.stop(STOP_LIMIT_MS);
+  }
+
+  #control(...words: readonly string[]): Promise<string> {
+    return runSambaTool(this.#site.layout, "smbcontrol", words);
+  }
+
+  /** Samba checks rights only when a client connects, and reads a user's groups only at the login. */
+  async #disconnect(before: ShareConfiguration, after: ShareConfiguration): Promise<void> {
+    const rightsOf = (share?: Share): string => JSON.stringify([share?.path, share?.write, share?.read]);
+    for (const share of before.shares) {
+      const now = after.shares.find(({ name }) => name === share.name);
+      if (rightsOf(now) === rightsOf(share)) continue;
+      await this.#control("smbd", now?.path === share.path ? "close-denied-share" : "close-share", share.name);
+    }
+    const reduced = before.users.filter(({ id, groups }) => {
+      const now = after.users.find((user) => user.id === id);
+      return now === undefined || groups.some((group) => !now.groups.includes(group));
+    });
+    if (reduced.length > 0) await this.#logOut(reduced.map(({ name }) => name));
+  }
+
+  async #logOut(users: readonly string[]): Promise<void> {
+    const { sessions } = JSON.parse(await runSambaTool(this.#site.layout, "smbstatus", ["--json"])) as SmbStatus;
+    for (const { username, server_id } of Object.values(sessions))
+      if (users.includes(username)) await this.#control(`${server_id.vnn}:${server_id.pid}`, "shutdown");
+  }
+}

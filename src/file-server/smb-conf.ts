@@ -1,0 +1,96 @@
+import { invalid } from "../model/errors.ts";
+import { EVERYONE } from "../model/file-servers.ts";
+import type { Share } from "../model/file-servers.ts";
+import { SHARE_GROUP } from "./accounts.ts";
+import type { Layout } from "./layout.ts";
+
+/** The smb.conf of a file server, as text. Pure. */
+
+export type SambaOptions = Readonly<Record<string, string>>;
+
+export interface SambaSite {
+  readonly layout: Layout;
+  readonly name: string;
+  readonly addresses: readonly string[];
+  /** Holds the identity of the server. */
+  readonly stateDirectory: string;
+}
+
+/** An administrator may replace these. */
+const DEFAULTS: SambaOptions = {
+  "server role": "standalone server",
+  "server string": "",
+  "load printers": "no",
+  "printcap name": "/dev/null",
+  "disable spoolss": "yes",
+  "usershare path": "",
+  "log level": "0",
+  // Every user of a share can change every file in it, until the modes or ACLs of a directory say otherwise.
+  "force group": SHARE_GROUP,
+  "inherit permissions": "yes",
+  "map archive": "no",
+};
+
+function fixedOptions({ layout: { run, passwords }, name, addresses, stateDirectory }: SambaSite): SambaOptions {
+  return {
+    // Without a name of its own, the server would get a new SID on each node.
+    "netbios name": name,
+    "disable netbios": "yes",
+    "smb ports": "445",
+    interfaces: addresses.join(" "),
+    "bind interfaces only": "yes",
+    "private dir": `${stateDirectory}/private`,
+    "state directory": `${stateDirectory}/state`,
+    "lock directory": `${run}/lock`,
+    "cache directory": `${run}/cache`,
+    "pid directory": run,
+    "ncalrpc dir": `${run}/ncalrpc`,
+    "log file": `${run}/samba.log`,
+    "passdb backend": `smbpasswd:${passwords}`,
+  };
+}
+
+/** Samba ignores case and spaces in the name of an option. */
+const keyOf = (name: string): string => name.replaceAll(" ", "").toLowerCase();
+
+const NO_SITE = { layout: {}, addresses: [] } as unknown as SambaSite;
+const RESERVED = [...Object.keys(fixedOptions(NO_SITE)), "clustering", "include", "config file", "config backend"];
+
+/** @param pairs the property SambaOptions @throws MusterError naming it */
+export function readSambaOptions(pairs: readonly string[]): SambaOptions {
+  const entries = pairs.map((pair) => {
+    const [, name, value = ""] = /^ *([a-z][\w :*]*?) *= *([^\p{C}]*?)(?<!\\) *$/iu.exec(pair) ?? [];
+    if (name === undefined) throw invalid("SambaOptions", `'${pair}' is not NAME=VALUE`);
+    if (RESERVED.map(keyOf).includes(keyOf(name))) throw invalid("SambaOptions", `Muster sets '${name}'`);
+    return [name, value];
+  });
+  return Object.fromEntries(entries) as SambaOptions;
+}
+
+/** @param more global options; later ones replace earlier ones */
+export function smbConf(site: SambaSite, more: readonly SambaOptions[], shares: readonly Share[]): string {
+  const global = [DEFAULTS, ...more, fixedOptions(site)].flatMap((options) => Object.entries(options));
+  const sections = shares.map((share) => section(share.name, Object.entries(shareOptions(share))));
+  return [section("global", global), ...sections].join("\n");
+}
+
+function section(name: string, options: readonly (readonly [string, string])[]): string {
+  return `[${name}]\n${options.map(([key, value]) => `${key} = ${value}\n`).join("")}`;
+}
+
+function shareOptions({ name, path, comment, write, read }: Share): SambaOptions {
+  const all = [...write, ...read];
+  return {
+    path,
+    comment,
+    browseable: name.endsWith("$") ? "no" : "yes",
+    "valid users": all.includes(EVERYONE) ? "" : accounts(all),
+    "read only": write.includes(EVERYONE) ? "no" : "yes",
+    "write list": write.includes(EVERYONE) ? "" : accounts(write),
+  };
+}
+
+/** With @, Samba would look for an NIS netgroup first. */
+function accounts(list: readonly string[]): string {
+  return list.map((one) => `"${one.replace(/^@/, "+")}"`).join(" ");
+}

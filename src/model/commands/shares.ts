@@ -1,0 +1,68 @@
+import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "../file-servers.ts";
+import { command } from "./declaration.ts";
+import { choice, flag, name, names, optional, paths, secret, text } from "./field.ts";
+
+const ACCOUNT_MAX = 96;
+const role = name("the role of the file server");
+const share = name("the share");
+const user = name("the user");
+const settings = {
+  write: optional(
+    paths(
+      "who may change files. SMB: users, @groups or everyone. NFS: addresses or subnets",
+      ACCESS_LIST_MAX,
+      ACCOUNT_MAX,
+    ),
+  ),
+  read: optional(paths("who may only read", ACCESS_LIST_MAX, ACCOUNT_MAX)),
+  rootAccess: optional(flag("NFS: root on a client is root on the share")),
+  comment: optional(text("shown to clients that list the shares", COMMENT_MAX)),
+};
+const passwordHash = secret(text("the NT hash of the password: MD4 of its UTF-16LE form, as 32 hex digits", 256));
+const groups = optional(names("the user's groups; a new one is created", ACCESS_LIST_MAX));
+
+/** These edit private properties of a file server, which applies them without a restart. */
+export const shareCommands = {
+  "share.add": command({
+    names: [],
+    api: "POST /file-servers/:role/shares",
+    words: "Share a directory of a file server",
+    fields: {
+      role,
+      share,
+      protocol: optional(choice("default: smb", SHARE_PROTOCOLS)),
+      path: optional(text("on the role's disk or volume; default: a directory with the share's name", SHARE_PATH_MAX)),
+      ...settings,
+    },
+  }),
+  "share.set": command({
+    names: [],
+    api: "PATCH /file-servers/:role/shares/:share",
+    words: "Change who may use a share",
+    fields: { role, share, ...settings },
+  }),
+  "share.remove": command({
+    names: [],
+    api: "DELETE /file-servers/:role/shares/:share",
+    words: "Stop sharing a directory. Its files are kept",
+    fields: { role, share },
+  }),
+  "share.user-add": command({
+    names: [],
+    api: "POST /file-servers/:role/users",
+    words: "Add a local user to a file server",
+    fields: { role, user, passwordHash, groups },
+  }),
+  "share.user-set": command({
+    names: [],
+    api: "PATCH /file-servers/:role/users/:user",
+    words: "Change the password or the groups of a file server's local user",
+    fields: { role, user, passwordHash: optional(passwordHash), groups },
+  }),
+  "share.user-remove": command({
+    names: [],
+    api: "DELETE /file-servers/:role/users/:user",
+    words: "Remove a local user from a file server and its shares. The user's files are kept",
+    fields: { role, user },
+  }),
+};

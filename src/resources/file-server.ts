@@ -1,0 +1,98 @@
+import { chmod, mkdir } from "node:fs/promises";
+import { Ganesha, whyNoGanesha } from "../file-server/ganesha.ts";
+import { layoutOf } from "../file-server/layout.ts";
+import type { Layout } from "../file-server/layout.ts";
+import { prepareNamespace, removeNamespace } from "../file-server/namespace.ts";
+import { PROBE_LIMIT_MS } from "../file-server/probes.ts";
+import { Samba, whyNoSamba } from "../file-server/samba.ts";
+import { ShareKeeper } from "../file-server/share-keeper.ts";
+import { readSambaOptions } from "../file-server/smb-conf.ts";
+import { Warnings } from "../file-server/warnings.ts";
+import { invalid } from "../model/errors.ts";
+import { checkServerName, FILE_SERVER, isBelow, readShareConfiguration } from "../model/file-servers.ts";
+import { shareRootsOf, SHARE_PROBLEMS, STATE_FOLDER } from "../model/file-servers.ts";
+import { defineResourceType } from "../monitor/resource-type.ts";
+import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import { text } from "./application-place.ts";
+import { builtIn } from "./built-in.ts";
+import { addressesOf } from "./network-name-values.ts";
+
+interface FileServer {
+  readonly layout: Layout;
+  /** null = it has not started. */
+  running: { readonly samba: Samba; readonly ganesha: Ganesha; readonly shares: ShareKeeper } | null;
+}
+
+/** File Server (Windows: resource types): Samba and nfs-ganesha at the role's address, with their state on its disk. */
+export const fileServer = defineResourceType<FileServer>({
+  ...builtIn(FILE_SERVER),
+
+  validate(values, { isGated }) {
+    validateShares(values, isGated);
+    if (!new RegExp(`^(/[\\w.@+-]+)+/\\${STATE_FOLDER}$`).test(text(values, "StateDirectory")))
+      throw invalid("StateDirectory", `a path without spaces that ends in /${STATE_FOLDER} is required`);
+  },
+
+  async whyNotHere(values, place) {
+    const hasNfs = readShareConfiguration(values).shares.some(({ protocol }) => protocol === "nfs");
+    const noNfs = hasNfs ? await whyNoGanesha() : null;
+    return (await whyNoSamba(place)) ?? (noNfs && SHARE_PROBLEMS[noNfs]);
+  },
+
+  isAliveLimitMs: () => 2 * PROBE_LIMIT_MS + 2_000,
+
+  open: ({ resource }) => ({ layout: layoutOf(resource.id), running: null }),
+
+  async online(context, server) {
+    const { layout } = server;
+    const [name, stateDirectory] = [text(context.values, "ServerName"), text(context.values, "StateDirectory")];
+    const addresses = addressesOf(context.providers, false);
+    if (addresses.length === 0) throw new Error("it depends on no address that is online");
+    if (!rootsOf(context).some((root) => isBelow(stateDirectory, root)))
+      throw new Error(`StateDirectory ${stateDirectory} is not on a disk that it depends on. See: muster disk list`);
+    await mkdir(stateDirectory, { recursive: true });
+    await chmod(stateDirectory, 0o700);
+    prepareNamespace(layout);
+    const samba = new Samba(context, { layout, name, addresses, stateDirectory });
+    const nfs = { owner: name, address: addresses[0]!, recoveryRoot: `${stateDirectory}/nfs` };
+    const ganesha = new Ganesha(context, layout, nfs);
+    const warnings = new Warnings(context);
+    const shares = new ShareKeeper(context, { roots: () => rootsOf(context), samba, ganesha, warnings });
+    server.running = { samba, ganesha, shares };
+    await shares.apply();
+    await samba.start();
+  },
+
+  looksAlive(_context, { running }) {
+    running?.shares.follow();
+    return true;
+  },
+
+  async isAlive(_context, { running }) {
+    if (running === null) return { reason: "it was not started" };
+    running.shares.check();
+    const reason = (await running.samba.problem()) ?? (await running.ganesha.problem());
+    return reason === null || { reason };
+  },
+
+  async offline(_context, { running }) {
+    running?.shares.close();
+    await Promise.all([running?.samba.stop(), running?.ganesha.stop()]);
+  },
+
+  terminate: (_context, { running }) => running?.shares.close(),
+
+  close: (_context, { layout }) => removeNamespace(layout),
+});
+
+/** What both kinds of file server check. @throws MusterError naming the property */
+export function validateShares(values: PrivateValues, isGated: boolean): void {
+  if (!isGated) throw invalid("ServerName", "the nodes of this cluster share one machine. Use: muster lab up");
+  checkServerName(text(values, "ServerName"), "ServerName");
+  readShareConfiguration(values);
+  readSambaOptions(values["SambaOptions"] as readonly string[]);
+}
+
+export function rootsOf({ providers }: ResourceContext): string[] {
+  return shareRootsOf(providers.filter(({ isOnline }) => isOnline).map(({ resource }) => resource));
+}
