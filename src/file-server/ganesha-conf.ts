@@ -20,7 +20,7 @@ export function ganeshaConf({ owner, address, recoveryRoot }: GaneshaSite, share
   Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; Bind_addr = ${address};
 }
 NFSv4 {
-  Minor_Versions = 1, 2; Lease_Lifetime = ${LEASE_S}; Grace_Period = ${GRACE_S}; Only_Numeric_Owners = true;
+  Lease_Lifetime = ${LEASE_S}; Grace_Period = ${GRACE_S}; Only_Numeric_Owners = true;
   Server_Owner = "${owner}"; RecoveryRoot = "${recoveryRoot}";
 }
 NFS_KRB5 { Active_krb5 = false; }
@@ -31,7 +31,7 @@ NFS_KRB5 { Active_krb5 = false; }
 /** The first CLIENT block that matches counts, so a client in both lists may write. */
 function exportOf({ id, name, path, write, read, rootAccess }: Share): string {
   const clients = (list: readonly string[], access: string): string =>
-    list.length === 0 ? "" : `  CLIENT { Clients = ${list.join(", ")}; Access_Type = ${access}; }\n`;
+    list.length === 0 ? "" : `  CLIENT { Clients = ${list.join(", ")}; Protocols = 4; Access_Type = ${access}; }\n`;
   return `EXPORT {
   Export_Id = ${id}; Path = "${path}"; Pseudo = "/${name}"; Protocols = 4; SecType = sys;
   Access_Type = None; Squash = ${rootAccess ? "No_Root_Squash" : "Root_Squash"};

@@ -45,7 +45,7 @@ export class Ganesha {
     this.#written = text;
     if (this.#daemon !== null) return this.#daemon.signal("SIGHUP");
     mkdirSync(this.#site.recoveryRoot, { recursive: true });
-    const words = ["-F", "-L", "STDOUT", "-N", "NIV_WARN", "-f", file, "-p", `${run}/ganesha.pid`];
+    const words = ["-F", "-L", "STDOUT", "-f", file, "-p", `${run}/ganesha.pid`];
     const daemon = new Daemon(this.#context, PROGRAM, [PROGRAM, words]);
     await daemon.untilReady(() => probeNfs(this.#site.address));
     this.#daemon = daemon;
