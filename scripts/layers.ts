@@ -253,7 +253,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "what a node checks about itself and its peers",
   },
   "service/storage": {
-    uses: ["model", "platform", "core", "storage", "security", "node"],
+    uses: ["model", "platform", "core", "storage", "file-server", "security", "node"],
     about: "keeps this node's copies of replicated disks and its mounts of volumes, and does its part of operations",
   },
   service: {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { databasePart } from "../model/database-templates.ts";
 import { invalid } from "../model/errors.ts";
-import { FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
 import type { NewRole, RolePart } from "../model/new-role.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { GroupType } from "../model/states.ts";
@@ -42,6 +42,18 @@ const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Temp
         privateProperties: {},
         settings,
       },
+    };
+  },
+  "scale-out-file-server": ({ name, address, disks = [], volumes = [] }) => {
+    if (volumes.length === 0 || disks.length > 0 || address !== null)
+      throw invalid(
+        "--template",
+        "it needs --volume NAME, and neither --disk nor --address: clients use the nodes' own",
+      );
+    return {
+      instances: "all",
+      properties: { GroupType: GroupType.ScaleoutFileServer },
+      part: { word: "server", type: SCALE_OUT_FILE_SERVER, privateProperties: {}, settings: { ServerName: name } },
     };
   },
 };

@@ -108,6 +108,7 @@ export type { CopyStep } from "./storage/copy-steps.ts";
 export { resourceOfDisk } from "./commands/disks.ts";
 export { describeFileServers, runningCopies } from "./answers/file-servers.ts";
 export { changeOfFileServer } from "./commands/shares.ts";
+export { scaleOutDuty } from "./storage/scale-out.ts";
 export { findFileServer } from "./state/file-servers.ts";
 export { describeVolumes } from "./answers/volumes.ts";
 export { resourceOfVolume } from "./commands/volumes.ts";

@@ -25,12 +25,12 @@ export class Daemon {
   }
 
   /** @param whyNot a clause; null = it is ready @throws Error if it exits first */
-  async untilReady(whyNot: () => Promise<string | null>): Promise<void> {
+  async untilReady(whyNot: () => Promise<string | null>, pollMs = POLL_MS): Promise<void> {
     for (let problem = await whyNot(); problem !== null; problem = await whyNot()) {
       this.#context.signal.throwIfAborted();
       if (this.#failure !== null) throw new Error(this.#failure);
       this.#context.stillWaiting(problem);
-      await sleepMs(POLL_MS);
+      await sleepMs(pollMs);
     }
   }
 
@@ -38,10 +38,11 @@ export class Daemon {
     if (this.#failure === null) process.kill(this.#process.processId, signal);
   }
 
-  /** The monitor kills what is left when the resource has stopped. */
-  async stop(limitMs: number): Promise<void> {
+  /** The monitor kills what is left when the resource has stopped. @param whom "leader" stops its own children */
+  async stop(limitMs: number, whom: "group" | "leader" = "group"): Promise<void> {
     this.#isStopping = true;
-    this.#process.signalGroup("SIGTERM");
+    if (whom === "group") this.#process.signalGroup("SIGTERM");
+    else this.signal("SIGTERM");
     this.#process.signalGroup("SIGCONT");
     await withinMs<unknown, null>(this.#process.exited, limitMs, null);
   }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
@@ -8,17 +8,16 @@ import { Daemon } from "./daemon.ts";
 import { ganeshaConf, NFS_PORT } from "./ganesha-conf.ts";
 import type { GaneshaSite } from "./ganesha-conf.ts";
 import type { Layout } from "./layout.ts";
+import { hasLibrary } from "./libraries.ts";
 import { probeNfs } from "./probes.ts";
 
 const PROGRAM = "ganesha.nfsd";
 const STOP_LIMIT_MS = 10_000;
-const MODULE_DIRECTORIES = ["x86_64-linux-gnu", "aarch64-linux-gnu", "../lib64", "."];
 
 /** null = this node can serve NFS shares. */
 export async function whyNoGanesha(): Promise<ShareProblem | null> {
   // Without its module for local file systems, the server runs and exports nothing.
-  const hasModule = MODULE_DIRECTORIES.some((name) => existsSync(`/usr/lib/${name}/ganesha/libfsalvfs.so`));
-  if (!isInstalled(PROGRAM) || !hasModule) return "package";
+  if (!isInstalled(PROGRAM) || !hasLibrary("ganesha/libfsalvfs.so")) return "package";
   return (await wildcardPorts()).has(NFS_PORT) ? "port" : null;
 }
 

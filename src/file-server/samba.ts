@@ -6,21 +6,23 @@ import { writeWhole } from "../platform/whole-file.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
 import { groupFile, nsswitchFile, passwdFile, passwordFile } from "./accounts.ts";
 import { Daemon } from "./daemon.ts";
+import { hasLibrary } from "./libraries.ts";
 import { inNamespace } from "./namespace.ts";
 import { probeSmb, SMB_PORT } from "./probes.ts";
-import { runSambaTool } from "./sessions.ts";
-import type { SmbStatus } from "./sessions.ts";
+import { readStatus, runSambaTool } from "./sessions.ts";
 import { readSambaOptions, smbConf } from "./smb-conf.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
 
 const STOP_LIMIT_MS = 10_000;
 const READABLE = 0o644;
 
-/** Why this node cannot run Samba for a role, as a clause; null = it can. */
-export async function whyNoSamba({ probe }: Examining): Promise<string | null> {
+/** Why this node cannot run Samba for a role, as a clause; null = it can. @param module of Samba's VFS that it needs */
+export async function whyNoSamba({ probe }: Examining, module?: string): Promise<string | null> {
   if (process.getuid?.() !== 0) return "the Cluster Service must run as root to serve files";
   if ((await probe.whyNoProgram("smbd", "/", TOOL_PATH)) !== null)
     return "there is no program 'smbd'. On Debian: apt install samba";
+  if (module !== undefined && !hasLibrary(`samba/vfs/${module}.so`))
+    return `Samba has no module '${module}'. On Debian: apt install samba-vfs-modules`;
   return (await wildcardPorts()).has(SMB_PORT)
     ? `another server has port ${SMB_PORT} on all addresses. Run: systemctl disable --now smbd nmbd`
     : null;
@@ -70,6 +72,11 @@ export class Samba {
     return probeSmb(this.#site.addresses[0]!);
   }
 
+  /** Whether a client has a file open, with CTDB on any node. */
+  async hasOpenFiles(): Promise<boolean> {
+    return Object.keys((await readStatus(this.#site.layout)).open_files).length > 0;
+  }
+
   async stop(): Promise<void> {
     await this.#smbd?.stop(STOP_LIMIT_MS);
   }
@@ -94,7 +101,7 @@ export class Samba {
   }
 
   async #logOut(users: readonly string[]): Promise<void> {
-    const { sessions } = JSON.parse(await runSambaTool(this.#site.layout, "smbstatus", ["--json"])) as SmbStatus;
+    const { sessions } = await readStatus(this.#site.layout);
     for (const { username, server_id } of Object.values(sessions))
       if (users.includes(username)) await this.#control(`${server_id.vnn}:${server_id.pid}`, "shutdown");
   }

@@ -42,6 +42,10 @@ export async function runSambaTool(layout: Layout, program: string, words: reado
   return output;
 }
 
+export async function readStatus(layout: Layout): Promise<SmbStatus> {
+  return JSON.parse(await runSambaTool(layout, "smbstatus", ["--json"])) as SmbStatus;
+}
+
 /**
  * @param pathOf the directory of a share
  * @param isHere with CTDB, smbstatus also lists the processes of other nodes, by their node number
@@ -94,7 +98,7 @@ export interface SessionOrder {
 export async function findSessions(layout: Layout, order: Omit<SessionOrder, "resource">): Promise<LocalSession[]> {
   const { paths, nodeNumber, filter, closes } = order;
   if (!existsSync(layout.smbConf)) return [];
-  const status = JSON.parse(await runSambaTool(layout, "smbstatus", ["--json"])) as SmbStatus;
+  const status = await readStatus(layout);
   const isHere = (vnn: string): boolean => nodeNumber === null || vnn === String(nodeNumber);
   const found = sessionsOf(status, (share) => paths[share.toLowerCase()], isHere).filter((one) => matches(one, filter));
   for (const { processId, share } of closes ? found : [])

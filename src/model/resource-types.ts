@@ -1,10 +1,10 @@
 import { databaseProperties } from "./database-templates.ts";
 import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
-import { FILE_SERVER } from "./file-servers.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
-import { fileServerProperties } from "./properties/file-server.ts";
+import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
 import { healthCheckProperties } from "./properties/health-checks.ts";
 import { networkNameProperties } from "./properties/network-name.ts";
@@ -152,6 +152,14 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: physicalDiskProperties,
     protection: "diskReservation",
     unique: [["DiskId"]],
+    reportsProblems: true,
+  },
+  {
+    name: SCALE_OUT_FILE_SERVER,
+    description: "SMB shares on a shared volume that all nodes serve at once, by Samba and CTDB.",
+    properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
+    privateProperties: shareProperties,
+    protection: "process",
     reportsProblems: true,
   },
   {

@@ -5,6 +5,7 @@ import { ipAddress, networkClaims } from "./ip-address.ts";
 import { ipv6Address } from "./ipv6-address.ts";
 import { networkName } from "./network-name.ts";
 import { physicalDisk } from "./physical-disk.ts";
+import { scaleOutFileServer } from "./scale-out-file-server.ts";
 import { scheduledTask } from "./scheduled-task.ts";
 import { genericScript } from "./script/generic-script.ts";
 import { genericService } from "./systemd/generic-service.ts";
@@ -21,6 +22,7 @@ export const builtInTypes: readonly ResourceType[] = [
   ipv6Address,
   networkName,
   physicalDisk,
+  scaleOutFileServer,
   scheduledTask,
   volumeAccess,
   volumeServer,

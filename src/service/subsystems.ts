@@ -35,6 +35,7 @@ import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
 import { OperationRunner } from "./storage/operation-runner.ts";
 import { Replicas } from "./storage/replicas.ts";
+import { ScaleOutKeeper } from "./storage/scale-out-keeper.ts";
 import type { Volumes } from "./storage/volumes.ts";
 import { WitnessCopy } from "./witness-copy.ts";
 
@@ -115,6 +116,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     readiness,
     lease && new Replicas({ nodeName: self.name, node, secrets, log }),
     followVolumes(options, incarnation),
+    lease && new ScaleOutKeeper({ self: self.id, state: () => (isActive() ? node.machine.state : null), log }),
     operations,
     transfers ?? null,
     // All nodes have the same certificate, so only the orderer reports it.

@@ -30,7 +30,7 @@ import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
-import { sharesHandlers } from "./shares.ts";
+import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
@@ -94,6 +94,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   );
   refuseSharedWitnessDisk(configuring.state);
   refuseOverlappingMounts(configuring.state);
+  refuseUnsafeFileServers(configuring.state);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);

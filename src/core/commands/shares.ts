@@ -2,12 +2,14 @@ import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { checkShareConfiguration, ENTRIES_MAX, EVERYONE, FILE_SERVER, ID_MAX } from "../../model/file-servers.ts";
 import { isBelow, readShareConfiguration, shareRootsOf, writeShareConfiguration } from "../../model/file-servers.ts";
+import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isSealed } from "../../model/secrets.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { whyNoScaleOut } from "../storage/scale-out.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { setResource } from "./resources.ts";
 
@@ -24,6 +26,16 @@ export const sharesHandlers = {
   "share.user-set": handle,
   "share.user-remove": handle,
 } satisfies Partial<Handlers>;
+
+/** After every command. What is stored can always be read, also if it was written by hand. @throws MusterError */
+export function refuseUnsafeFileServers(state: ClusterState): void {
+  const { resources } = state.tables;
+  for (const server of [...resources.former.keys()].flatMap((id) => resources.get(id) ?? [])) {
+    if (isFileServer(server.type)) readShareConfiguration(server.privateProperties);
+    const problem = server.type === SCALE_OUT_FILE_SERVER ? whyNoScaleOut(state, server) : null;
+    if (problem !== null) throw invalid("volume", problem);
+  }
+}
 
 interface Editing extends ShareConfiguration {
   readonly server: ResourceRecord;

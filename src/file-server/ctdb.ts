@@ -1,0 +1,121 @@
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { CTDB_PORT } from "../model/scale-out.ts";
+import type { ScaleOutPlan } from "../model/scale-out.ts";
+import type { ResourceContext } from "../monitor/resource-type.ts";
+import { runTool } from "../storage/tools.ts";
+import type { ToolResult } from "../storage/tools.ts";
+import { LEADER_FILE, NODES_FILE, readPlan } from "./ctdb-files.ts";
+import { Daemon } from "./daemon.ts";
+import type { Layout } from "./layout.ts";
+import { inNamespace } from "./namespace.ts";
+import type { SambaOptions } from "./smb-conf.ts";
+
+export const CTDB_LIMIT_MS = 10_000;
+const ASK_EVERY_MS = 250;
+
+export const CLUSTERED_SAMBA: SambaOptions = {
+  clustering: "yes",
+  // Device numbers differ between nodes. Without fileid, two nodes both grant an exclusive open of one file.
+  "vfs objects": "fileid",
+  "fileid:algorithm": "fsname",
+  // Durable handles need this. Programs on the nodes then do not see the byte-range locks of clients.
+  "posix locking": "no",
+};
+
+/** Muster is the only failure detector: CTDB neither gives up on a silent node nor bans one. */
+const TUNABLES = "KeepaliveLimit=1000000\nEnableBans=0\nRerecoveryTimeout=1\nMonitorInterval=2\n";
+
+/**
+ * CTDB's protocol for a lock program: print 0 and stay while the lock is held, or print 1. A second program on the
+ * holder's node must be refused too.
+ */
+const LOCK_SCRIPT = `exec 9> "$0.held"
+if [ ! -e ${LEADER_FILE} ] || ! flock --nonblock 9; then printf 1; exit 0; fi
+printf 0
+while [ -e ${LEADER_FILE} ] && kill -0 $PPID; do sleep 1 9>&- > /dev/null; done
+`;
+
+/** @param persistent the directory of the databases that hold the server's identity */
+function ctdbConf({ run }: Layout, address: string, persistent: string): string {
+  return `[logging]
+location = file:${run}/ctdb.log
+log level = NOTICE
+[cluster]
+node address = ${address}
+cluster lock = !/bin/sh ${run}/cluster-lock
+leader timeout = 2
+[database]
+volatile database directory = ${run}/ctdb/volatile
+state database directory = ${run}/ctdb/state
+persistent database directory = ${persistent}
+[failover]
+disabled = true
+[legacy]
+realtime scheduling = false
+`;
+}
+
+/** The ctdbd of one instance of a Scale-Out File Server. */
+export class Ctdb {
+  readonly #context: ResourceContext;
+  readonly #layout: Layout;
+  #daemon: Daemon | null = null;
+  #nodes = "";
+
+  constructor(context: ResourceContext, layout: Layout) {
+    this.#context = context;
+    this.#layout = layout;
+  }
+
+  /** Returns when it has recovered the databases together with all instances that serve. */
+  async start(plan: ScaleOutPlan, persistent: string): Promise<void> {
+    const { etc, run } = this.#layout;
+    for (const path of [`${etc}/ctdb/events/legacy`, `${run}/ctdb/volatile`, `${run}/ctdb/state`, persistent])
+      mkdirSync(path, { recursive: true, mode: 0o700 });
+    writeFileSync(`${etc}/ctdb/ctdb.conf`, ctdbConf(this.#layout, plan.nodes[plan.self]!, persistent));
+    writeFileSync(`${etc}/ctdb/ctdb.tunables`, TUNABLES);
+    writeFileSync(`${run}/cluster-lock`, LOCK_SCRIPT);
+    symlinkSync(NODES_FILE, `${etc}/ctdb/nodes`);
+    symlinkSync("/bin/true", `${etc}/ctdb/notify.sh`);
+    this.#nodes = String(plan.nodes);
+    this.#daemon = new Daemon(this.#context, "ctdbd", inNamespace(this.#layout, ["ctdbd", "--interactive"]));
+    await this.#daemon.untilReady(() => this.#whyNotJoined(), ASK_EVERY_MS);
+  }
+
+  /** A clause; null = it answers. */
+  async problem(): Promise<string | null> {
+    const { code, errors } = await this.#ask("pnn");
+    return code === 0 ? null : `ctdbd does not answer (${errors})`;
+  }
+
+  /** Has CTDB read the list of nodes again if it has changed. @returns why that has failed, as a clause */
+  async followNodes(): Promise<string | null> {
+    const nodes = String(readPlan()?.nodes ?? this.#nodes);
+    if (nodes === this.#nodes) return null;
+    const { code, errors } = await this.#ask("reloadnodes");
+    if (code !== 0) return `CTDB has not taken the new list of nodes (${errors}). Stop the role and start it again`;
+    this.#nodes = nodes;
+    return null;
+  }
+
+  async stop(): Promise<void> {
+    await this.#daemon?.stop(CTDB_LIMIT_MS, "leader");
+  }
+
+  #ask(...words: readonly string[]): Promise<ToolResult> {
+    return runTool(...inNamespace(this.#layout, ["ctdb", ...words]), CTDB_LIMIT_MS);
+  }
+
+  async #whyNotJoined(): Promise<string | null> {
+    const { output } = await this.#ask("-X", "nodestatus", "all");
+    const plan = readPlan();
+    if (plan === null) return "the service has not listed the nodes";
+    const rows = output.split("\n").map((line) => line.split("|"));
+    const isSet = (node: number, flag: string): boolean =>
+      rows.find((row) => row[1] === String(node))?.[rows[0]!.indexOf(flag)] !== "0";
+    if (isSet(plan.self, "Disconnected")) return "ctdbd is starting";
+    const apart = plan.serving.find((node) => isSet(node, "Disconnected"));
+    if (apart !== undefined) return `CTDB does not reach ${plan.nodes[apart]}. Allow TCP port ${CTDB_PORT}`;
+    return isSet(plan.self, "Unhealthy") || isSet(plan.self, "Inactive") ? "CTDB is recovering its databases" : null;
+  }
+}

@@ -1,0 +1,32 @@
+/** What a node is told about the Scale-Out File Server (docs/safety.md, "The Scale-Out File Server"). */
+
+/** TCP, between all nodes. */
+export const CTDB_PORT = 4379;
+
+export interface ScaleOutPlan {
+  /** Why it must not start, as a clause; null = it may. */
+  readonly problem: string | null;
+  /**
+   * CTDB's address of each node, at the position of its id minus one; null = there is no such node. CTDB numbers the
+   * nodes by their position, so the place of an evicted node stays empty.
+   */
+  readonly nodes: readonly (string | null)[];
+  /** The position of this node. */
+  readonly self: number;
+  /** The positions of the nodes on which it is online. A new instance serves only when it is connected to them all. */
+  readonly serving: readonly number[];
+  /** Where this node listens for clients. */
+  readonly addresses: readonly string[];
+  /** The same of all nodes on which it is online, for DNS. */
+  readonly published: readonly string[];
+}
+
+export interface ScaleOutDuty {
+  readonly plan: ScaleOutPlan;
+  /** This node may hold CTDB's cluster lock. */
+  readonly isLeader: boolean;
+  /** The volume has barred every lost node. Before that, CTDB must not give their open files to other clients. */
+  readonly isFenced: boolean;
+  /** CTDB's addresses of the nodes that are out of the view. */
+  readonly lost: readonly string[];
+}

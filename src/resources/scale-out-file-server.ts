@@ -1,0 +1,102 @@
+import { readPlan } from "../file-server/ctdb-files.ts";
+import { CLUSTERED_SAMBA, Ctdb, CTDB_LIMIT_MS } from "../file-server/ctdb.ts";
+import { layoutOf } from "../file-server/layout.ts";
+import type { Layout } from "../file-server/layout.ts";
+import { prepareNamespace, removeNamespace } from "../file-server/namespace.ts";
+import { PROBE_LIMIT_MS } from "../file-server/probes.ts";
+import { Samba, whyNoSamba } from "../file-server/samba.ts";
+import { ShareKeeper } from "../file-server/share-keeper.ts";
+import { Warnings } from "../file-server/warnings.ts";
+import { SCALE_OUT_FILE_SERVER } from "../model/file-servers.ts";
+import type { ScaleOutPlan } from "../model/scale-out.ts";
+import { isOnVolume } from "../model/volumes.ts";
+import { defineResourceType } from "../monitor/resource-type.ts";
+import type { ResourceContext } from "../monitor/resource-type.ts";
+import { sleepMs } from "../platform/clock.ts";
+import { TOOL_PATH } from "../storage/tools.ts";
+import { text } from "./application-place.ts";
+import { builtIn } from "./built-in.ts";
+import { rootsOf, validateShares } from "./file-server.ts";
+
+const PLAN_POLL_MS = 50;
+/** After smbd has stopped, ctdbd keeps the durable handles of its clients for so long. */
+const RECONNECT_MS = 10_000;
+
+interface Instance {
+  readonly layout: Layout;
+  readonly ctdb: Ctdb;
+  readonly warnings: Warnings;
+  /** null = it has not started. */
+  running: { readonly samba: Samba; readonly shares: ShareKeeper } | null;
+}
+
+/** Scale-Out File Server (Windows: resource types): one instance of a Samba that CTDB joins across the nodes. */
+export const scaleOutFileServer = defineResourceType<Instance>({
+  ...builtIn(SCALE_OUT_FILE_SERVER),
+
+  validate: (values, { isGated }) => validateShares(values, isGated),
+
+  async whyNotHere(_values, place) {
+    const noCtdb = await place.probe.whyNoProgram("ctdbd", "/", TOOL_PATH);
+    if (noCtdb !== null) return "there is no program 'ctdbd'. On Debian: apt install samba samba-vfs-modules ctdb";
+    return whyNoSamba(place, "fileid");
+  },
+
+  isAliveLimitMs: () => PROBE_LIMIT_MS + 2 * CTDB_LIMIT_MS + 2_000,
+
+  open(context) {
+    const layout = layoutOf(context.resource.id);
+    return { layout, ctdb: new Ctdb(context, layout), warnings: new Warnings(context), running: null };
+  },
+
+  async online(context, instance) {
+    const { layout, ctdb, warnings } = instance;
+    const roots = (): string[] => rootsOf(context).filter(isOnVolume);
+    if (roots().length === 0) throw new Error("it depends on no shared volume. See: muster volume list");
+    const plan = await untilPlanned(context);
+    if (plan.problem !== null) throw new Error(plan.problem);
+    prepareNamespace(layout);
+    const name = text(context.values, "ServerName");
+    await ctdb.start(plan, `/var/lib/ctdb/muster-${context.clusterId}-${name.toLowerCase()}`);
+    context.progress("CTDB has recovered its databases");
+    const site = { layout, name, addresses: plan.addresses, stateDirectory: layout.run };
+    const samba = new Samba(context, site, CLUSTERED_SAMBA);
+    const shares = new ShareKeeper(context, { roots, samba, ganesha: null, warnings });
+    instance.running = { samba, shares };
+    await shares.apply();
+    await samba.start();
+  },
+
+  looksAlive(_context, { running }) {
+    running?.shares.follow();
+    return true;
+  },
+
+  async isAlive(_context, { running, ctdb, warnings }) {
+    if (running === null) return { reason: "it was not started" };
+    running.shares.check();
+    warnings.set("nodes", await ctdb.followNodes());
+    const reason = (await ctdb.problem()) ?? (await running.samba.problem());
+    return reason === null || { reason };
+  },
+
+  async offline(context, { running, ctdb }) {
+    running?.shares.close();
+    const hasOpenFiles = await running?.samba.hasOpenFiles().catch(() => false);
+    await running?.samba.stop();
+    if (hasOpenFiles === true && (readPlan()?.serving.length ?? 0) > 0) await sleepMs(RECONNECT_MS, context.signal);
+    await ctdb.stop();
+  },
+
+  terminate: (_context, { running }) => running?.shares.close(),
+
+  close: (_context, { layout }) => removeNamespace(layout),
+});
+
+async function untilPlanned(context: ResourceContext): Promise<ScaleOutPlan> {
+  for (; ; await sleepMs(PLAN_POLL_MS)) {
+    context.signal.throwIfAborted();
+    const plan = readPlan();
+    if (plan !== null) return plan;
+  }
+}

@@ -1,0 +1,61 @@
+import { scaleOutDuty } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { grantLock, removePlan, resetConnections, writePlan } from "../../file-server/ctdb-files.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { ScaleOutDuty } from "../../model/scale-out.ts";
+import { Lane } from "./lane.ts";
+
+export interface ScaleOutKeeperOptions {
+  readonly self: NodeId;
+  /** null = the node is in no active view. */
+  readonly state: () => ClusterState | null;
+  readonly log: (line: string) => void;
+}
+
+/** Carries out {@link scaleOutDuty} for the CTDB of this node. */
+export class ScaleOutKeeper {
+  readonly #options: ScaleOutKeeperOptions;
+  readonly #lane: Lane;
+  #read: { readonly revision: number; readonly duty: ScaleOutDuty | null } | null = null;
+  /** What has been carried out, as text. null = nothing yet, so an earlier run of the service may have left files. */
+  #done: string | null = null;
+  #reset = "";
+
+  constructor(options: ScaleOutKeeperOptions) {
+    this.#options = options;
+    this.#lane = new Lane(options.log, () => undefined);
+  }
+
+  /**
+   * Outside a view the lock stays as it is. The next view decides within moments, or the lease expires and CTDB is
+   * killed.
+   */
+  tick(nowMs: number): void {
+    const state = this.#options.state();
+    if (state === null) return;
+    if (this.#read?.revision !== state.revision)
+      this.#read = { revision: state.revision, duty: scaleOutDuty(state, this.#options.self) };
+    const { duty } = this.#read;
+    const text = JSON.stringify(duty);
+    if (text === this.#done) return;
+    this.#lane.run(nowMs, async () => {
+      await this.#carryOut(duty);
+      this.#done = text;
+    });
+  }
+
+  close(): void {
+    this.#lane.close();
+  }
+
+  async #carryOut(duty: ScaleOutDuty | null): Promise<void> {
+    if (duty === null) return removePlan();
+    const { plan, isLeader, isFenced, lost } = duty;
+    writePlan(plan);
+    // A leader keeps its lock while a lost node is being barred, but a new one must wait for that.
+    if (!isLeader || isFenced) grantLock(isLeader);
+    if (!isFenced || String(lost) === this.#reset) return;
+    await resetConnections(lost);
+    this.#reset = String(lost);
+  }
+}
