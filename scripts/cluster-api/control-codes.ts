@@ -1,7 +1,7 @@
 import { family } from "./table.ts";
 import type { Family } from "./table.ts";
 
-const STORAGE = "File servers and storage pools come with a later release.";
+const STORAGE = "There are no storage pools, and file servers have no control codes.";
 const ACCOUNTS = "There are no accounts of computers: there is no Active Directory.";
 const TYPES = "Resource types have [an interface of their own](resource-types.md).";
 const UPGRADE = "A release replaces the other one node by node; nothing is committed by hand.";

@@ -6,7 +6,7 @@ const ONE_ANSWER = "One answer has all of them.";
 const CODES = "By names instead of numbers: see [control codes](#control-codes).";
 const DIRECTORY = "There is no Active Directory.";
 const CLOUD = "Nothing depends on whose machines the nodes are.";
-const STORAGE = "File servers and storage pools come with a later release.";
+const STORAGE = "There are no storage pools, and file servers have no control codes.";
 const KEYS = "A key is a path and needs no opening. What belongs to an object are its properties.";
 const ALL_OF_THEM = "Names all that are in it then.";
 

@@ -7,6 +7,7 @@ import { join } from "node:path";
 const PACKAGES: Readonly<Record<string, string>> = {
   // Modules of Python have no program; they are found from the directories of programs.
   "../lib/python3/dist-packages/dracclient": "python3-dracclient",
+  "../lib/python3/dist-packages/impacket": "python3-impacket",
   "../lib/python3/dist-packages/winrm": "python3-winrm",
   "ansible-playbook": "ansible-core",
   brctl: "bridge-utils",

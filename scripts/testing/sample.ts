@@ -1,5 +1,5 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
+import { FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -57,6 +57,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "checkers",
       "cluster-disks",
       "databases",
+      "file-servers",
       "interrupted-join",
       "keys",
       "known-copies",
@@ -65,7 +66,15 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "sabotage",
       "shutdown",
     ],
-    needs: [...MACHINES, "systemctl", "dbus-daemon", "mkfs.xfs", "pg_createcluster", "python3"],
+    needs: [
+      ...MACHINES,
+      "systemctl",
+      "dbus-daemon",
+      "mkfs.xfs",
+      "pg_createcluster",
+      "python3",
+      ...FILE_SERVER_PROGRAMS,
+    ],
   },
 };
 

@@ -34,6 +34,13 @@ function nodeTest(concurrency: number, ...patterns: string[]): string[] {
 }
 
 export const MACHINES = ["corosync", "ip", "nft", "openssl", "ping"];
+export const FILE_SERVER_PROGRAMS = [
+  "smbd",
+  "smbclient",
+  "ganesha.nfsd",
+  "nfs-ls",
+  "../lib/python3/dist-packages/impacket",
+];
 /** From systemctl on, they are for services of systemd as roles. */
 const LAB_PROGRAMS = [
   "fence_dummy",
@@ -57,6 +64,11 @@ const LAB_PROGRAMS = [
   "named",
   "nsupdate",
   "ocf-tester",
+  "ceph-mds",
+  "ceph-fuse",
+  "ctdbd",
+  "smbtorture",
+  ...FILE_SERVER_PROGRAMS,
 ];
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
 export const WIRE = ["ip", "nft", "openssl", "ping"];

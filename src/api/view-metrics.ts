@@ -1,6 +1,7 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
 import type { DiskView } from "../model/disks.ts";
+import type { ShareView } from "../model/file-servers.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
 import type {
@@ -22,6 +23,7 @@ export interface ViewFigures {
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
   readonly volumes: readonly VolumeView[];
+  readonly shares: readonly ShareView[];
   readonly networks: readonly NetworkView[];
   readonly interfaces: readonly NetworkInterfaceView[];
   readonly quorum: QuorumView;
@@ -38,6 +40,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...readinessFamilies(view, own),
     copyFamily(view, own),
     ...volumeFamilies(view, own),
+    shareFamily(view, own),
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];
@@ -82,6 +85,13 @@ function volumeFamilies({ volumes }: ViewFigures, { cluster = "" }: Labels): str
       each(({ freePercent }) => (freePercent === null ? null : freePercent / 100)),
     ),
   ];
+}
+
+function shareFamily({ shares }: ViewFigures, { cluster = "" }: Labels): string {
+  const samples = shares.map(({ role, name: share, protocol, state }): Sample => {
+    return [{ cluster, role, share, protocol }, Number(state === "Online")];
+  });
+  return family("muster_share_online", "gauge", "1 = the file server has confirmed that it serves the share.", samples);
 }
 
 function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {

@@ -16,6 +16,7 @@ export type ObjectName =
   | "ResourceType"
   | "Disk"
   | "SharedVolume"
+  | "FileServer"
   | "Network"
   | "NetInterface";
 
@@ -149,6 +150,7 @@ const Cluster: ObjectDeclaration = {
     ResourceTypes: { words: "The types that resources can have", object: "ResourceType", lists: "type list" },
     Disks: { words: "All cluster disks", object: "Disk", lists: "disk list", deletes: "Delete" },
     SharedVolumes: { words: "All shared volumes", object: "SharedVolume", lists: "volume list" },
+    FileServers: { words: "All file servers", object: "FileServer", lists: "share list" },
     Networks: { words: "The subnets that nodes share", object: "Network", lists: "network list" },
     NetInterfaces: { words: "The adapters of all nodes", object: "NetInterface", lists: "interface list" },
   },
@@ -368,6 +370,24 @@ const SharedVolume: ObjectDeclaration = {
   methods: {},
 };
 
+const FileServer: ObjectDeclaration = {
+  words: "A file server",
+  asks: "share list",
+  field: null,
+  failure: "MUSTER_NOT_AS_ASKED",
+  values: {
+    Name: { words: "Its NetBIOS name", reads: "name" },
+    ScaleOut: { words: "Whether all nodes serve it at once", reads: "isScaleOut" },
+    Shares: { words: "Its shares, each with its state", reads: "shares" },
+    Users: { words: "Its local users", reads: "users" },
+    Group: { words: "Its role", reads: "role", object: "ResourceGroup" },
+    Resource: { words: "Its resource", reads: "resource", object: "Resource" },
+  },
+  bags: {},
+  collections: {},
+  methods: {},
+};
+
 const Network: ObjectDeclaration = {
   words: "A network: a subnet that nodes share",
   asks: "network show",
@@ -417,6 +437,7 @@ export const objects: Readonly<Record<ObjectName, ObjectDeclaration>> = {
   ResourceType,
   Disk,
   SharedVolume,
+  FileServer,
   Network,
   NetInterface,
 };

@@ -47,7 +47,7 @@ export const elsewhere: readonly Elsewhere[] = [
 Add-ClusterCheckpoint | resource set RESOURCE --checkpoints PATHS | Files and directories instead of registry keys.
 Add-ClusterDisk | disk add DISK DEVICE
 Add-ClusterExcludedAdapter | network set NETWORK Role=none
-Add-ClusterFileServerRole | - | ${STORAGE}
+Add-ClusterFileServerRole | role create ROLE --template file-server --disk DISK --address ADDRESS | Then: muster share add
 Add-ClusterGenericApplicationRole | role create ROLE --address ADDRESS -- PROGRAM
 Add-ClusterGenericScriptRole | role create ROLE --address ADDRESS --script FILE
 Add-ClusterGenericServiceRole | role create ROLE --address ADDRESS --unit UNIT
@@ -59,7 +59,7 @@ Add-ClusterNode | node token; node join TOKEN | ${ONE_BY_SSH} muster node add MA
 Add-ClusterResource | resource create RESOURCE --role ROLE --type TYPE
 Add-ClusterResourceDependency | resource depend RESOURCE --needs RESOURCES | Names all that it needs.
 Add-ClusterResourceType | type new FILE; type check FILE | A module in the directory of types is known by itself.
-Add-ClusterScaleOutFileServerRole | - | ${STORAGE}
+Add-ClusterScaleOutFileServerRole | role create ROLE --template scale-out-file-server --volume VOLUME
 Add-ClusterServerRole | role create ROLE --address ADDRESS
 Add-ClusterSharedVolume | volume add DISK
 Add-ClusterSharedVolumeToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}

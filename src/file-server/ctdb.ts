@@ -27,7 +27,7 @@ const TUNABLES = "KeepaliveLimit=1000000\nEnableBans=0\nRerecoveryTimeout=1\nMon
 
 /**
  * CTDB's protocol for a lock program: print 0 and stay while the lock is held, or print 1. A second program on the
- * holder's node must be refused too.
+ * holder's node must be refused too. Its command line must be the same on all nodes, or ctdbd exits.
  */
 const LOCK_SCRIPT = `exec 9> "$0.held"
 if [ ! -e ${LEADER_FILE} ] || ! flock --nonblock 9; then printf 1; exit 0; fi
@@ -38,11 +38,10 @@ while [ -e ${LEADER_FILE} ] && kill -0 $PPID; do sleep 1 9>&- > /dev/null; done
 /** @param persistent the directory of the databases that hold the server's identity */
 function ctdbConf({ run }: Layout, address: string, persistent: string): string {
   return `[logging]
-location = file:${run}/ctdb.log
-log level = NOTICE
+log level = WARNING
 [cluster]
 node address = ${address}
-cluster lock = !/bin/sh ${run}/cluster-lock
+cluster lock = !/bin/sh /etc/ctdb/cluster-lock
 leader timeout = 2
 [database]
 volatile database directory = ${run}/ctdb/volatile
@@ -74,7 +73,7 @@ export class Ctdb {
       mkdirSync(path, { recursive: true, mode: 0o700 });
     writeFileSync(`${etc}/ctdb/ctdb.conf`, ctdbConf(this.#layout, plan.nodes[plan.self]!, persistent));
     writeFileSync(`${etc}/ctdb/ctdb.tunables`, TUNABLES);
-    writeFileSync(`${run}/cluster-lock`, LOCK_SCRIPT);
+    writeFileSync(`${etc}/ctdb/cluster-lock`, LOCK_SCRIPT);
     symlinkSync(NODES_FILE, `${etc}/ctdb/nodes`);
     symlinkSync("/bin/true", `${etc}/ctdb/notify.sh`);
     this.#nodes = String(plan.nodes);

@@ -4,6 +4,8 @@ import { sleepMs, withinMs } from "../platform/clock.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
 
 const POLL_MS = 50;
+/** The last words of ctdbd are a report of its memory, and the reason comes before them. */
+const INFORMATIVE = /^(?!.*(contains +\d+ bytes|talloc report|CTDB daemon shutting down))/;
 
 /** One program of a file server. If it exits by itself, the resource fails. */
 export class Daemon {
@@ -18,7 +20,7 @@ export class Daemon {
     const environment = { PATH: TOOL_PATH, LC_ALL: "C.UTF-8" };
     this.#process = context.spawn(program, words, { environment, isBare: true, currentDirectory: "/" });
     void this.#process.exited.then(({ code, signal }) => {
-      const line = context.lastOutputLine();
+      const line = context.lastOutputLine(INFORMATIVE);
       this.#failure = `${name} ${describeExit(code, signal)}${line === null ? "" : `, last output: ${line}`}`;
       if (!this.#isStopping && !context.signal.aborted) context.signalFailure({ reason: this.#failure, isFinal: true });
     });

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import type { Layout } from "./layout.ts";
 
 /**
@@ -16,7 +16,7 @@ const HOST_ETC = "host-etc";
 const OWN_ETC = ["passwd", "group", "nsswitch.conf", "krb5.conf", "ctdb"];
 
 /** nscd would answer with the accounts of the node. */
-const ENTER_SCRIPT = `run=$1; shift
+const ENTER_SCRIPT = `set -e; run=$(dirname "$0")
 mount --rbind /etc "$run/${HOST_ETC}"; mount --bind "$run/etc" /etc
 for name in ${PRIVATE_RUN.join(" ")}; do mkdir -p /run/$name; mount --bind "$run/$name" /run/$name; done
 [ ! -d /run/nscd ] || mount -t tmpfs nscd /run/nscd
@@ -26,6 +26,7 @@ exec "$@"`;
 export function prepareNamespace(layout: Layout): void {
   removeNamespace(layout);
   for (const name of ["etc", HOST_ETC, ...PRIVATE_RUN]) mkdirSync(`${layout.run}/${name}`, { recursive: true });
+  writeFileSync(`${layout.run}/enter`, ENTER_SCRIPT);
   for (const entry of readdirSync("/etc", { withFileTypes: true })) {
     if (OWN_ETC.includes(entry.name)) continue;
     // A relative link, such as resolv.conf, must keep its place.
@@ -42,5 +43,5 @@ export function removeNamespace({ run }: Layout): void {
 
 /** The program and arguments that run a command as the server sees the machine. */
 export function inNamespace({ run }: Layout, command: readonly string[]): [program: string, words: string[]] {
-  return ["unshare", ["--mount", "--propagation", "slave", "sh", "-ec", ENTER_SCRIPT, "sh", run, ...command]];
+  return ["unshare", ["--mount", "--propagation", "slave", "sh", `${run}/enter`, ...command]];
 }

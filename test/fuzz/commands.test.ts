@@ -282,6 +282,27 @@ const VOLUME = [
   { verb: "disk.add", name: "shared", id: "shared", driver: "scsi" },
   { verb: "volume.add", disk: "shared" },
 ];
+const FILES = { role: "files", user: "alice", share: "docs", passwordHash: "0123456789abcdef0123456789abcdef" };
+const FILE_SERVER = [
+  { verb: "group.create", name: FILES.role },
+  {
+    verb: "resource.create",
+    name: "files volume",
+    group: FILES.role,
+    type: "Volume Access",
+    privateProperties: { Volume: "v" },
+  },
+  {
+    verb: "resource.create",
+    name: "files server",
+    group: FILES.role,
+    type: "File Server",
+    dependency: "[files volume]",
+    privateProperties: { ServerName: "files", StateDirectory: "/srv/.file-server" },
+  },
+  { verb: "share.user-add", ...FILES },
+  { verb: "share.add", ...FILES },
+];
 /** A replicated disk as a restore creates it. */
 const RESTORED = [
   { verb: "group.create", name: "restored" },
@@ -360,6 +381,12 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     },
     { verb: "disk.verify", resource: "restored" },
   ]),
+  "share.add": fc.constant(FILE_SERVER),
+  "share.user-add": fc.constant(FILE_SERVER),
+  "share.set": name.map((comment) => [...FILE_SERVER, { verb: "share.set", ...FILES, comment }]),
+  "share.remove": fc.constant([...FILE_SERVER, { verb: "share.remove", ...FILES }]),
+  "share.user-set": fc.constant([...FILE_SERVER, { verb: "share.user-set", ...FILES, groups: ["staff"] }]),
+  "share.user-remove": fc.constant([...FILE_SERVER, { verb: "share.user-remove", ...FILES }]),
   "volume.add": fc.constant(VOLUME),
   "volume.remove": fc.constant([
     ...VOLUME,

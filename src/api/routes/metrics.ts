@@ -1,6 +1,7 @@
 import * as Type from "typebox";
 import {
   describeDisks,
+  describeFileServers,
   describeHealth,
   clusterHold,
   describeNetworkInterfaces,
@@ -100,6 +101,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       quorum: describeQuorum(state),
       disks: describeDisks(state),
       volumes: describeVolumes(state),
+      shares: describeFileServers(state).flatMap(({ shares }) => shares),
       readiness: describeReadiness(state),
       isOnHold: clusterHold(state) !== null,
       outagesOf: (role) => facade.history.events.figures.outagesOf(role),

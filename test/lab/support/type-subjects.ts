@@ -76,8 +76,10 @@ function updateName(change: string): Action {
 
 const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Copies that the cluster did not start')";
 
-/** Types that need the kernel's NFS server, which hosts made of namespaces do not have, and the tests that run them. */
+/** Types that need storage or kernel modules that the shared suite does not set up, and the tests that run them. */
 export const IN_OWN_KERNEL: Readonly<Record<string, string>> = {
+  "File Server": "test/lab/file-servers.test.ts",
+  "Scale-Out File Server": "test/lab/scale-out.test.ts",
   "Volume Access": "test/storage/volumes.test.ts",
   "Volume Server": "test/storage/volumes.test.ts",
 };

@@ -11,6 +11,8 @@ import { node } from "./nodes.ts";
 import { affinityRule, faultDomain, groupSet } from "./placement.ts";
 import { resource, resourceType } from "./resources.ts";
 import { resourceGroup } from "./roles.ts";
+import { fileShare } from "./shares.ts";
+import type { NamedShare } from "./shares.ts";
 import { sharedVolume } from "./volumes.ts";
 
 /** The Failover Cluster Provider: the classes that Windows has, as far as there is something behind them here. */
@@ -84,6 +86,7 @@ export const failoverCluster: Namespace = {
     networkInterface,
     disk,
     sharedVolume,
+    fileShare,
     groupSet,
     affinityRule,
     faultDomain,
@@ -122,6 +125,7 @@ export const failoverCluster: Namespace = {
     ),
     component<ResourceView>([resourceType, resource], 1, ({ type }) => [type], "Resources of a type."),
     component<DiskView>([resource, disk], 1, ({ name }) => [name], "The disk of a Physical Disk resource."),
+    component<NamedShare>([resourceGroup, fileShare], 1, ({ role }) => [role], "The shares of a file server."),
     component<VolumeView>(
       [sharedVolume, node],
       0,

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { parseCommandLine } from "../../src/model/command-line.ts";
+import type { LabCluster } from "../lab/support/cluster.ts";
+import { withPassword } from "./smb.ts";
+
+/** Runs the commands of a page in docs/, section by section, with the addresses of the lab. */
+export class HowTo {
+  readonly #cluster: LabCluster;
+  readonly #sections = new Map<string, string[]>();
+
+  constructor(cluster: LabCluster, page: string) {
+    this.#cluster = cluster;
+    const text = readFileSync(new URL(`../../docs/${page}`, import.meta.url), "utf8");
+    for (const section of text.split(/^## /m).slice(1)) {
+      const lines = section.replaceAll("10.0.0.", "10.77.0.").split("\n");
+      const commands = lines.filter((line) => line.startsWith("muster "));
+      if (commands.length > 0) this.#sections.set(lines[0]!, commands);
+    }
+  }
+
+  /** The headings of the sections whose commands have not been run. */
+  get left(): string[] {
+    return [...this.#sections.keys()];
+  }
+
+  /** @param password for the commands that ask for one @returns the output of each command */
+  async run(heading: string, password?: string): Promise<string[]> {
+    const commands = this.#sections.get(heading);
+    assert.ok(commands !== undefined, `there is no section '${heading}' with commands`);
+    this.#sections.delete(heading);
+    const outputs: string[] = [];
+    for (const line of commands) {
+      const words = parseCommandLine(line).slice(1);
+      if (/user add|--new-password/.test(line)) await withPassword(this.#cluster, words, password);
+      else outputs.push(await this.#cluster.muster("n1", ...words));
+    }
+    return outputs;
+  }
+}

@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { applyTemplate } from "../../../src/cli/template.ts";
+import * as core from "../../../src/core/index.ts";
+import { readSambaOptions } from "../../../src/file-server/smb-conf.ts";
+import type { Command } from "../../../src/model/commands/index.ts";
+import { readShareConfiguration } from "../../../src/model/file-servers.ts";
+import { newRole } from "../../../src/model/new-role.ts";
+import type { NewRole } from "../../../src/model/new-role.ts";
+import { ntHash } from "../../../src/security/nt-hash.ts";
+import { Driver } from "./driver.ts";
+
+const role = "files";
+const passwordHash = "0123456789abcdef0123456789abcdef";
+
+function commandsOf(template: string, given: Partial<NewRole>): readonly Command[] {
+  const named = { name: role, address: null, port: null, ...given };
+  return newRole({ ...named, ...applyTemplate(template, named) });
+}
+
+function fileServer(): Driver {
+  const driver = Driver.started(3, true);
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+  driver.do({ verb: "resource.offline", resource: "data" });
+  const given = { address: "10.0.0.61", disks: [{ name: "data", mountPoint: "/srv/data" }], force: true };
+  for (const command of commandsOf("file-server", given)) driver.do(command);
+  driver.do({ verb: "share.user-add", role, user: "alice", passwordHash, groups: ["finance"] });
+  driver.do({ verb: "share.add", role, share: "docs", write: ["alice"] });
+  driver.do({ verb: "share.add", role, share: "builds", protocol: "nfs", write: ["10.0.0.0/24"] });
+  return driver;
+}
+
+const stored = (driver: Driver) => readShareConfiguration(core.findFileServer(driver.state, role).privateProperties);
+
+test("a share that could leave its disk, break the configuration or name an unknown user is refused", () => {
+  const driver = fileServer();
+  const nfs = { protocol: "nfs", read: ["10.0.0.9"] } as const;
+  const wrong = [
+    ...["/etc", "/srv/data", "/srv/database", "../other", "a/../../b", ".file-server/private"].map((path) => ({
+      path,
+    })),
+    ...["a\n[b]", "%U", 'a"b', "a  b", "a\\"].flatMap((text) => [{ path: text }, { comment: text }]),
+    ...["alcie", "@alice", 'LAB\\a" "root', "10.0.0.9"].map((name) => ({ write: [name] })),
+    ...["global", "IPC$", "a]", "x".repeat(64)].map((share) => ({ share })),
+    ...[{ protocol: "nfs" }, { protocol: "nfs", read: ["alice"] }, { rootAccess: true }, { path: "builds" }],
+    ...[{ path: "builds/inner" }, { ...nfs, path: "docs/inner" }, { ...nfs, path: "builds" }],
+  ];
+  for (const fields of wrong)
+    driver.refused({ verb: "share.add", role, share: "new", ...fields } as Command, "MUSTER_INVALID_ARGUMENT");
+  driver.refused({ verb: "share.add", role, share: "DOCS" }, "MUSTER_NAME_IN_USE");
+  driver.refused({ verb: "share.remove", role, share: "new" }, "MUSTER_SHARE_NOT_FOUND");
+  const privateProperties = { Shares: ["docs id=9 protocol=smb path=/srv/data/docs wirte=alice"] };
+  driver.refused({ verb: "resource.set", resource: "files server", privateProperties }, "MUSTER_INVALID_ARGUMENT");
+  driver.do({ verb: "share.add", role, share: "new", ...nfs, path: "docs" });
+  driver.do({ verb: "share.add", role, share: "domain", write: ["@LAB\\domain users"], comment: "Bob's & Ümit's" });
+  assert.deepEqual(stored(driver).shares.at(-1)!.write, ["@LAB\\domain users"]);
+});
+
+test("the numbers of users and exports are never used again, and a removed user leaves all shares", () => {
+  const driver = fileServer();
+  const { shares, users } = stored(driver);
+  driver.do({ verb: "share.remove", role, share: "builds" });
+  driver.refused({ verb: "share.user-remove", role, user: "alice" }, "MUSTER_INVALID_ARGUMENT");
+  driver.do({ verb: "share.set", role, share: "docs", read: ["@finance"] });
+  driver.do({ verb: "share.user-remove", role, user: "alice" });
+  assert.deepEqual(core.findFileServer(driver.state, role).privateProperties["Passwords"] ?? [], []);
+  driver.do({ verb: "share.user-add", role, user: "alice", passwordHash });
+  const after = stored(driver);
+  assert.ok(after.users[0]!.id > Math.max(shares[1]!.id, users[0]!.id));
+  assert.deepEqual(after.shares[0]!.write, []);
+});
+
+test("a hash is hidden in the resource and in the recorded command", () => {
+  const driver = fileServer();
+  const command: Command = { verb: "share.user-set", role, user: "alice", passwordHash };
+  const shown = [core.describeResource(driver.state, "files server"), core.withoutSecrets(driver.state, command)];
+  assert.doesNotMatch(JSON.stringify(shown), new RegExp(passwordHash));
+});
+
+test("the NT hash is that of MS-NLMP 4.2.2.1.2", () =>
+  assert.equal(ntHash("Password"), "a4f49c406510bdcab6824ee7c30fd852"));
+
+test("SambaOptions cannot replace what keeps the identity on the disk, in any spelling", () => {
+  for (const pair of ["Private  Dir=/tmp", "netbiosname=x", "include=/x", "a=b\n[c]", "a=b\\", "[a]"])
+    assert.throws(() => readSambaOptions([pair]), /SambaOptions/, pair);
+});
+
+function follow(driver: Driver): void {
+  for (let round = 0; round < 5; round++)
+    for (const node of driver.up) {
+      driver.step({ kind: "volumes", from: driver.member(node), ...core.expectedVolumesReport(driver.state, node) });
+      driver.settle();
+    }
+}
+
+function scaleOut(): Driver {
+  const driver = Driver.started(3, true);
+  driver.do({ verb: "volume.add", cephfs: "tank", name: "data" });
+  for (const command of commandsOf("scale-out-file-server", { volumes: ["data"] })) driver.do(command);
+  driver.do({ verb: "group.online", group: role });
+  follow(driver);
+  assert.deepEqual(core.scaleOutDuty(driver.state, 1)!.plan.serving, [0, 1, 2]);
+  return driver;
+}
+
+test("CTDB gets a new leader when the old one is lost, and may recover only after the volume has barred it", () => {
+  const driver = scaleOut();
+  const duties = () => [...driver.up].map((node) => core.scaleOutDuty(driver.state, node)!);
+  const leader = duties().find(({ isLeader }) => isLeader)!.plan.self + 1;
+  driver.down(leader);
+  driver.settle();
+  assert.deepEqual(
+    duties().map(({ isFenced }) => isFenced),
+    [false, false],
+  );
+  driver.wait(60_000);
+  follow(driver);
+  assert.deepEqual(
+    duties().map(({ isFenced }) => isFenced),
+    [true, true],
+  );
+  assert.equal(duties().filter(({ isLeader }) => isLeader).length, 1);
+});
+
+test("a second Scale-Out File Server is refused, and so is one on a volume that NFS carries", () => {
+  const onNfs = Driver.started(3, true);
+  onNfs.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+  onNfs.do({ verb: "volume.add", disk: "data" });
+  for (const driver of [onNfs, scaleOut()]) {
+    const commands = commandsOf("scale-out-file-server", { name: "second", volumes: ["data"] });
+    for (const command of commands.slice(0, -1)) driver.do(command);
+    driver.refused(commands.at(-1)!, "MUSTER_INVALID_ARGUMENT");
+  }
+});
