@@ -1,4 +1,5 @@
 import { mkdirSync } from "node:fs";
+import { SHARE_GROUP_ID } from "../model/file-servers.ts";
 import type { Share, ShareConfiguration } from "../model/file-servers.ts";
 import type { Examining, ResourceContext } from "../monitor/resource-type.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
@@ -97,12 +98,13 @@ export class Samba {
       const now = after.users.find((user) => user.id === id);
       return now === undefined || groups.some((group) => !now.groups.includes(group));
     });
-    if (reduced.length > 0) await this.#logOut(reduced.map(({ name }) => name));
+    if (reduced.length > 0) await this.#logOut(reduced.map(({ id }) => SHARE_GROUP_ID + id));
   }
 
-  async #logOut(users: readonly string[]): Promise<void> {
+  /** By number, because a user who was removed has no name any more. */
+  async #logOut(userIds: readonly number[]): Promise<void> {
     const { sessions } = await readStatus(this.#site.layout);
-    for (const { username, server_id } of Object.values(sessions))
-      if (users.includes(username)) await this.#control(`${server_id.vnn}:${server_id.pid}`, "shutdown");
+    for (const { uid, server_id } of Object.values(sessions))
+      if (userIds.includes(uid)) await this.#control(`${server_id.vnn}:${server_id.pid}`, "shutdown");
   }
 }

@@ -19,7 +19,7 @@ interface OfProcess {
 
 /** What `smbstatus --json` prints, as far as it is used. */
 export interface SmbStatus {
-  readonly sessions: Record<string, OfProcess & { readonly username: string; readonly remote_machine: string }>;
+  readonly sessions: Record<string, OfProcess & { readonly uid: number; readonly username: string; readonly remote_machine: string }>;
   readonly tcons: Record<string, OfProcess & { readonly service: string; readonly session_id: string }>;
   readonly open_files: Record<
     string,

@@ -16,6 +16,8 @@ export interface SambaSite {
   readonly stateDirectory: string;
 }
 
+const AUTHENTICATED_USERS = "S-1-5-11";
+
 /** An administrator may replace these. */
 const DEFAULTS: SambaOptions = {
   "server role": "standalone server",
@@ -79,18 +81,19 @@ function section(name: string, options: readonly (readonly [string, string])[]):
 }
 
 function shareOptions({ name, path, comment, write, read }: Share): SambaOptions {
-  const all = [...write, ...read];
   return {
     path,
     comment,
     browseable: name.endsWith("$") ? "no" : "yes",
-    "valid users": all.includes(EVERYONE) ? "" : accounts(all),
-    "read only": write.includes(EVERYONE) ? "no" : "yes",
-    "write list": write.includes(EVERYONE) ? "" : accounts(write),
+    "valid users": accounts([...write, ...read]),
+    "read only": "yes",
+    // The write list wins. When Samba checks a connected client again, it heeds the lists, but not "read only".
+    "read list": accounts([EVERYONE]),
+    "write list": accounts(write),
   };
 }
 
 /** With @, Samba would look for an NIS netgroup first. */
 function accounts(list: readonly string[]): string {
-  return list.map((one) => `"${one.replace(/^@/, "+")}"`).join(" ");
+  return list.map((one) => (one === EVERYONE ? AUTHENTICATED_USERS : `"${one.replace(/^@/, "+")}"`)).join(" ");
 }

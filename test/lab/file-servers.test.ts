@@ -17,12 +17,12 @@ const OTHER = "10.77.0.62";
 const PUT = "put /etc/hostname file";
 const HOSTS = ["n1", "n2", "n3"];
 
-async function addDisk(site: Site, name: string): Promise<void> {
+async function addDisk(site: Site, name: string, ...options: readonly string[]): Promise<void> {
   for (const host of site.cluster.lab.hosts) {
     await site.disk(name).attach(host);
     await sh(host, "mountpoint -q /srv || mount -t tmpfs srv /srv");
   }
-  await site.cluster.muster("n1", "disk", "add", name, site.disk(name).id);
+  await site.cluster.muster("n1", "disk", "add", name, site.disk(name).id, ...options);
 }
 
 const as = ({ cluster }: Site, user: string, share: string, commands = "ls", address = ADDRESS): Promise<string> =>
@@ -89,7 +89,8 @@ test("the tasks of docs/file-servers.md work as they are written", () =>
   Site.with(3, async (site) => {
     const { cluster } = site;
     const howTo = new HowTo(cluster, "file-servers.md");
-    await addDisk(site, "data");
+    // Growing ext4 needs a capability that containers often lack.
+    await addDisk(site, "data", "--file-system", "xfs");
     await usersAndShares(site, howTo);
     await howTo.run("Add an NFS share");
     const nfs = `nfs://${ADDRESS}/builds/one?version=4`;
