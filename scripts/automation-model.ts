@@ -15,7 +15,7 @@ import type { ErrorCode } from "../src/model/errors.ts";
 
 const FROM = "Made by `npm run docs` from src/automation/declaration.ts; do not edit.";
 /** Fields that take an object as well as its name. */
-const KINDS: Readonly<Record<string, string>> = { node: "Node", target: "Node", group: "ResourceGroup" };
+const KINDS: Readonly<Record<string, string>> = { node: "Node", target: "Node", group: "ResourceGroup", disk: "Disk" };
 /** Which errors a client makes itself, without an answer. */
 const OWN_ERRORS: readonly ErrorCode[] = [
   "MUSTER_GROUP_FAILED",

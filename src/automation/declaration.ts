@@ -148,7 +148,13 @@ const Cluster: ObjectDeclaration = {
     },
     ResourceTypes: { words: "The types that resources can have", object: "ResourceType", lists: "type list" },
     Disks: { words: "All cluster disks", object: "Disk", lists: "disk list", deletes: "Delete" },
-    SharedVolumes: { words: "All shared volumes", object: "SharedVolume", lists: "volume list" },
+    SharedVolumes: {
+      words: "All shared volumes",
+      object: "SharedVolume",
+      lists: "volume list",
+      creates: { command: "volume add", fields: ["name", "disk", "cephfs", "cephUser", "cephConf"] },
+      deletes: "Delete",
+    },
     Networks: { words: "The subnets that nodes share", object: "Network", lists: "network list" },
     NetInterfaces: { words: "The adapters of all nodes", object: "NetInterface", lists: "interface list" },
   },
@@ -341,7 +347,7 @@ const Disk: ObjectDeclaration = {
 const SharedVolume: ObjectDeclaration = {
   words: "A shared volume",
   asks: "volume list",
-  field: null,
+  field: "volume",
   failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name" },
@@ -365,7 +371,7 @@ const SharedVolume: ObjectDeclaration = {
   collections: {
     UsedBy: { words: "The roles that use it", object: "ResourceGroup", lists: "role list", reads: "usedBy" },
   },
-  methods: {},
+  methods: { Delete: { command: "volume remove", fields: [] } },
 };
 
 const Network: ObjectDeclaration = {

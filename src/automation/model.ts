@@ -55,7 +55,19 @@ export interface Cluster extends Everything {
   /** All cluster disks. */
   readonly Disks: Collection<Disk> & Deletes & Indexed<Disk>;
   /** All shared volumes. */
-  readonly SharedVolumes: Collection<SharedVolume> & Indexed<SharedVolume>;
+  readonly SharedVolumes: Collection<SharedVolume> &
+    Creates<
+      SharedVolume,
+      [
+        name?: FieldsOf<"volume add">["name"],
+        disk?: string | Disk,
+        cephfs?: FieldsOf<"volume add">["cephfs"],
+        cephUser?: FieldsOf<"volume add">["cephUser"],
+        cephConf?: FieldsOf<"volume add">["cephConf"],
+      ]
+    > &
+    Deletes &
+    Indexed<SharedVolume>;
   /** The subnets that nodes share. */
   readonly Networks: Collection<Network> & Indexed<Network>;
   /** The adapters of all nodes. */
@@ -283,6 +295,8 @@ export interface SharedVolume {
   readonly Disk: Promise<Disk | null>;
   /** The roles that use it. */
   readonly UsedBy: Collection<ResourceGroup> & Indexed<ResourceGroup>;
+  /** Return the disk of a volume to Available Storage. The role of the volume must be offline. */
+  Delete(): Promise<void>;
 }
 
 /** A network: a subnet that nodes share. */

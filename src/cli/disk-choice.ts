@@ -56,7 +56,7 @@ export function driversOf({ sightings }: SharedDisk): DiskDriverName[] {
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function commandToAdd(nodes: readonly DisksOfNode[], wish: DiskWish): CommandOf<"disk.add"> {
-  const disk = findShared(sharedDisks(nodes), wish.disk);
+  const disk = findShared(nodes, wish.disk);
   const problem = whyUnavailable(disk);
   if (problem !== null) throw invalid("disk", problem);
   const able = driversOf(disk);
@@ -75,16 +75,29 @@ export function commandToAdd(nodes: readonly DisksOfNode[], wish: DiskWish): Com
 }
 
 /** @param wanted an id, or the path of a device on a node. @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function findShared(all: readonly SharedDisk[], wanted: string): SharedDisk {
+export function findShared(nodes: readonly DisksOfNode[], wanted: string): SharedDisk {
+  const all = sharedDisks(nodes);
   const byId = all.filter(({ id }) => id === wanted);
   const found =
     byId.length > 0
       ? byId
       : all.filter(({ sightings }) => sightings.some(({ device, links = [] }) => [device, ...links].includes(wanted)));
-  if (found.length === 1) return found[0]!;
+  if (found.length === 1) return requireCertain(nodes, found[0]!, wanted);
   if (found.length === 0) throw invalid("disk", `no node has a disk ${wanted}. See: muster disk list --available`);
   throw invalid(
     "disk",
     `${wanted} is a different disk on each node. Give its id: ${found.map(({ id }) => id).join(" or ")}`,
+  );
+}
+
+/** The kernel of each node names its devices. The administrator may mean a disk of the node that has not answered. */
+function requireCertain(nodes: readonly DisksOfNode[], disk: SharedDisk, wanted: string): SharedDisk {
+  const silent = nodes.find(({ disks }) => disks === null);
+  const seen = disk.sightings.find(({ device }) => device === wanted);
+  if (silent === undefined || seen === undefined || disk.id === wanted) return disk;
+  throw invalid(
+    "disk",
+    `${silent.node} does not answer, and ${wanted} may be another disk there. On ${seen.node} it is ${disk.id}. ` +
+      "If you mean that disk, give its id",
   );
 }

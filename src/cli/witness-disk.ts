@@ -2,7 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import type { DisksOfNode } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
-import { findShared, sharedDisks, whyUnavailable } from "./disk-choice.ts";
+import { findShared, whyUnavailable } from "./disk-choice.ts";
 import { talk } from "./output.ts";
 
 /** The nodes read every device. */
@@ -20,7 +20,7 @@ export async function withDiskId<Witness extends { readonly properties: Property
   const wanted = String(witness.properties["Device"] ?? "");
   if (wanted === "") return witness;
   const nodes = await client.send<readonly DisksOfNode[]>("POST", "/v1/devices/scan", { timeoutMs: SCAN_LIMIT_MS });
-  const disk = findShared(sharedDisks(nodes), wanted);
+  const disk = findShared(nodes, wanted);
   const problem = whyUnavailable(disk);
   if (problem !== null) throw invalid("Device", problem);
   const able = disk.sightings.filter(({ drivers }) => drivers.includes("scsi")).map(({ node }) => node);

@@ -153,6 +153,8 @@ export interface MonitorListener {
   onReport(report: MonitorReport): void;
   /** A monitor process died or hung; its resources are proven ended, and a new one is started. */
   onDied(reason: string, loss: MonitorLoss): void;
+  /** A monitor with these resources has died, and some of their processes do not exit. `onDied` waits for that. */
+  onLingering?(lost: readonly InventoryItem[]): void;
 }
 
 /** What the end of a monitor process meant. */

@@ -90,6 +90,8 @@ export interface NodeEnvironment extends Pick<
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;
   /** What this node finds wrong with itself at this moment; absent = it looks at nothing. */
   found?(): readonly NodeFinding[];
+  /** This node has given up its mount of a shared volume, and the state does not show that yet. */
+  isWithdrawingMount?(): boolean;
   /**
    * How long each of these may still be serving (docs/safety.md, "The lease"); absent = the machine proves that they
    * cannot.

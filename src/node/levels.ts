@@ -13,6 +13,8 @@ interface Way {
   inventory(): readonly InventoryItem[];
   /** The hold that is over, once this node runs nothing by it any more. */
   holdOver(): number | null;
+  /** While this holds, nothing is reported about resources (docs/safety.md, "Shared volumes", rule 4). */
+  isWithdrawingMount(): boolean;
   /** Sends an input, if there is a view. */
   submit(input: CoreInput): void;
 }
@@ -57,6 +59,7 @@ export class Levels {
       ...(report.stopProblem === undefined ? {} : { stopProblem: report.stopProblem }),
     };
     this.#reports.set(resource, level);
+    if (this.#way.isWithdrawingMount()) return;
     // All know the order, and an entry that it has begun would be in the way of the next one: it can wait for the
     // next repetition, if it still holds then.
     const isOnlyBegun = state === "offlinePending" || (state === "onlinePending" && processId === null);
@@ -106,7 +109,7 @@ export class Levels {
   /** @param isActive whether there is a view to send it to */
   sendAgain(isActive: boolean): void {
     this.#lastSentMs = this.#way.nowMs();
-    if (!isActive) return;
+    if (!isActive || this.#way.isWithdrawingMount()) return;
     if (this.#inventoryWanted) {
       this.#inventories.sent++;
       const holdOver = this.#way.holdOver();

@@ -67,6 +67,7 @@ export class ClusterNode {
       nowMs,
       inventory,
       holdOver: () => this.#hold.over,
+      isWithdrawingMount: () => environment.isWithdrawingMount?.() === true,
       submit: (input) => this.#submitVolatile(input),
     });
     this.#orders = new MonitorOrders(options.self.node, {

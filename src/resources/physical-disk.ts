@@ -11,6 +11,7 @@ import type { Claimant } from "../storage/contract.ts";
 import { drivers } from "../storage/drivers/index.ts";
 import { isInUse, numberOf } from "../storage/mounts.ts";
 import type { ReleaseOrder } from "../storage/release-main.ts";
+import { silenceServersOn } from "../storage/shared/nfs/server.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
 import { isMounted, PROGRAMS, releaseVolume, takeVolume, unblockVolume } from "../storage/volume.ts";
 import { whyFull, whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
@@ -98,8 +99,11 @@ export const physicalDisk = defineResourceType<Disk>({
       return true;
     }
     // The programs of the role are stopped before the disk. On hold they run on, and their I/O may still succeed.
-    if (!context.isOnHold) void unblockVolume(volume.disk, claimant, context.log);
-    return { reason: problem };
+    if (context.isOnHold) return { reason: problem };
+    // The clients of a shared volume wait for the next coordinator instead of getting errors, so there is no way back.
+    const isServed = await silenceServersOn(mounted.number).catch(() => true);
+    void unblockVolume(volume.disk, claimant, context.log);
+    return { reason: problem, isFinal: isServed };
   },
 
   async clear(context, disk) {

@@ -7,6 +7,7 @@ import type { LeaveCause, LogEntry, LogOptions, LogStatus } from "../log/types.t
 import { MusterError } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { Member } from "../model/identifiers.ts";
+import type { InventoryItem } from "../model/inputs.ts";
 import { build } from "../model/version.ts";
 import type { MonitorListener } from "../monitor/contract.ts";
 import { createMonitorHost } from "../monitor/supervisor/host.ts";
@@ -244,7 +245,7 @@ function createNode(
 
 /** The real world, as the node sees it. */
 function environmentOf(
-  { engines, kept, secrets }: IncarnationOptions,
+  { engines, kept, secrets, volumes }: IncarnationOptions,
   listener: IncarnationListener,
   incarnation: Beginning,
 ): NodeEnvironment {
@@ -282,6 +283,7 @@ function environmentOf(
     ...(engines.connectWitness === undefined ? {} : { connectWitness: engines.connectWitness }),
     ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
     adapters: engines.adapters ?? machineAdapters,
+    isWithdrawingMount: () => volumes?.isWithdrawing === true,
     found: () => incarnation.subsystems.findings(),
     onEvents: (happened) => listener.onEvents(happened),
     onStatus: (status) => {
@@ -354,7 +356,17 @@ function monitorListener(
   listener: IncarnationListener,
   incarnation: Beginning,
 ): MonitorListener {
+  const withdrawMounts = (lost: readonly InventoryItem[]): void => {
+    const running = lost.filter(({ state }) => state !== "offline" && state !== "failed");
+    if (!incarnation.over)
+      volumes?.resourcesLost(
+        incarnation.node.machine.state,
+        running.map(({ resource }) => resource),
+      );
+  };
   return {
+    // A process with unsent writes exits only at the discard of its mount, if the server has died with the monitor.
+    onLingering: withdrawMounts,
     onReport: (report) => {
       if (report.kind === "state" && report.state === "failed")
         incarnation.subsystems.readiness.recheck(report.resource);
@@ -365,11 +377,7 @@ function monitorListener(
       if (incarnation.over) return;
       // Before its resources are started again.
       incarnation.subsystems.separate.died(reason, loss);
-      const running = loss.lost.filter(({ state }) => state !== "offline" && state !== "failed");
-      volumes?.resourcesLost(
-        incarnation.node.machine.state,
-        running.map(({ resource }) => resource),
-      );
+      withdrawMounts(loss.lost);
       listener.guarded(() => incarnation.node.onMonitorDied(reason, loss.lost));
     },
   };

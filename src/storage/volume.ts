@@ -10,6 +10,7 @@ import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Work } from "./contract.ts";
 import { drivers } from "./drivers/index.ts";
 import { isInUse, mountsOf, numberOf, unmountEverywhere } from "./mounts.ts";
+import { silenceServersOn } from "./shared/nfs/server.ts";
 import { runTool } from "./tools.ts";
 
 /** The file system of a cluster disk: fence, check and mount, the same for every driver. */
@@ -100,6 +101,7 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
   // What this node read while another owned the disk is out of date.
   await runTool("blockdev", ["--flushbufs", device], TOOL_LIMIT_MS);
   const content = await contentOf(device);
+  if (content.kind === "unknown") await requireReadable(device);
   if (planFor(volume, content, consent) === "format") {
     await format(device, volume, work);
     if (content.kind !== "empty")
@@ -119,6 +121,13 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
         `Put the role on hold, and run here: e2fsck ${device}`,
     );
   if (code !== 0) work.log(`e2fsck corrected the file system: ${output.trim()}`);
+}
+
+/** A disk that returns errors must not be taken for one with foreign data, for which the advice is to erase it. */
+async function requireReadable(device: string): Promise<void> {
+  const words = [`if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"];
+  const { code, errors } = await runTool("dd", words, TOOL_LIMIT_MS);
+  if (code !== 0) throw new Error(`the disk cannot be read (${errors}). Check its paths and the storage. See: dmesg`);
 }
 
 async function format(device: string, { fileSystem, uuid }: Volume, work: VolumeWork): Promise<void> {
@@ -202,6 +211,8 @@ export async function releaseVolume(
   log: (text: string) => void,
 ): Promise<string | null> {
   const driver = drivers[disk.driver];
+  // The clients of a shared volume must not see the errors that follow.
+  if (number !== null) await silenceServersOn(number).catch((error: Error) => log(error.message));
   await unblockVolume(disk, claimant, log);
   const device = await driver.deviceOf(disk);
   const known = number ?? (device === null ? null : numberOf(device));

@@ -27,3 +27,18 @@ test("a script reads a shared volume, moves it, and puts it in maintenance", asy
     ["Unavailable", "Unavailable", "Unavailable"],
   );
 });
+
+test("a script removes a shared volume, and makes another one of its disk", async (context) => {
+  const { api, url, facade } = await openOffice();
+  context.after(() => api.close());
+  await facade.addVolume();
+  const volumes = (await Cluster.Open(url, { token: TOKEN })).SharedVolumes;
+  const disk = (await volumes["data"]!.Disk)!;
+  await assert.rejects(volumes.DeleteItem("data"), /is set to online/);
+  await (await volumes["data"]!.Group).Offline(0);
+  facade.followVolumes();
+  await volumes.DeleteItem("data");
+  assert.deepEqual([await volumes.Count, await (await disk.Group).Name], [0, "Available Storage"]);
+  const added = await volumes.CreateItem("archive", disk);
+  assert.deepEqual([await added.Path, await (await added.Disk)!.Name], ["/ClusterStorage/archive", await disk.Name]);
+});

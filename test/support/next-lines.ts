@@ -23,7 +23,7 @@ const types: KnownTypes = {
   typeOf: () => "any",
 };
 /** Their words are more than their declarations say. */
-const OWN_WORDS = new Set(["role create", "alert add", "node add"]);
+const OWN_WORDS = new Set(["role create", "alert add", "node add", "volume add"]);
 
 class Parsed extends Error {}
 

@@ -88,8 +88,14 @@ class Cluster(Root):
 
     @property
     def SharedVolumes(self):
-        """All shared volumes."""
-        return Collection(self, SharedVolume, "volume list")
+        """All shared volumes. CreateItem(name, disk, cephfs, cephUser, cephConf) makes one."""
+        return Collection(
+            self,
+            SharedVolume,
+            "volume list",
+            creates=["volume add", ["name", "disk", "cephfs", "cephUser", "cephConf"]],
+            deletes="Delete",
+        )
 
     @property
     def Networks(self):
@@ -506,7 +512,7 @@ class SharedVolume(Thing):
     """A shared volume."""
 
     _asks = "volume list"
-    _field = None
+    _field = "volume"
     _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
@@ -573,6 +579,11 @@ class SharedVolume(Thing):
     def UsedBy(self):
         """The roles that use it."""
         return Collection(self, ResourceGroup, "role list", reads="usedBy")
+
+    def Delete(self):
+        """Return the disk of a volume to Available Storage. The role of the volume must be
+        offline."""
+        self._run("volume remove", {})
 
 
 class Network(Thing):

@@ -76,6 +76,8 @@ COMMANDS = {
     "disk format": ["POST", "/disks/{resource}/consent", ["resource"], {"format": True}],
     "disk take-over": ["POST", "/disks/{resource}/consent", ["resource"], {"takeOver": True}],
     "disk cancel": ["POST", "/disks/{resource}/consent", ["resource"], {"withdraw": True}],
+    "volume add": ["POST", "/volumes", [], {}],
+    "volume remove": ["DELETE", "/volumes/{volume}", ["volume"], {}],
     "operation cancel": ["POST", "/operations/{operation}/cancel", ["operation"], {}],
     "node set": ["PATCH", "/nodes/{node}", ["node"], {}],
     "node drain": ["POST", "/nodes/{node}/pause", ["node"], {"drain": True}],

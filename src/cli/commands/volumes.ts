@@ -26,6 +26,7 @@ export function volumeCommands(program: Program): void {
   asking(about("show", "one volume, with its state on each node")).action(show);
   withCephOptions(waiting(volume.command("add").argument("[disk]", "a cluster disk in Available Storage")))
     .description("Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept")
+    .option("--disk <name>", "the same as the argument")
     .option("--cephfs <name>", "a file system of Ceph, instead of a disk")
     .option("--name <name>", "of the volume; default: that of the disk or file system")
     .action(add);
@@ -50,7 +51,10 @@ export async function findVolume(client: ClusterClient, name: string): Promise<V
 }
 
 function spaceOf({ sizeBytes, freePercent }: VolumeView): string[] {
-  return sizeBytes === null ? ["-", "-"] : [writeSize(sizeBytes), `${freePercent} %`];
+  if (sizeBytes === null) return ["-", "-"];
+  // A file system has an odd size, which would be written in K.
+  const unit = 1024 ** (sizeBytes < 10 * 1024 ** 3 ? 2 : 3);
+  return [writeSize(Math.round(sizeBytes / unit) * unit), `${freePercent} %`];
 }
 
 async function listVolumes(options: CommonOptions): Promise<void> {
@@ -139,9 +143,11 @@ function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
 }
 
 async function add(
-  given: string | undefined,
-  options: ChangeOptions & CephOptions & { readonly name?: string; readonly cephfs?: string },
+  argument: string | undefined,
+  options: ChangeOptions & CephOptions & { readonly name?: string; readonly disk?: string; readonly cephfs?: string },
 ): Promise<void> {
+  if (argument !== undefined && options.disk !== undefined) throw invalid("--disk", "the disk is given twice");
+  const given = argument ?? options.disk;
   const client = await connectToChange(options);
   const { cephfs, cephUser, cephConf } = options;
   const disk = given === undefined ? undefined : (await findDisk(client, given)).name;

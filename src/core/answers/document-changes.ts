@@ -14,11 +14,13 @@ import type { PropertyBag, PropertyValue } from "../../model/property-definition
 import { finish, flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { FaultDomainType } from "../../model/states.ts";
+import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { sharedVolumes } from "../state/volumes.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
 import {
   changedProperties,
@@ -366,8 +368,15 @@ function othersThan(
     .filter(([role]) => !goneWhole.includes(role))
     .flatMap(([, { resources = {} }]) => Object.keys(resources))
     .filter((one) => !kept.has(foldName(one)));
-  // What others need is deleted after them.
+  // What others need is deleted after them, and so is a volume after its users.
+  const volumeUsers = goneWhole.filter((role) =>
+    Object.values(is.roles![role]!.resources ?? {}).some(({ type }) => type === VOLUME_ACCESS),
+  );
+  const ofVolume = ({ group }: { readonly group: string }): number =>
+    Number(sharedVolumes(state).some((volume) => volume.group.id === group));
   const needed = providersFirst(goneResources.map((one) => findResource(state, one)));
+  needed.sort((one, other) => ofVolume(other) - ofVolume(one));
+  const deleteRole = (group: string): Command => ({ verb: "group.delete", group, force: true });
   // A deleted role returns its disks to Available Storage, where the document does not have them either.
   const keepsDisks =
     state.groupIdNamed(AVAILABLE_STORAGE) !== undefined &&
@@ -382,12 +391,13 @@ function othersThan(
     ["user", missing("users"), (user) => ({ verb: "user.delete", user })],
     ["alert", missing("alerts"), (alert) => ({ verb: "alert.delete", alert })],
     ["order", missing("orders"), (set) => ({ verb: "groupset.delete", set })],
+    ["role", volumeUsers, deleteRole],
     [
       "resource",
       needed.reverse().map(({ name }) => name),
       (resource) => ({ verb: "resource.delete", resource, force: true }),
     ],
-    ["role", goneRoles, (group) => ({ verb: "group.delete", group, force: true })],
+    ["role", goneRoles.filter((role) => !volumeUsers.includes(role)), deleteRole],
     ["disk", returned, (resource) => ({ verb: "resource.delete", resource })],
     [
       "site",

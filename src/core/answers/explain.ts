@@ -16,7 +16,7 @@ import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from
 import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
 import { hasCheckedRole } from "./readiness.ts";
-import { volumeAdvice } from "./volumes.ts";
+import { pausedVolume, volumeAdvice } from "./volumes.ts";
 
 /** "Why?": the state of a group, the rule that made it so, the facts, and what would change it. */
 export function explainGroup(state: ClusterState, name: string): Explanation {
@@ -29,6 +29,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const isOwnReason = view.known !== null || view.reason.rule === "unmanaged copy";
   const why = (isOwnReason ? undefined : waits?.row.reason.text) ?? view.reason.text;
   const volume = isOwnReason || waits === undefined ? null : volumeAdvice(state, group);
+  const paused = view.known === null && view.state === "Online" ? pausedVolume(state, group) : null;
   const isAllThere = view.reason.rule === "online" && resources.every((resource) => resource.state === "Online");
   const cutOff = view.known === null ? whyOnFailedAdapter(contextOf(state), group) : null;
   const facts = isAllThere ? "" : view.reason.text;
@@ -36,7 +37,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
     isOnHold(state, group) && !facts.includes("on hold") ? "It is on hold: it is neither restarted nor moved." : "";
   const summary =
     view.state === "Online"
-      ? [`'${group.name}' is online${where}.`, facts, hold, cutOff ?? ""]
+      ? [`'${group.name}' is online${where}.`, facts, hold, cutOff ?? "", paused?.text ?? ""]
           .filter((sentence) => sentence !== "")
           .join(" ")
       : view.state === "StateUnknown" && view.known !== null
@@ -58,7 +59,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
       view.known === null
         ? [...(volume === null ? [] : [volume.text]), ...changes(state, group, nodes, resources)]
         : [WITH_A_MAJORITY],
-    command: volume?.command ?? view.reason.command,
+    command: (volume ?? paused)?.command ?? view.reason.command,
   };
 }
 

@@ -1,7 +1,7 @@
 import { diskOf } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { volumePath } from "../../model/volumes.ts";
+import { volumeNameOf, volumePath } from "../../model/volumes.ts";
 import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
 import { quote } from "../context/words.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
@@ -10,7 +10,7 @@ import { sortedText } from "../state/order.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isNodeInView, runningServer, sharedVolumes, usersOfVolume, volumeStateOn } from "../state/volumes.ts";
-import { volumeNamed } from "../state/volumes.ts";
+import { volumeAccessOf, volumeNamed } from "../state/volumes.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { byName, describeGroup, nodeName } from "./describe.ts";
 import { contextOf } from "./looking.ts";
@@ -77,6 +77,18 @@ export function volumeAdvice(state: ClusterState, group: GroupRecord): { text: s
     };
   const text = `It starts when volume '${name}' is active on its node, and all lost nodes are barred from it.`;
   return { text, command: `muster volume show ${name}` };
+}
+
+/** For `why`: a role stays online while its volume is paused. null = none of its volumes is. */
+export function pausedVolume(state: ClusterState, group: GroupRecord): { text: string; command: string } | null {
+  const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
+  if (owner === null) return null;
+  for (const volume of volumeAccessOf(state, group).flatMap((one) => volumeNamed(state, volumeNameOf(one)) ?? [])) {
+    const [now, why] = volumeStateOn(state, volume, owner);
+    const text = `Its I/O waits, because volume '${volume.name}' is paused there: ${why}.`;
+    if (now === "Paused") return { text, command: `muster volume show ${volume.name}` };
+  }
+  return null;
 }
 
 /** A volume whose server is not online shows as its role, and a node that is down as itself. */

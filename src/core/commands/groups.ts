@@ -23,6 +23,7 @@ import { checkProviders, forgetInStartOrder } from "./group-sets.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { leaveUsers } from "./users.ts";
+import { refuseUsedVolumes } from "./volume-users.ts";
 
 /** Commands on groups (Windows: group properties, choice of a node, moving groups). */
 
@@ -58,6 +59,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
 function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">): Reaction {
   const group = findGroup(state, command.group);
   const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id) as ResourceRecord);
+  refuseUsedVolumes(state, resources);
   if (command.force !== true && (groupWantedOnline(group) || wantsAnything(state, group.id))) {
     throw new MusterError("MUSTER_GROUP_NOT_OFFLINE", { field: "group", name: group.name });
   }

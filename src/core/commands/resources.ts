@@ -33,6 +33,7 @@ import { withCheckpoints } from "./checkpoints.ts";
 import { forgetResource } from "./groups.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { refuseUsedVolumes } from "./volume-users.ts";
 
 /**
  * Commands on resources and their types (Windows: resource properties, dependencies, restart and failover policy
@@ -111,6 +112,7 @@ function deleteResource({ state }: Configuring, command: CommandOf<"resource.del
       name: resource.name,
       dependents: dependents.join(", "),
     });
+  refuseUsedVolumes(state, [resource]);
   if (command.force !== true && resourceWantedOnline(group, resource))
     throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", { field: "resource", name: resource.name });
   state.tables.resources.remove(resource.id);

@@ -3,16 +3,17 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
 import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/volumes.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote } from "../context/words.ts";
 import { findResource, groupOf, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { sharedVolumes, usersOfVolume, volumeNamed } from "../state/volumes.ts";
+import { sharedVolumes, volumeNamed } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { groupsHandlers } from "./groups.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
+import { refuseUsedVolumes } from "./volume-users.ts";
 
 export const volumesHandlers = {
   "volume.add": addVolume,
@@ -81,8 +82,7 @@ function removeVolume(configuring: Configuring, command: CommandOf<"volume.remov
   const volume = volumeNamed(state, requireText(command.volume, "volume"));
   if (volume === undefined) throw new MusterError("MUSTER_VOLUME_NOT_FOUND", { name: command.volume });
   const { name, server, group } = volume;
-  const users = usersOfVolume(state, name).map((user) => groupOf(state, user).name);
-  if (users.length > 0) throw invalid("volume", `'${name}' is used by ${quoted(users)}`);
+  refuseUsedVolumes(state, [server]);
   if (wantsAnything(state, group.id))
     throw invalid("volume", `'${name}' is set to online. Run: muster role stop ${quote(group.name)}`);
   const deleted = resourcesHandlers["resource.delete"](configuring, { verb: "resource.delete", resource: server.id });

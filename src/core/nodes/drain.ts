@@ -11,11 +11,13 @@ import { whyFollowerStays } from "../roles/following.ts";
 import { endInstance } from "../roles/instances.ts";
 import { cancelFailbackForCopy, companionsOf, move } from "../roles/moving.ts";
 import { restartWaitMs } from "../roles/owner-wait.ts";
+import { awaitedVolume } from "../roles/volumes.ts";
 import { hasInstances, isOfPrimary, roleOf, titleOf } from "../state/instances.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { sortedText } from "../state/order.ts";
 import type { DrainOrder } from "../state/records.ts";
 import { compareStart } from "../state/start-priority.ts";
+import { mountOn, runningServer, volumeNamed } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 
 /** Roles leave a node that is paused or about to stop, and come back when it is resumed (Windows: pause and drain). */
@@ -113,7 +115,7 @@ function settleDrain(context: StepContext, id: NodeId): void {
   const groups = owned.filter((group) => !waitsForRestart(context, group, id));
   // A service that is about to stop does not wait for starts on other nodes.
   const down = row.leaving ? [] : notBackYet(context, id);
-  if (down.some((group) => isComingUp(context, group))) return;
+  if (down.some((group) => isComingUp(context, group) || isVolumeComingUp(context, group))) return;
   // A drain that failed because a role did not come up is complete after all once that role is online.
   if (row.drainStatus === "Failed" && (groups.length + down.length > 0 || (row.drainAwaits ?? []).length === 0)) return;
   context.setNode(id, { drainAwaits: down.map((group) => group.id) });
@@ -157,6 +159,16 @@ function isComingUp(context: StepContext, { id }: GroupRecord): boolean {
     const waitsForLease = row.waitsFor === "copy" && context.state.tables.held.has(id);
     return row.pendingEffect !== null || row.waitsFor === "restart" || waitsForLease;
   });
+}
+
+/** Whether the role waits for a volume that is only paused, as it is when the drain has moved its coordinator too. */
+function isVolumeComingUp(context: StepContext, group: GroupRecord): boolean {
+  const { state } = context;
+  const volume = volumeNamed(state, awaitedVolume(context, group) ?? "");
+  if (volume?.isWanted !== true || mountOn(state, volume.name, context.group(group.id).owner!)?.problem != null)
+    return false;
+  const server = runningServer(state, volume);
+  return server === null ? isComingUp(context, volume.group) : server.report?.problem == null;
 }
 
 /** A node can take roles again: drains that failed and shall be retried go on. */

@@ -4,7 +4,7 @@ import { name, optional, text } from "./field.ts";
 /** A volume is a role, so it is moved, started and stopped by the commands for roles and resources. */
 export const volumeCommands = {
   "volume.add": command({
-    names: [],
+    names: [{ name: "volume add", said: "Added the volume." }],
     api: "POST /volumes",
     words:
       "Make a cluster disk in Available Storage, or a file system of Ceph, a shared volume, and mount it on all nodes",
@@ -17,7 +17,7 @@ export const volumeCommands = {
     },
   }),
   "volume.remove": command({
-    names: [],
+    names: [{ name: "volume remove", said: "Removed volume '{volume}'." }],
     api: "DELETE /volumes/:volume",
     words: "Return the disk of a volume to Available Storage. The role of the volume must be offline",
     fields: { volume: name("the volume") },

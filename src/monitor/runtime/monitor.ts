@@ -126,6 +126,21 @@ export class Monitor {
     await Promise.all(stops.values());
   }
 
+  /**
+   * The core stops the dependents of a failed resource, but learns of the failure only when its stop is complete. A
+   * dependent that keeps a disk busy from another mount namespace would prevent that for ever.
+   */
+  #stopDependentsOf(provider: ResourceId): void {
+    const lost = new Set([provider]);
+    // The loop also visits what is added to the set, and so finds indirect dependents.
+    for (const _ of lost)
+      for (const [id, runner] of this.#runners) {
+        if (!runner.needs(lost)) continue;
+        runner.offline(true, 0, "a resource that it depends on has failed", null);
+        lost.add(id);
+      }
+  }
+
   #kill(end: (runner: ResourceRunner) => void): Promise<unknown> {
     const runners = [...this.#runners.values()].filter(
       (runner) => runner.state !== "offline" && runner.state !== "failed",
@@ -173,6 +188,7 @@ export class Monitor {
         report: this.#dependencies.report,
         lifeOptions: (order) => this.#lifeOptions(order),
         lostProviders: (order) => this.#lostProviders(order),
+        onStuck: () => this.#stopDependentsOf(resource),
       });
       this.#runners.set(resource, runner);
     }

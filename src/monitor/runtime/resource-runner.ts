@@ -25,6 +25,8 @@ export interface RunnerOptions {
   readonly lifeOptions: (order: OnlineOrder) => LifeOfOrder;
   /** The providers that the resource cannot do without, and that have stopped or are stopping. */
   readonly lostProviders?: (order: OnlineOrder) => readonly ResourceRunner[];
+  /** The resource has failed, and something keeps it from stopping. May be repeated. */
+  readonly onStuck?: () => void;
 }
 
 /** How a life that is being ended is reported when it is gone. */
@@ -151,6 +153,12 @@ export class ResourceRunner {
     return this.#life?.resource.dependencies.some((clause) => clause.includes(provider)) === true;
   }
 
+  /** Whether it runs, and cannot do without these providers. */
+  needs(providers: ReadonlySet<ResourceId>): boolean {
+    const clauses = this.isStopped ? [] : this.#life!.resource.dependencies;
+    return clauses.some((clause) => clause.every((id) => providers.has(id)));
+  }
+
   holdChanged(): void {
     this.#life?.holdChanged();
   }
@@ -237,8 +245,10 @@ export class ResourceRunner {
   }
 
   #lingers(life: ResourceLifecycle, problem: string): void {
-    if (this.#life === life && this.#outcome !== null)
-      this.#set("offlinePending", `${this.#outcome.reason}; ${problem}`, this.#outcome.effect);
+    if (this.#life !== life || this.#outcome === null) return;
+    const { state, reason, effect } = this.#outcome;
+    this.#set("offlinePending", `${reason}; ${problem}`, effect);
+    if (state === "failed") this.#options.onStuck?.();
   }
 
   #warn(life: ResourceLifecycle, { source, text }: Omit<ResourceWarning, "number">): void {

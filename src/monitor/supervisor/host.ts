@@ -373,6 +373,7 @@ export class ProcessMonitorHost implements MonitorHost {
     const runs = (resource: ResourceId): boolean => (this.#placed.get(resource)?.name ?? COMMON) === name;
     const left = leftText(await endLeftovers({ directory, clusterId, node: node.id, monitor: { token, runs } }));
     if (left === null) forgetMonitor(directory, token);
+    else this.#listener?.onLingering?.([...this.#levels.values()].filter(({ resource }) => runs(resource)));
     return left;
   }
 

@@ -203,6 +203,7 @@ export class MonitorWithFiles implements MonitorHost {
           void last.then(() => listener.onReport(report));
         else listener.onReport(report);
       },
+      onLingering: (lost) => listener.onLingering?.(lost),
       onDied: (reason, loss) => {
         for (const { resource } of loss.lost) this.#end(resource);
         listener.onDied(reason, loss);

@@ -30,6 +30,8 @@ export class VolumeKeeper {
   /** The topology that is set up, as text. */
   #connectedWith = "";
   #client: string | null = null;
+  /** The client that the state had at the last tick. */
+  #reported: string | null = null;
   #hasRemains = false;
   #watch: MountWatch | null = null;
   /** The start of the server that the client has been connected to. */
@@ -48,6 +50,7 @@ export class VolumeKeeper {
 
   /** Begins the next steps. @param duty null = the volume no longer exists */
   tick(duty: VolumeDuty | null, topology: Topology, nowMs: number): void {
+    this.#reported = duty?.reported ?? null;
     const wanted = JSON.stringify(topology);
     const isConnected = wanted === this.#connectedWith;
     const start = duty !== null && duty.admitted.includes(this.#client ?? "") ? duty.start : null;
@@ -71,6 +74,10 @@ export class VolumeKeeper {
   /** Gives the mount up now, so that the coordinator bars it. @param why a clause */
   withdraw(why: string): void {
     if (this.#watch !== null && !this.#mounting.isBusy) this.#abandon(`${why}. Writes that were not synced are lost`);
+  }
+
+  get isWithdrawing(): boolean {
+    return this.#client === null && this.#hasRemains && this.#reported !== null;
   }
 
   /** Nothing is mounted or under way. */

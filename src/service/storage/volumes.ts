@@ -74,6 +74,14 @@ export class Volumes {
   }
 
   /**
+   * A mount was given up, and the state still has its client. A report may be lost, and none is sent outside a view. A
+   * role that was reported as stopped meanwhile would start elsewhere without waiting for the bar.
+   */
+  get isWithdrawing(): boolean {
+    return [...this.#keepers.values()].some((keeper) => keeper.isWithdrawing);
+  }
+
+  /**
    * Removes all mounts, also those that an earlier run of the service has left.
    *
    * @param isOrderly the node is still in the view, so their writes are sent first

@@ -31,6 +31,7 @@ const THERE: Readonly<Record<string, string>> = {
   user: "ada",
   alert: "ops",
   disk: "web program",
+  volume: "data",
   operation: "1",
 };
 const WORLD: readonly string[] = [
@@ -87,6 +88,8 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "operation cancel": ["operation cancel 1", "MUSTER_OPERATION_NOT_FOUND"],
   "disk maintenance": null,
   "disk resume": ["disk resume 'web program'", "MUSTER_NOT_ON_HOLD"],
+  "volume add": ["volume add 'web program'", "MUSTER_DISK_NOT_FOUND"],
+  "volume remove": ["volume remove data", "MUSTER_VOLUME_NOT_FOUND"],
   "resource hold": null,
   "resource release": ["resource release 'web program'", "MUSTER_NOT_ON_HOLD"],
   "resource fail": ["resource fail 'idle program'", "MUSTER_RESOURCE_NOT_ONLINE"],
@@ -158,6 +161,7 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
     const value = choice[0] ?? special[option] ?? THERE["role"]!;
     words.push(`--${option}`, value);
   }
+  if (named.name === "volume add" && but !== "disk") words.push("--disk", THERE["disk"]!);
   if (named.name === "resource create") words.push("CommandLine=true");
   const canRename = fields.some(([name, field]) => optionOf(name, field) === "rename");
   if (changes && words[1] === "set") words.push(...(canRename ? ["--rename", "another"] : ["Description=new"]));
@@ -191,7 +195,7 @@ function wrongFields(one: NamedCommand): Case[] {
     if (written === "length" || written === "count" || (typeof written === "object" && "words" in written))
       return [{ words: [...words, WRONG], exitCode: 2, names: option }];
     const isName = JSON.stringify(field.schema).includes('"maxLength":64');
-    const isOther = ["rename", "addresses"].includes(option) || written === "flag";
+    const isOther = ["rename", "addresses", "name", "cephfs", "ceph-user"].includes(option) || written === "flag";
     return isName && !isOther ? [{ words: [...words, NOWHERE], exitCode: 105, names: NOWHERE }] : [];
   });
 }

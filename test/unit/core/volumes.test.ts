@@ -205,3 +205,29 @@ test("a mount is given up only if it alone gets no answer, or its volume is bein
   assert.equal(stepOf({ client: null, isMounted: false }), undefined);
   assert.equal(stepOf({ client: null, isMounted: false, duty: { ...duty, reported: null } }), "discard");
 });
+
+test("a drain waits for a role whose volume is still paused by the move of its coordinator", () => {
+  const driver = cluster();
+  driver.do({ verb: "group.move", group: "web", node: "node1" });
+  driver.do({ verb: "node.pause", node: "node1", drain: true });
+  const status = (): string => core.describeNodes(driver.state)[0]!.drainStatus;
+  assert.deepEqual([stateOf(driver, "web program"), status()], ["Offline", "InProgress"]);
+  follow(driver);
+  assert.deepEqual([stateOf(driver, "web program"), status()], ["Online", "Completed"]);
+});
+
+test("a volume that a role uses is not deleted as a role or as a resource either", () => {
+  const driver = cluster();
+  driver.refused({ verb: "group.delete", group: "data volume", force: true }, "MUSTER_INVALID_ARGUMENT");
+  driver.refused({ verb: "resource.delete", resource: "data volume server", force: true }, "MUSTER_INVALID_ARGUMENT");
+  driver.do({ verb: "group.delete", group: "web", force: true });
+  driver.do({ verb: "group.delete", group: "data volume", force: true });
+});
+
+test("why says that the volume of a running role is paused", () => {
+  const driver = cluster();
+  report(driver, 2, ({ mounts }) => ({ mounts: [{ ...mounts[0]!, answeredBy: null }], servers: [] }));
+  const { summary, command } = core.explainRole(driver.state, "web");
+  assert.match(summary, /is online on node2\. Its I\/O waits, because volume 'data' is paused there/);
+  assert.equal(command, "muster volume show data");
+});

@@ -13,7 +13,10 @@ import { Workbench, runs, until } from "./helpers.ts";
 
 const FAST_POLLS = { LooksAlivePollInterval: 50, IsAlivePollInterval: 50 };
 
-/** Starts its program late, and signals a failure when the file "NAME.signal" appears. */
+/**
+ * Starts its program late, and signals a failure when the file "NAME.signal" appears. The resource "disk" is busy until
+ * "user" has stopped.
+ */
 const LATE_TYPE = `
 import { existsSync } from "node:fs";
 import { defineResourceType } from "${new URL("../../../src/monitor/resource-type.ts", import.meta.url).href}";
@@ -29,6 +32,8 @@ export default defineResourceType({
     if (existsSync(file)) context.signalFailure("it is stuck");
     return true;
   },
+  clear: ({ resource, workingDirectory }) =>
+    resource.id === "disk" && !existsSync(\`\${workingDirectory}/user.stopped\`) ? "it is busy" : null,
 });
 `;
 
@@ -148,6 +153,20 @@ describe("the gentlest remedy", () => {
     assert.match(ended.reason, /depends on has stopped/);
     assert.ok(!existsSync(bench.path("needs.up")));
     await node.bringOnline(bench.online({ ...program("either"), dependencies: [["going", "staying"]] }));
+  });
+
+  test("a failed resource that cannot stop gets its dependents stopped, unless they have another", async (context) => {
+    context.after(() => writeFileSync(bench.path("user.stopped"), ""));
+    const start = (id: string, ...dependencies: string[][]): Promise<StateReport> =>
+      node.bringOnline(bench.online({ ...ofType(id), dependencies }));
+    await Promise.all([start("disk"), start("spare")]);
+    await start("between", ["disk"]);
+    await start("user", ["spare"], ["between"]);
+    const spared = await start("spared", ["disk", "spare"]);
+    writeFileSync(bench.path("disk.signal"), "");
+    assert.equal((await node.reaches("disk", "failed")).reason, "it is stuck");
+    assert.match((await node.reaches("user", "offline")).reason, /depends on has failed/);
+    assert.ok(runs(spared.processId!));
   });
 
   test("on hold, an exit is still reported, and an expired permit still kills", async () => {

@@ -3,10 +3,16 @@ import { test } from "node:test";
 import type { CoreInput } from "../../../src/model/inputs.ts";
 import { Levels } from "../../../src/node/levels.ts";
 
-function levelsOf(sent: CoreInput[]): Levels {
+function levelsOf(sent: CoreInput[], isWithdrawingMount = (): boolean => false): Levels {
   return new Levels(
     { node: 1, incarnation: 1 },
-    { nowMs: () => 0, inventory: () => [], holdOver: () => null, submit: (input) => sent.push(input) },
+    {
+      nowMs: () => 0,
+      inventory: () => [],
+      holdOver: () => null,
+      isWithdrawingMount,
+      submit: (input) => sent.push(input),
+    },
   );
 }
 
@@ -39,4 +45,21 @@ test("that a start has begun is told only if it lasts", () => {
   levels.seen(sent[0]!);
   levels.sendAgain(true);
   assert.deepEqual(told(), ["quick online", "slow onlinePending"]);
+});
+
+test("the loss of a monitor is reported only when the log has the withdrawal of the mount, also in a new view", () => {
+  const sent: CoreInput[] = [];
+  let isWithdrawing = true;
+  const levels = levelsOf(sent, () => isWithdrawing);
+  const access = { resource: "access", generation: 1, effect: "1.1.0", state: "online", processId: null } as const;
+  levels.monitorDied("it was killed", [access]);
+  levels.viewActive();
+  levels.sendAgain(true);
+  assert.equal(sent.length, 0);
+  isWithdrawing = false;
+  levels.sendAgain(true);
+  assert.deepEqual(
+    sent.map(({ kind }) => kind),
+    ["inventory", "report"],
+  );
 });

@@ -63,3 +63,13 @@ test("a disk is also found by its name in /dev/mapper or /dev/disk", () => {
   assert.equal(commandToAdd(nodes, { ...wish, disk: "/dev/mapper/mpatha" }).id, commandToAdd(nodes, wish).id);
   assert.throws(() => commandToAdd(nodes, { ...wish, disk: "/dev/mapper/mpathb" }), /no node has a disk/);
 });
+
+test("a name that the kernel has chosen is not accepted while a node does not answer", () => {
+  const nodes = [...seenBy({ links: ["/dev/disk/by-id/wwn-1"] }), { node: "n2", disks: null }];
+  const add = (disk: string): string => commandToAdd(nodes, { name: "data", disk, force: true }).id;
+  assert.throws(
+    () => add("/dev/sdb"),
+    /n2 does not answer, and \/dev\/sdb may be another disk there\. On n1 it is naa\.1/,
+  );
+  assert.deepEqual(["naa.1", "/dev/disk/by-id/wwn-1"].map(add), ["naa.1", "naa.1"]);
+});

@@ -132,15 +132,28 @@ export async function drainServer({ serverNamespace }: NfsNames): Promise<void> 
   await runScript("its requests cannot be drained", script, [serverNamespace], LIMIT_MS);
 }
 
-/** No client hears any more of a server on this disk, whatever the disk acknowledges. @param number "major:minor" */
-export async function silenceServersOn(number: string): Promise<void> {
-  for (const { directory, serverNamespace } of (existsSync(RUN) ? readdirSync(RUN) : []).map(namesOfId)) {
+/** @param number "major:minor" of a disk */
+function serversOn(number: string): NfsNames[] {
+  return (existsSync(RUN) ? readdirSync(RUN) : []).map(namesOfId).filter(({ directory }) => {
     const file = join(directory, "disk");
-    if (!existsSync(file) || readFileSync(file, "utf8") !== number) continue;
+    return existsSync(file) && readFileSync(file, "utf8") === number;
+  });
+}
+
+/**
+ * No client hears any more of a server on this disk, whatever the disk acknowledges.
+ *
+ * @param number "major:minor"
+ * @returns whether there is such a server
+ */
+export async function silenceServersOn(number: string): Promise<boolean> {
+  const servers = serversOn(number);
+  for (const { serverNamespace } of servers) {
     const script = `[ ! -e /run/netns/$1 ] || ip -netns $1 rule add priority ${RULES.cut} blackhole ||
       ip -netns $1 rule show priority ${RULES.cut} | grep -q 'all blackhole'`;
     await runScript("the NFS server on it cannot be silenced", script, [serverNamespace], LIMIT_MS);
   }
+  return servers.length > 0;
 }
 
 export async function admitClients(names: NfsNames, clients: readonly string[]): Promise<void> {
