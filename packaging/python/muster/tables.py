@@ -22,6 +22,7 @@ QUESTIONS = {
     "resource why": "/resources/{}/why",
     "disk list": "/disks",
     "volume list": "/volumes",
+    "share list": "/file-servers",
     "operation list": "/operations",
     "operation show": "/operations/{}",
     "type list": "/resource-types",
