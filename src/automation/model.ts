@@ -54,8 +54,22 @@ export interface Cluster extends Everything {
   readonly ResourceTypes: Collection<ResourceType> & Indexed<ResourceType>;
   /** All cluster disks. */
   readonly Disks: Collection<Disk> & Deletes & Indexed<Disk>;
+  /** All file servers. */
+  readonly FileServers: Collection<FileServer> & Indexed<FileServer>;
   /** All shared volumes. */
-  readonly SharedVolumes: Collection<SharedVolume> & Indexed<SharedVolume>;
+  readonly SharedVolumes: Collection<SharedVolume> &
+    Creates<
+      SharedVolume,
+      [
+        name?: FieldsOf<"volume add">["name"],
+        disk?: string | Disk,
+        cephfs?: FieldsOf<"volume add">["cephfs"],
+        cephUser?: FieldsOf<"volume add">["cephUser"],
+        cephConf?: FieldsOf<"volume add">["cephConf"],
+      ]
+    > &
+    Deletes &
+    Indexed<SharedVolume>;
   /** The subnets that nodes share. */
   readonly Networks: Collection<Network> & Indexed<Network>;
   /** The adapters of all nodes. */
@@ -283,6 +297,26 @@ export interface SharedVolume {
   readonly Disk: Promise<Disk | null>;
   /** The roles that use it. */
   readonly UsedBy: Collection<ResourceGroup> & Indexed<ResourceGroup>;
+  /** Return the disk of a volume to Available Storage. The role of the volume must be offline. */
+  Delete(): Promise<void>;
+}
+
+/** A file server. */
+export interface FileServer {
+  /** The cluster it belongs to. */
+  readonly Cluster: Cluster;
+  /** Its NetBIOS name. */
+  readonly Name: Promise<AnswerOf<"share list">[number]["name"]>;
+  /** Whether all nodes serve it at once. */
+  readonly ScaleOut: Promise<AnswerOf<"share list">[number]["isScaleOut"]>;
+  /** Its shares, each with its state. */
+  readonly Shares: Promise<AnswerOf<"share list">[number]["shares"]>;
+  /** Its local users. */
+  readonly Users: Promise<AnswerOf<"share list">[number]["users"]>;
+  /** Its role. */
+  readonly Group: Promise<ResourceGroup>;
+  /** Its resource. */
+  readonly Resource: Promise<Resource>;
 }
 
 /** A network: a subnet that nodes share. */

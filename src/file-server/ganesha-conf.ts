@@ -25,17 +25,17 @@ NFSv4 {
 }
 NFS_KRB5 { Active_krb5 = false; }
 `;
-  return [general, ...shares.map(exportOf)].join("");
+  return [general, ...shares.map((share) => exportOf(share, address))].join("");
 }
 
-/** The first CLIENT block that matches counts, so a client in both lists may write. */
-function exportOf({ id, name, path, write, read, rootAccess }: Share): string {
+/** The first CLIENT block that matches counts, so a client in both lists may write. The last one is for the probe. */
+function exportOf({ id, name, path, write, read, rootAccess }: Share, ownAddress: string): string {
   const clients = (list: readonly string[], access: string): string =>
     list.length === 0 ? "" : `  CLIENT { Clients = ${list.join(", ")}; Protocols = 4; Access_Type = ${access}; }\n`;
   return `EXPORT {
   Export_Id = ${id}; Path = "${path}"; Pseudo = "/${name}"; Protocols = 4; SecType = sys;
   Access_Type = None; Squash = ${rootAccess ? "No_Root_Squash" : "Root_Squash"};
   Anonymous_uid = 65534; Anonymous_gid = 65534; FSAL { Name = VFS; }
-${clients(write, "RW")}${clients(read, "RO")}}
+${clients(write, "RW")}${clients(read, "RO")}${clients([ownAddress], "MDONLY_RO")}}
 `;
 }

@@ -1,6 +1,7 @@
 import { mkdirSync } from "node:fs";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { isInstalled } from "../storage/tools.ts";
@@ -9,9 +10,11 @@ import { ganeshaConf, NFS_PORT } from "./ganesha-conf.ts";
 import type { GaneshaSite } from "./ganesha-conf.ts";
 import type { Layout } from "./layout.ts";
 import { hasLibrary } from "./libraries.ts";
-import { probeNfs } from "./probes.ts";
+import { hasExport, probeNfs } from "./probes.ts";
 
 const PROGRAM = "ganesha.nfsd";
+const RELOAD_POLL_MS = 200;
+const RELOAD_LIMIT_MS = 5_000;
 const STOP_LIMIT_MS = 10_000;
 
 /** null = this node can serve NFS shares. */
@@ -42,12 +45,25 @@ export class Ganesha {
     const { ganeshaConf: file, run } = this.#layout;
     writeWhole(file, text);
     this.#written = text;
-    if (this.#daemon !== null) return this.#daemon.signal("SIGHUP");
+    if (this.#daemon !== null) {
+      this.#daemon.signal("SIGHUP");
+      // It reloads in the background, and does not say when that is done.
+      const untilMs = monotonicMs() + RELOAD_LIMIT_MS;
+      do await sleepMs(RELOAD_POLL_MS);
+      while ((await this.missing(shares)).length > 0 && monotonicMs() < untilMs);
+      return;
+    }
     mkdirSync(this.#site.recoveryRoot, { recursive: true });
     const words = ["-F", "-L", "STDOUT", "-f", file, "-p", `${run}/ganesha.pid`];
     const daemon = new Daemon(this.#context, PROGRAM, [PROGRAM, words]);
     await daemon.untilReady(() => probeNfs(this.#site.address));
     this.#daemon = daemon;
+  }
+
+  /** The server keeps running without an export that it has refused, so each is looked up as a client would. */
+  async missing(shares: readonly Share[]): Promise<Share[]> {
+    const found = await Promise.all(shares.map(({ name }) => hasExport(this.#site.address, name)));
+    return shares.filter((_share, at) => !found[at]);
   }
 
   /** A clause; null = it answers, or is not needed. */

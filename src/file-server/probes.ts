@@ -23,26 +23,50 @@ function negotiateRequest(): Buffer {
   return request;
 }
 
-/** RFC 5531: one record with a call of procedure 0 of NFS version 4, without credentials. */
-function nullCall(): Buffer {
-  const words = [0x80_00_00_28, 1, 0, 2, 100_003, 4, 0, 0, 0, 0, 0];
-  const request = Buffer.alloc(4 * words.length);
-  for (const [at, word] of words.entries()) request.writeUInt32BE(word, 4 * at);
+const NFS_PROGRAM = 100_003;
+const AUTH_SYS = [1, 20, 0, 0, 0, 0, 0];
+const Procedure = { null: 0, compound: 1 };
+const Operation = { lookup: 15, putRootHandle: 24 };
+/** After the record mark and the header of a reply without a verifier. */
+const COMPOUND_STATUS_OFFSET = 28;
+
+/** RFC 5531: one record with a call to NFS version 4. @param name follows the arguments, padded to whole words */
+function nfsCall(procedure: number, words: readonly number[], name = ""): Buffer {
+  const all = [0, 1, 0, 2, NFS_PROGRAM, 4, procedure, ...AUTH_SYS, 0, 0, ...words];
+  const request = Buffer.alloc(4 * (all.length + Math.ceil(name.length / 4)));
+  for (const [at, word] of all.entries()) request.writeUInt32BE(word, 4 * at);
+  request.write(name, 4 * all.length, "latin1");
+  request.writeUInt32BE(2 ** 31 + request.length - 4);
   return request;
 }
 
-/** @returns why it does not answer, as a clause; null = it does */
-export const probeSmb = (address: string): Promise<string | null> => probe(address, SMB_PORT, negotiateRequest());
-export const probeNfs = (address: string): Promise<string | null> => probe(address, NFS_PORT, nullCall());
+const problemOf = (answer: Buffer | string): string | null => (typeof answer === "string" ? answer : null);
 
-function probe(host: string, port: number, request: Buffer): Promise<string | null> {
+/** @returns why it does not answer, as a clause; null = it does */
+export const probeSmb = (address: string): Promise<string | null> =>
+  exchange(address, SMB_PORT, negotiateRequest()).then(problemOf);
+
+/** @returns why it does not answer, as a clause; null = it does */
+export const probeNfs = (address: string): Promise<string | null> =>
+  exchange(address, NFS_PORT, nfsCall(Procedure.null, [])).then(problemOf);
+
+/** RFC 7530, 15.2: a lookup in the server's root. With minor version 0, that needs no session. */
+export async function hasExport(address: string, name: string): Promise<boolean> {
+  const words = [0, 0, 2, Operation.putRootHandle, Operation.lookup, name.length];
+  const answer = await exchange(address, NFS_PORT, nfsCall(Procedure.compound, words, name));
+  if (typeof answer === "string" || answer.length < COMPOUND_STATUS_OFFSET + 4) return false;
+  return answer.readUInt32BE(COMPOUND_STATUS_OFFSET) === 0;
+}
+
+/** @returns the first bytes of the answer, or why there is none, as a clause */
+function exchange(host: string, port: number, request: Buffer): Promise<Buffer | string> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: PROBE_LIMIT_MS }, () => socket.write(request));
-    const finish = (problem: string | null): void => {
+    const socket = connect({ host, port, localAddress: host, timeout: PROBE_LIMIT_MS }, () => socket.write(request));
+    const finish = (answer: Buffer | string): void => {
       socket.destroy();
-      resolve(problem && `port ${port} of ${host} ${problem}`);
+      resolve(typeof answer === "string" ? `port ${port} of ${host} ${answer}` : answer);
     };
-    socket.once("data", () => finish(null));
+    socket.once("data", finish);
     socket.once("timeout", () => finish(`does not answer within ${PROBE_LIMIT_MS / 1_000} s`));
     socket.once("error", (error: NodeJS.ErrnoException) => finish(`cannot be reached (${error.code})`));
     socket.once("close", () => finish("closes the connection"));

@@ -1,4 +1,10 @@
-import { digestOf, readShareConfiguration, SHARE_PROBLEMS, writeConfirmation } from "../model/file-servers.ts";
+import {
+  digestOf,
+  readConfirmation,
+  readShareConfiguration,
+  SHARE_PROBLEMS,
+  writeConfirmation,
+} from "../model/file-servers.ts";
 import type { Share, ShareProblem, ShareProtocol } from "../model/file-servers.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
@@ -23,15 +29,17 @@ export interface ShareServers {
 export class ShareKeeper {
   readonly #context: ResourceContext;
   readonly #servers: ShareServers;
-  #applied: { readonly values: PrivateValues; readonly confirmation: string } | null = null;
-  /** The shares whose directories have been seen. */
-  readonly #seen = new Set<number>();
-  #running: Promise<void> | null = null;
+  /** The values that the servers have, and the shares that were left out. */
+  #applied: { readonly values: PrivateValues; readonly left: string } | null = null;
+  #confirmed = "";
+  #lastId: number;
+  #isBusy = false;
   #isClosed = false;
 
   constructor(context: ResourceContext, servers: ShareServers) {
     this.#context = context;
     this.#servers = servers;
+    this.#lastId = readConfirmation(context.memo ?? "").lastId;
   }
 
   /** Begins to apply a change, if there is one. */
@@ -41,11 +49,12 @@ export class ShareKeeper {
 
   /** Begins to look at the directories again. */
   check(): void {
-    if (this.#isClosed) return;
+    if (this.#isClosed || this.#isBusy) return;
+    this.#isBusy = true;
     const { warnings } = this.#servers;
-    this.#running ??= this.apply()
+    void this.apply()
       .catch((error: unknown) => warnings.set("shares", `its shares cannot be changed: ${reasonOf(error)}`))
-      .finally(() => (this.#running = null));
+      .finally(() => (this.#isBusy = false));
   }
 
   /** Nothing more is changed or started. */
@@ -59,21 +68,23 @@ export class ShareKeeper {
     const { values } = this.#context;
     const configuration = readShareConfiguration(values);
     const { shares } = configuration;
-    const problems = await checkSharePaths(shares, roots(), ({ id }) => !this.#seen.has(id));
-    for (const { id } of shares) if (!problems.has(id)) this.#seen.add(id);
+    const problems = await checkSharePaths(shares, roots(), ({ id }) => id > this.#lastId);
+    this.#lastId = Math.max(this.#lastId, ...shares.map(({ id }) => id));
     const exported = shares.filter(({ protocol }) => protocol === "nfs");
     const noNfs = exported.length === 0 ? null : await whyNoGanesha();
     if (noNfs !== null) for (const { id } of exported) problems.set(id, noNfs);
-    const confirmation = writeConfirmation({ digest: digestOf(values), problems });
     if (this.#isClosed) return;
-    if (this.#applied?.values !== values || this.#applied.confirmation !== confirmation) {
-      const served = (wanted: ShareProtocol): Share[] =>
-        shares.filter(({ id, protocol }) => protocol === wanted && !problems.has(id));
+    const served = (wanted: ShareProtocol): Share[] =>
+      shares.filter(({ id, protocol }) => protocol === wanted && !problems.has(id));
+    const left = String([...problems.keys()]);
+    if (this.#applied?.values !== values || this.#applied.left !== left) {
       await samba.configure({ ...configuration, shares: served("smb") }, values["Passwords"] as readonly string[]);
       await ganesha?.serve(served("nfs"));
-      this.#applied = { values, confirmation };
-      this.#context.setMemo(confirmation);
+      this.#applied = { values, left };
     }
+    for (const { id } of (await ganesha?.missing(served("nfs"))) ?? []) problems.set(id, "export");
+    const confirmation = writeConfirmation({ digest: digestOf(values), lastId: this.#lastId, problems });
+    if (confirmation !== this.#confirmed) this.#context.setMemo((this.#confirmed = confirmation));
     warnings.set("shares", describeProblems(shares, problems));
   }
 }

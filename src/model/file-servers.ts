@@ -71,6 +71,7 @@ export const SHARE_PROBLEMS = {
   outside: "its path is not on a disk or volume of the role",
   link: "its path leads through a symbolic link",
   directory: "its directory is missing, or cannot be created",
+  export: "nfs-ganesha does not export it. The role's log has the reason",
   package: "this node has no NFS server. On Debian: apt install nfs-ganesha nfs-ganesha-vfs",
   port: "another NFS server has port 2049 on this node. Run: systemctl disable --now nfs-ganesha nfs-server",
 } as const;
@@ -265,20 +266,22 @@ export function digestOf(values: PropertyBag): string {
 /** What a server confirms, as the memo of its resource. */
 export interface Confirmation {
   readonly digest: string;
+  /** The highest id of a share that it has had. Only a share with a higher one gets a new directory. */
+  readonly lastId: number;
   /** By the id of the share. */
   readonly problems: ReadonlyMap<number, ShareProblem>;
 }
 
 /** More would not fit into a memo. The id 0 then stands for all shares. */
-const PROBLEMS_MAX = 12;
+const PROBLEMS_MAX = 11;
 
-export function writeConfirmation({ digest, problems }: Confirmation): string {
+export function writeConfirmation({ digest, lastId, problems }: Confirmation): string {
   const listed = problems.size > PROBLEMS_MAX ? [[0, [...problems.values()][0]]] : [...problems];
-  return [digest, ...listed.map(([id, problem]) => `${id}:${problem}`)].join(" ");
+  return [digest, lastId, ...listed.map(([id, problem]) => `${id}:${problem}`)].join(" ");
 }
 
 export function readConfirmation(memo: string): Confirmation {
-  const [digest = "", ...pairs] = memo.split(" ");
+  const [digest = "", lastId = "0", ...pairs] = memo.split(" ");
   const problems = pairs.map((pair) => [Number.parseInt(pair, 10), pair.split(":")[1] as ShareProblem] as const);
-  return { digest, problems: new Map(problems) };
+  return { digest, lastId: Number(lastId), problems: new Map(problems) };
 }

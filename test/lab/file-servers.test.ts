@@ -96,6 +96,8 @@ test("the tasks of docs/file-servers.md work as they are written", () =>
     const nfs = `nfs://${ADDRESS}/builds/one?version=4`;
     await sh(cluster.host(await ownerOf(site)), "echo built > /srv/data/builds/one");
     assert.equal(await sh(cluster.lab.client, `nfs-cat '${nfs}'`), "built");
+    await cluster.muster("n1", "share", "set", "builds", "--write", "10.78.0.0/24");
+    assert.notEqual((await cluster.lab.client.run(["nfs-cat", nfs])).code, 0);
     await fullDisk(site, howTo);
 
     if ((await ownerOf(site)) === "n2") await cluster.muster("n1", "role", "move", "files", "--to", "n1");
@@ -135,13 +137,22 @@ async function changesByHand(site: Site): Promise<void> {
   await sh(owner, "ln -s /etc /srv/data/link; useradd --no-create-home carol");
   assert.match(await refusal("bad", "--path", "/etc"), /inside a disk or volume of the role: \/srv\/data/);
   assert.match(await refusal("bad", "--path", "link/ssl"), /was not added.*symbolic link/);
+  await sh(owner, "mkdir /srv/data/bad; mount -t proc proc /srv/data/bad");
+  assert.match(await refusal("bad", "--protocol", "nfs", "--read", "10.77.0.9"), /nfs-ganesha does not export it/);
+  await sh(owner, "umount /srv/data/bad");
   assert.doesNotMatch(await cluster.muster("n1", "share", "list"), /bad/);
+  await sh(cluster.lab.client, `nfs-ls 'nfs://${OTHER}/builds?version=4'`);
+  await cluster.muster("n1", "share", "remove", "builds", "--role", "other");
+  assert.notEqual((await cluster.lab.client.run(["nfs-ls", `nfs://${OTHER}/builds?version=4`])).code, 0);
   assert.equal(await as(site, "alice", "docs", PUT), "ok");
 
   await sh(owner, "mv /srv/data/docs /srv/data/aside");
   const isReported = async (): Promise<boolean> =>
     /share 'docs' is not served/.test((await cluster.try("n1", "status")).stdout);
   await cluster.until("the missing directory is reported", isReported);
+  // A start must not replace it by an empty one.
+  await cluster.muster("n1", "role", "restart", "files");
+  await cluster.until("it is reported again", isReported);
   assert.match(await cluster.muster("n1", "share", "list", "--role", "files"), /docs +files +Failed/);
   await sh(owner, "mv /srv/data/aside /srv/data/docs");
   await cluster.until("the share is back", async () => (await as(site, "alice", "docs", "ls file")) === "ok");

@@ -87,9 +87,20 @@ class Cluster(Root):
         return Collection(self, Disk, "disk list", deletes="Delete")
 
     @property
+    def FileServers(self):
+        """All file servers."""
+        return Collection(self, FileServer, "share list")
+
+    @property
     def SharedVolumes(self):
-        """All shared volumes."""
-        return Collection(self, SharedVolume, "volume list")
+        """All shared volumes. CreateItem(name, disk, cephfs, cephUser, cephConf) makes one."""
+        return Collection(
+            self,
+            SharedVolume,
+            "volume list",
+            creates=["volume add", ["name", "disk", "cephfs", "cephUser", "cephConf"]],
+            deletes="Delete",
+        )
 
     @property
     def Networks(self):
@@ -506,7 +517,7 @@ class SharedVolume(Thing):
     """A shared volume."""
 
     _asks = "volume list"
-    _field = None
+    _field = "volume"
     _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
@@ -573,6 +584,49 @@ class SharedVolume(Thing):
     def UsedBy(self):
         """The roles that use it."""
         return Collection(self, ResourceGroup, "role list", reads="usedBy")
+
+    def Delete(self):
+        """Return the disk of a volume to Available Storage. The role of the volume must be
+        offline."""
+        self._run("volume remove", {})
+
+
+class FileServer(Thing):
+    """A file server."""
+
+    _asks = "share list"
+    _field = None
+    _failure = "MUSTER_NOT_AS_ASKED"
+
+    @property
+    def Name(self):
+        """Its NetBIOS name."""
+        return self._read("name")
+
+    @property
+    def ScaleOut(self):
+        """Whether all nodes serve it at once."""
+        return self._read("isScaleOut")
+
+    @property
+    def Shares(self):
+        """Its shares, each with its state."""
+        return self._read("shares")
+
+    @property
+    def Users(self):
+        """Its local users."""
+        return self._read("users")
+
+    @property
+    def Group(self):
+        """Its role."""
+        return self._one(ResourceGroup, "role")
+
+    @property
+    def Resource(self):
+        """Its resource."""
+        return self._one(Resource, "resource")
 
 
 class Network(Thing):

@@ -42,8 +42,13 @@ test("a share that could leave its disk, break the configuration or name an unkn
     ...["a\n[b]", "%U", 'a"b', "a  b", "a\\"].flatMap((text) => [{ path: text }, { comment: text }]),
     ...["alcie", "@alice", 'LAB\\a" "root', "10.0.0.9"].map((name) => ({ write: [name] })),
     ...["global", "IPC$", "a]", "x".repeat(64)].map((share) => ({ share })),
-    ...[{ protocol: "nfs" }, { protocol: "nfs", read: ["alice"] }, { rootAccess: true }, { path: "builds" }],
-    ...[{ path: "builds/inner" }, { ...nfs, path: "docs/inner" }, { ...nfs, path: "builds" }],
+    { protocol: "nfs" },
+    { protocol: "nfs", read: ["alice"] },
+    { rootAccess: true },
+    { path: "builds" },
+    { path: "builds/inner" },
+    { ...nfs, path: "docs/inner" },
+    { ...nfs, path: "builds" },
   ];
   for (const fields of wrong)
     driver.refused({ verb: "share.add", role, share: "new", ...fields } as Command, "MUSTER_INVALID_ARGUMENT");
