@@ -42,8 +42,9 @@ export class ShareKeeper {
     this.#lastId = readConfirmation(context.memo ?? "").lastId;
   }
 
-  /** Begins to apply a change, if there is one. */
+  /** For LooksAlive: reports the warnings of the server, and begins to apply a change if there is one. */
   follow(): void {
+    this.#servers.warnings.report();
     if (this.#applied?.values !== this.#context.values) this.check();
   }
 

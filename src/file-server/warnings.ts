@@ -4,6 +4,7 @@ import type { ResourceContext } from "../monitor/resource-type.ts";
 export class Warnings {
   readonly #context: Pick<ResourceContext, "signalEmbeddedFailure">;
   readonly #texts = new Map<string, string>();
+  #reported = "";
 
   constructor(context: Pick<ResourceContext, "signalEmbeddedFailure">) {
     this.#context = context;
@@ -11,11 +12,17 @@ export class Warnings {
 
   /** @param text a clause; null = this subject has no problem */
   set(subject: string, text: string | null): void {
-    if ((this.#texts.get(subject) ?? null) === text) return;
-    // The cluster takes a reason only when the status changes.
-    if (this.#texts.size > 0) this.#context.signalEmbeddedFailure(null);
     if (text === null) this.#texts.delete(subject);
     else this.#texts.set(subject, text);
-    if (this.#texts.size > 0) this.#context.signalEmbeddedFailure([...this.#texts.values()].join(". Also, "));
+  }
+
+  /** To be called from LooksAlive. The cluster takes a reason only while the resource is online. */
+  report(): void {
+    const text = [...this.#texts.values()].join(". Also, ");
+    if (text === this.#reported) return;
+    // It takes a new reason only when the status changes.
+    if (this.#reported !== "") this.#context.signalEmbeddedFailure(null);
+    if (text !== "") this.#context.signalEmbeddedFailure(text);
+    this.#reported = text;
   }
 }
