@@ -1,4 +1,5 @@
 import type { Lab, LabHost } from "../src/lab/lab.ts";
+import { PLAIN_PORT, startPlainSamba } from "../test/files/plain-samba.ts";
 import { addressOf, createScaleOut, leaderOf, powerOn, SCALE_OUT_LAB, untilServing } from "../test/files/scale-out.ts";
 import { connectAs, PASSWORD } from "../test/files/smb.ts";
 import { LabCluster } from "../test/lab/support/cluster.ts";
@@ -6,7 +7,7 @@ import { withLab } from "../test/lab/support/with-lab.ts";
 import { sh } from "../test/storage/rounds/commands.ts";
 import { prepareHost } from "../test/volumes/ceph.ts";
 import { PATH } from "../test/volumes/rig.ts";
-import { evictionOf, followerOf, PLAIN_PORT, startCtdb, startPlainSamba } from "./files/by-hand.ts";
+import { evictionOf, followerOf, startCtdb } from "./files/by-hand.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";

@@ -1,23 +1,13 @@
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { FUSE_OPTIONS } from "../../src/storage/shared/cephfs/fuse.ts";
+import { ADD_USER, QUIET, share } from "../../test/files/plain-samba.ts";
 import { addressOf } from "../../test/files/scale-out.ts";
-import { PASSWORD } from "../../test/files/smb.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
 import { FILE_SYSTEM } from "../../test/volumes/ceph.ts";
 
 /** Samba and CTDB as an administrator sets them up without Muster. */
 
-export const PLAIN_PORT = 4450;
 const MOUNT = "/run/by-hand";
-const QUIET = "< /dev/null > /dev/null 2>&1";
-const ADD_USER = `useradd --no-create-home alice || :; printf '${PASSWORD}\\n${PASSWORD}\\n' | smbpasswd -s -a alice`;
-const share = (path: string): string => `[docs]\npath = ${path}\nread only = no\nforce user = root\n`;
-
-export async function startPlainSamba(host: LabHost, path: string): Promise<void> {
-  await sh(host, "cat > /etc/samba/smb.conf", `[global]\nsmb ports = ${PLAIN_PORT}\n${share(path)}`);
-  await sh(host, `mkdir -p /run/samba ${path}; ${ADD_USER}; smbd ${QUIET}`);
-  await sh(host, `until ss -Htln sport = :${PLAIN_PORT} | grep -q .; do sleep 0.1; done`);
-}
 
 /** Nothing of an earlier Samba may run on the hosts. The cluster lock is a file on CephFS, as CTDB's manual has it. */
 export async function startCtdb(lab: Lab, isTuned: boolean): Promise<void> {

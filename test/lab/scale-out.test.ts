@@ -4,6 +4,7 @@ import type { ShareSession } from "../../src/model/file-servers.ts";
 import { addressOf, createScaleOut, leaderOf, powerOn, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
 import { connectAs, PASSWORD } from "../files/smb.ts";
 import type { SmbClient } from "../files/smb.ts";
+import { torture } from "../files/torture.ts";
 import { checkSafety } from "../support/safety.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { sh } from "./support/site.ts";
@@ -84,4 +85,5 @@ test("a Scale-Out File Server never grants one file twice, and keeps durable han
     await drain(cluster);
     for (const fault of ["power-off", "cut", "freeze"] as const)
       for (const isLeader of [true, false]) await lose(cluster, fault, isLeader);
+    await torture(lab);
   }));
