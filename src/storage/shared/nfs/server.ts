@@ -12,6 +12,8 @@ import { NAMESPACE_FUNCTIONS } from "./namespaces.ts";
  */
 
 const LIMIT_MS = 60_000;
+/** Below the limit of each script, so that no process is left waiting. */
+const LOCK_LIMIT_S = 50;
 /** A living client keeps its locks this long. A lost one is expired at once, and the grace period is ended early. */
 const LEASE_S = 90;
 const THREADS = 16;
@@ -21,6 +23,26 @@ const PROGRAMS = ["rpc.nfsd", "rpc.mountd", "nfsdcld", "exportfs"];
 
 /** Priorities of routing rules in the server's namespace. A packet passes only with a rule for its source. */
 const RULES = { cut: 1, admitted: 10, others: 20, local: 30 };
+
+/**
+ * Shell functions for the server in `$directory`. Its control files are written by one script at a time.
+ *
+ * `lock` holds the lock until the script exits, and returns false if the server has been removed meanwhile.
+ * `require_running` also detects a server whose processes were killed, and which has not been stopped yet.
+ */
+const CONTROL_FUNCTIONS = `
+lock() {
+  { command exec 9< $directory; } 2> /dev/null || return 1
+  flock --wait ${LOCK_LIMIT_S} 9 || { echo "an earlier change of its server has not finished" >&2; exit 1; }
+  [ $directory -ef /proc/self/fd/9 ]
+}
+not_running() {
+  echo "its server is not running" >&2
+  exit 1
+}
+require_running() {
+  [ -e $directory/ready ] && ! flock --nonblock --shared $directory/tracker true || not_running
+}`;
 
 /** Mounts the control files of the new server where the service sees them. */
 const OUTER_SCRIPT = `
@@ -51,7 +73,8 @@ mount -t tmpfs -o mode=0700 state /var/lib/nfs
 mkdir /var/lib/nfs/rpc_pipefs
 mount -t rpc_pipefs sunrpc /var/lib/nfs/rpc_pipefs
 mkdir -p -m 0700 "$path/${STATE_DIRECTORY}"
-nfsdcld --foreground --pipefsdir /var/lib/nfs/rpc_pipefs --storagedir "$path/${STATE_DIRECTORY}" &
+flock --no-fork $directory/tracker \\
+  nfsdcld --foreground --pipefsdir /var/lib/nfs/rpc_pipefs --storagedir "$path/${STATE_DIRECTORY}" &
 tracker=$!
 has_open() { [[ $(ls -l /proc/$tracker/fd/) == *$1* ]]; }
 exportfs -i -o rw,sync,no_root_squash,no_subtree_check,fsid=0 "10.0.0.0/8:$path"
@@ -63,9 +86,11 @@ has_open nfsd/cld || { echo "nfsdcld does not track the clients" >&2; exit 1; }
 wait -n`;
 
 /** Without its link, clients hear nothing of the stop, and keep their requests for the next server. */
-const STOP_SCRIPT = `${NAMESPACE_FUNCTIONS}
+const STOP_SCRIPT = `${NAMESPACE_FUNCTIONS}${CONTROL_FUNCTIONS}
 namespace=$1 directory=$2
 rm -f $directory/ready
+cut_off $namespace 2> /dev/null || :
+lock || exit 0
 cut_off $namespace
 if [ -e $directory/nfsd/threads ]; then
   echo 0 > $directory/nfsd/threads
@@ -76,9 +101,10 @@ retire $namespace
 rm -rf $directory`;
 
 /** The expiry of a client returns when its requests have finished. It destroys its session and its locks. */
-const ADMIT_SCRIPT = `
+const ADMIT_SCRIPT = `${CONTROL_FUNCTIONS}
 namespace=$1 directory=$2 device=$3 changes=$4 addresses=" $5 "
-[ -e $directory/ready ] || { echo "its server is not running" >&2; exit 1; }
+lock || not_running
+require_running
 if ! ip -netns $namespace link show ${LINK} > /dev/null 2>&1; then
   ip link add link $device name ${LINK} address ${SERVER_MAC} netns $namespace type macvlan mode bridge
 fi
@@ -89,8 +115,17 @@ $changes
 END
 for client in $directory/nfsd/clients/*; do
   address=$(sed -n 's/^address: "\\([0-9.]*\\):.*/\\1/p' $client/info 2> /dev/null) || continue
-  case $addresses in *" $address "*) ;; *) echo expire > $client/ctl || [ ! -d $client ] ;; esac
+  case $addresses in *" $address "*) continue ;; esac
+  require_running
+  echo expire > $client/ctl || [ ! -d $client ]
 done`;
+
+/** Newer kernels refuse the write when the grace period is over. */
+const END_GRACE_SCRIPT = `${CONTROL_FUNCTIONS}
+directory=$1 file=$1/nfsd/v4_end_grace
+lock || not_running
+require_running
+echo Y > $file || [ "$(cat $file)" = Y ]`;
 
 /** Loads the module. @returns why this node cannot be a coordinator, as a clause; null = it can */
 export async function whyNoServer(): Promise<string | null> {
@@ -172,8 +207,6 @@ export async function admitClients(names: NfsNames, clients: readonly string[]):
   await runScript(what, ADMIT_SCRIPT, words, LIMIT_MS);
 }
 
-/** Newer kernels refuse the write when the grace period is over. */
 export async function endGrace({ directory }: NfsNames): Promise<void> {
-  const script = 'file=$1/nfsd/v4_end_grace; echo Y > $file || [ "$(cat $file)" = Y ]';
-  await runScript("its grace period cannot be ended", script, [directory], LIMIT_MS);
+  await runScript("its grace period cannot be ended", END_GRACE_SCRIPT, [directory], LIMIT_MS);
 }
