@@ -12,6 +12,7 @@ import type {
   QuorumView,
   ResourceView,
 } from "../model/views.ts";
+import type { IscsiTargetView } from "../model/iscsi.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
@@ -22,6 +23,7 @@ export interface ViewFigures {
   readonly groups: readonly GroupView[];
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
+  readonly iscsiTargets: readonly IscsiTargetView[];
   readonly volumes: readonly VolumeView[];
   readonly shares: readonly ShareView[];
   readonly networks: readonly NetworkView[];
@@ -39,6 +41,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...roleFamilies(view, own),
     ...readinessFamilies(view, own),
     copyFamily(view, own),
+    ...iscsiFamilies(view, own),
     ...volumeFamilies(view, own),
     shareFamily(view, own),
     ...quorumFamilies(view, own),
@@ -51,6 +54,18 @@ function copyFamily({ disks }: ViewFigures, { cluster = "" }: Labels): string {
     copies.map(({ node, isComplete }): Sample => [{ cluster, disk: name, member: node }, Number(isComplete)]),
   );
   return family("muster_disk_copy_complete", "gauge", "1 = this copy of a replicated disk has every write.", samples);
+}
+
+function iscsiFamilies({ iscsiTargets }: ViewFigures, { cluster = "" }: Labels): string[] {
+  const disks = iscsiTargets.flatMap(({ role, name: target, state, disks }) =>
+    disks.map((disk) => ({ labels: { cluster, role, target, disk: disk.name }, disk, states: [state, disk.state] })),
+  );
+  const failed = disks.map(({ labels, states }): Sample => [labels, Number(states.includes("Failed"))]);
+  const sizes = disks.map(({ labels, disk }): Sample => [labels, disk.sizeBytes]);
+  return [
+    family("muster_iscsi_disk_failed", "gauge", "1 = its server runs, but has a problem with the virtual disk.", failed),
+    family("muster_iscsi_disk_size_bytes", "gauge", "The configured size of the virtual disk.", sizes),
+  ];
 }
 
 function volumeFamilies({ volumes }: ViewFigures, { cluster = "" }: Labels): string[] {

@@ -65,7 +65,7 @@ Add-ClusterSharedVolume | volume add DISK
 Add-ClusterSharedVolumeToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}
 Add-ClusterVMMonitoredItem | - | ${MACHINES}
 Add-ClusterVirtualMachineRole | - | ${MACHINES}
-Add-ClusteriSCSITargetServerRole | - | ${STORAGE}
+Add-ClusteriSCSITargetServerRole | role create ROLE --template iscsi-target --disk DISK --address ADDRESS
 Add-WorkgroupClusterNode | node token; node join TOKEN | Every cluster of Muster is one without a domain.
 Block-ClusterAccess | user delete USER | Nobody has access who is not a user, but root on the nodes.
 Clear-ClusterDiskReservation | disk take-over DISK | Takes effect at the next start of the disk.

@@ -26,6 +26,7 @@ import { roleCommands } from "./commands/roles.ts";
 import { shareCommands } from "./commands/shares.ts";
 import { statusCommand } from "./commands/status.ts";
 import { topCommand } from "./commands/top.ts";
+import { iscsiCommands } from "./commands/iscsi.ts";
 import { tryCommands } from "./commands/try.ts";
 import { userCommands } from "./commands/users.ts";
 import { volumeCommands } from "./commands/volumes.ts";
@@ -39,7 +40,7 @@ import { data } from "./output.ts";
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history"]],
-  ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "type", "order", "rule", "site"]],
+  ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
     ["cluster", "node", "user", "alert", "network", "interface", "quorum", "witness", "database"],
@@ -66,6 +67,7 @@ export function createProgram(): Program {
   diskCommands(program);
   volumeCommands(program);
   shareCommands(program);
+  iscsiCommands(program);
   operationCommands(program);
   typeCommands(program);
   placementCommands(program);

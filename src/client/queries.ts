@@ -4,6 +4,7 @@ import type { ClusterDocument } from "../model/cluster-document.ts";
 import type { DiskView } from "../model/disks.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { FileServerView } from "../model/file-servers.ts";
+import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { UserView } from "../model/users.ts";
@@ -65,6 +66,7 @@ export const queries = {
   "resource show": query<ResourceView>("/resources/:resource", "One resource"),
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Why a resource is as it is"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
+  "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "volume list": query<readonly VolumeView[]>("/volumes", "All shared volumes, with their state on each node"),
   "share list": query<readonly FileServerView[]>("/file-servers", "All file servers, with their shares and users"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),

@@ -2,6 +2,7 @@ import { databaseProperties } from "./database-templates.ts";
 import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers.ts";
+import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./iscsi.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
@@ -161,6 +162,14 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: shareProperties,
     protection: "process",
     reportsProblems: true,
+  },
+  {
+    name: ISCSI_TARGET_SERVER,
+    description: "Serves files on its role's disk as iSCSI disks, at its role's address.",
+    // A restart would not fix one virtual disk, and would interrupt the others.
+    properties: { LooksAlivePollInterval: 1_000, EmbeddedFailureAction: 1 },
+    privateProperties: iscsiTargetProperties,
+    protection: "process",
   },
   {
     name: "Scheduled Task",

@@ -3,6 +3,7 @@ import { fileServer } from "./file-server.ts";
 import { genericApplication } from "./generic-application.ts";
 import { ipAddress, networkClaims } from "./ip-address.ts";
 import { ipv6Address } from "./ipv6-address.ts";
+import { iscsiTargetServer } from "./iscsi-target/index.ts";
 import { networkName } from "./network-name.ts";
 import { physicalDisk } from "./physical-disk.ts";
 import { scaleOutFileServer } from "./scale-out-file-server.ts";
@@ -20,6 +21,7 @@ export const builtInTypes: readonly ResourceType[] = [
   genericService,
   ipAddress,
   ipv6Address,
+  iscsiTargetServer,
   networkName,
   physicalDisk,
   scaleOutFileServer,

@@ -11,6 +11,7 @@ import {
   describeReadiness,
   describeRoleResources,
   describeRoles,
+  describeIscsiTargets,
   describeVolumes,
 } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
@@ -100,6 +101,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
       disks: describeDisks(state),
+      iscsiTargets: describeIscsiTargets(state),
       volumes: describeVolumes(state),
       shares: describeFileServers(state).flatMap(({ shares }) => shares),
       readiness: describeReadiness(state),

@@ -11,6 +11,7 @@ import {
   describeCluster,
   describeDisks,
   describeFileServers,
+  describeIscsiTargets,
   describeVolumes,
   describeDocument,
   withUnits,
@@ -62,6 +63,7 @@ import { OperationSchema } from "../schemas/operations.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "../schemas/placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "../schemas/quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "../schemas/roles.ts";
+import { IscsiTargetSchema } from "../schemas/iscsi.ts";
 import { UserSchema } from "../schemas/users.ts";
 import { VolumeSchema } from "../schemas/volumes.ts";
 import { beforeReading } from "./answers.ts";
@@ -118,6 +120,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource why": one(ResourceExplanationSchema, explainResource),
   "disk list": all(DiskSchema, describeDisks),
   "share list": all(FileServerSchema, describeFileServers),
+  "iscsi list": all(IscsiTargetSchema, describeIscsiTargets),
   "volume list": all(VolumeSchema, describeVolumes),
   "operation list": {
     schema: Type.Array(ref(OperationSchema)),

@@ -24,6 +24,7 @@ import { OverviewSchema } from "./overview.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "./roles.ts";
+import { IscsiTargetSchema } from "./iscsi.ts";
 import { UserSchema } from "./users.ts";
 import { VolumeSchema } from "./volumes.ts";
 
@@ -48,6 +49,7 @@ export const components = [
   ClusterDocumentSchema,
   NetworkSchema,
   DiskSchema,
+  IscsiTargetSchema,
   VolumeSchema,
   FileServerSchema,
   OperationSchema,

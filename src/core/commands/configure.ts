@@ -33,6 +33,7 @@ import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
+import { iscsiHandlers } from "./iscsi.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
 
@@ -48,6 +49,7 @@ const handlers: Handlers = {
   ...checkpointHandlers,
   ...disksHandlers,
   ...diskCopiesHandlers,
+  ...iscsiHandlers,
   ...volumesHandlers,
   ...sharesHandlers,
   ...operationsHandlers,

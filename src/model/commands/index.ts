@@ -11,6 +11,7 @@ import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
 import { shareCommands } from "./shares.ts";
 import { userCommands } from "./users.ts";
+import { iscsiCommands } from "./iscsi.ts";
 import { volumeCommands } from "./volumes.ts";
 
 /** Every command that there is, by its verb in the log. */
@@ -19,6 +20,7 @@ export const commands = {
   ...runningCommands,
   ...resourceCommands,
   ...diskCommands,
+  ...iscsiCommands,
   ...volumeCommands,
   ...shareCommands,
   ...operationCommands,

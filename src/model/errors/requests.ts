@@ -56,6 +56,12 @@ export const requestsErrors = {
     message: "There is no cluster disk named '{name}'.",
     next: "Disks: muster disk list",
   },
+  MUSTER_ISCSI_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "Role '{role}' has no iSCSI {noun} named '{name}'.",
+    next: "See what there is: muster iscsi target list; muster iscsi disk list",
+  },
   MUSTER_VOLUME_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

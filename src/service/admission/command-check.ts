@@ -15,6 +15,7 @@ import { checkTarget } from "../../model/alerts.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
 import { PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { checkChapSecret } from "../../model/iscsi.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -57,12 +58,23 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   // The core cannot check a hash that is encrypted.
   "share.user-add": (state, command) => void changeOfFileServer(state, command),
   "share.user-set": (state, command) => void changeOfFileServer(state, command),
+  "iscsi.addTarget": checkChapSecrets,
+  "iscsi.setTarget": checkChapSecrets,
   "resource.set": checkChange,
   "group.offline": refuseLockedRole,
   "group.restart": refuseLockedRole,
   "resource.offline": refuseLockedResource,
   "resource.restart": refuseLockedResource,
 };
+
+/** The core sees them only encrypted. */
+function checkChapSecrets(_state: ClusterState, command: { chapSecret?: string; mutualSecret?: string }): void {
+  const { chapSecret, mutualSecret } = command;
+  if (chapSecret !== undefined) checkChapSecret(chapSecret, "chapSecret");
+  if (mutualSecret === undefined) return;
+  checkChapSecret(mutualSecret, "mutualSecret");
+  if (mutualSecret === chapSecret) throw invalid("mutualSecret", "it must differ from the secret of the initiators");
+}
 
 function checkCertificate(text: string): void {
   if (text === "") return;

@@ -80,6 +80,7 @@ const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Cop
 export const IN_OWN_KERNEL: Readonly<Record<string, string>> = {
   "File Server": "test/lab/file-servers.test.ts",
   "Scale-Out File Server": "test/lab/scale-out.test.ts",
+  "iSCSI Target Server": "test/storage/iscsi-target.test.ts",
   "Volume Access": "test/storage/volumes.test.ts",
   "Volume Server": "test/storage/volumes.test.ts",
 };

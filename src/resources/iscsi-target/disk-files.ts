@@ -1,0 +1,47 @@
+import { open, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { IscsiDisk } from "../../model/iscsi.ts";
+import { writeSize } from "../../model/sizes.ts";
+import { runScript } from "../../storage/tools.ts";
+
+/** The files of virtual disks. They are created and enlarged, and never shrunk or deleted. */
+
+const MIB = 1_048_576;
+/** Stays free for the reservations, and for the write check of the role's disk. */
+const SPARE_BYTES = 4 * MIB;
+const ALLOCATE_LIMIT_MS = 120_000;
+
+/** @returns null if there is no such file */
+export async function sizeOfFile(path: string): Promise<number | null> {
+  return stat(path).then(
+    ({ size }) => size,
+    (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? null : Promise.reject(error)),
+  );
+}
+
+/** Gives the file the size of the disk. If that fails, the file is as before. */
+export async function provideFile(path: string, { sizeBytes, isThin }: IscsiDisk): Promise<void> {
+  const before = await sizeOfFile(path);
+  if (before === sizeBytes) return;
+  if (before !== null && before > sizeBytes)
+    throw new Error(`${path} has ${writeSize(before)} already, and a virtual disk cannot shrink`);
+  const { bavail, bsize } = await statfs(dirname(path));
+  const freeBytes = Math.max(0, Math.floor((bavail * bsize - SPARE_BYTES) / MIB) * MIB);
+  if (!isThin && sizeBytes - (before ?? 0) > freeBytes)
+    throw new Error(`the role's disk has only ${writeSize(freeBytes)} free. See: muster disk grow --help`);
+  try {
+    await writeFile(path, "", { flag: "a", mode: 0o600 });
+    const script = isThin ? 'truncate --size "$1" "$2"' : 'fallocate --length "$1" "$2"';
+    await runScript("its space cannot be allocated", script, [String(sizeBytes), path], ALLOCATE_LIMIT_MS);
+  } catch (error) {
+    await (before === null ? rm(path, { force: true }) : truncate(path, before));
+    throw error;
+  }
+  await syncPath(path);
+  await syncPath(dirname(path));
+}
+
+export async function syncPath(path: string): Promise<void> {
+  const file = await open(path, "r");
+  await file.sync().finally(() => file.close());
+}
