@@ -121,7 +121,7 @@ async function change(command: IscsiCommand, options: ChangeOptions, { said, und
   const client = await connect(options);
   const role = (await client.ask("role show", command.group)).name;
   const ofRole = async (): Promise<IscsiTargetView[]> =>
-    (await client.ask("iscsi list")).filter((one) => one.role === role);
+    (await client.ask("iscsi list", undefined, { consistent: true })).filter((one) => one.role === role);
   const before = await ofRole();
   const { plan } = await client.command(command, { dryRun: options.dryRun === true, timeoutMs: limitMs });
   if (options.dryRun === true) return printPlan(options, plan!);

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import type { Remedy } from "../../monitor/resource-type.ts";
 import { runScript, runTool, TOOL_PATH } from "../../storage/tools.ts";
@@ -25,7 +25,7 @@ export async function readAttribute(path: string): Promise<string> {
 
 /** The error names the attribute, and never the value, which may be a secret. */
 export async function writeAttribute(path: string, value: string | number): Promise<void> {
-  await writeFile(path, String(value), { flag: "r+" }).catch((error: NodeJS.ErrnoException) => {
+  await writeFile(path, String(value), { flag: constants.O_WRONLY }).catch((error: NodeJS.ErrnoException) => {
     throw new Error(`the kernel refuses ${path.split("/").slice(-2).join("/")} (${error.code}). See: dmesg`);
   });
 }
