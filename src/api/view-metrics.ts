@@ -2,6 +2,7 @@ import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
 import type { DiskView } from "../model/disks.ts";
 import type { ShareView } from "../model/file-servers.ts";
+import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
 import type {
@@ -12,7 +13,6 @@ import type {
   QuorumView,
   ResourceView,
 } from "../model/views.ts";
-import type { IscsiTargetView } from "../model/iscsi.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
@@ -63,7 +63,12 @@ function iscsiFamilies({ iscsiTargets }: ViewFigures, { cluster = "" }: Labels):
   const failed = disks.map(({ labels, states }): Sample => [labels, Number(states.includes("Failed"))]);
   const sizes = disks.map(({ labels, disk }): Sample => [labels, disk.sizeBytes]);
   return [
-    family("muster_iscsi_disk_failed", "gauge", "1 = its server runs, but has a problem with the virtual disk.", failed),
+    family(
+      "muster_iscsi_disk_failed",
+      "gauge",
+      "1 = its server runs, but has a problem with the virtual disk.",
+      failed,
+    ),
     family("muster_iscsi_disk_size_bytes", "gauge", "The configured size of the virtual disk.", sizes),
   ];
 }

@@ -189,6 +189,20 @@ Unregister-ClusteredScheduledTask | resource delete RESOURCE
 `,
   ),
   table(
+    "iSCSI Target Server (PowerShell)",
+    `
+Add-IscsiVirtualDiskTargetMapping | iscsi disk add NAME --target TARGET --size SIZE | A disk is in exactly one target.
+Get-IscsiServerTarget | iscsi target list
+Get-IscsiVirtualDisk | iscsi disk list
+New-IscsiServerTarget | iscsi target add NAME --initiators IQNS
+New-IscsiVirtualDisk | iscsi disk add NAME --target TARGET --size SIZE | It is a raw file on the role's disk.
+Remove-IscsiServerTarget | iscsi target remove NAME
+Remove-IscsiVirtualDisk | iscsi disk remove NAME
+Resize-IscsiVirtualDisk | iscsi disk grow NAME --size SIZE | It cannot shrink.
+Set-IscsiServerTarget | iscsi target set NAME --add-initiators IQNS --chap-user USER
+`,
+  ),
+  table(
     "Cluster-Aware Updating (PowerShell)",
     `
 Add-CauClusterRole | node drain NODE; node resume NODE | ${UPDATING}

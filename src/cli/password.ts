@@ -6,12 +6,16 @@ import { readSecret } from "./secrets.ts";
 /**
  * A new password: the first line of a file, or typed twice at a terminal.
  *
- * @param file the value of --password-file; "-" is the standard input
+ * @param file the value of the option; "-" is the standard input
  * @throws MusterError naming that option
  */
-export async function newPassword(file: string | undefined): Promise<string> {
-  if (file !== undefined) return readSecret(file, "--password-file");
-  if (!process.stdin.isTTY) throw invalid("--password-file", "without a terminal, give a file, or - for the input");
+export async function newPassword(
+  file: string | undefined,
+  option = "--password-file",
+  what = "password",
+): Promise<string> {
+  if (file !== undefined) return readSecret(file, option);
+  if (!process.stdin.isTTY) throw invalid(option, "without a terminal, give a file, or - for the input");
   const hidden = new Writable({ write: (_bytes, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: hidden, terminal: true });
   terminal.once("SIGINT", () => process.kill(process.pid, "SIGINT"));
@@ -20,9 +24,9 @@ export async function newPassword(file: string | undefined): Promise<string> {
     return terminal.question("").finally(() => process.stderr.write("\n"));
   };
   try {
-    const password = await ask("New password: ");
-    if (password === "") throw invalid("password", "it is empty");
-    if ((await ask("Repeat it: ")) !== password) throw invalid("password", "the two differ");
+    const password = await ask(`New ${what}: `);
+    if (password === "") throw invalid(what, "it is empty");
+    if ((await ask("Repeat it: ")) !== password) throw invalid(what, "the two differ");
     return password;
   } finally {
     terminal.close();

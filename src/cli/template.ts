@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { databasePart } from "../model/database-templates.ts";
 import { invalid } from "../model/errors.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
+import { ISCSI_TARGET_SERVER } from "../model/iscsi.ts";
 import type { NewRole, RolePart } from "../model/new-role.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { GroupType } from "../model/states.ts";
@@ -54,6 +55,14 @@ const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Temp
       instances: "all",
       properties: { GroupType: GroupType.ScaleoutFileServer },
       part: { word: "server", type: SCALE_OUT_FILE_SERVER, privateProperties: {}, settings: { ServerName: name } },
+    };
+  },
+  "iscsi-target": ({ address, disks = [] }) => {
+    if (address === null || disks.length !== 1)
+      throw invalid("--template", "an iSCSI target needs --address ADDRESS and one --disk NAME. See: muster disk list");
+    return {
+      properties: { GroupType: GroupType.IScsiTarget },
+      part: { word: "server", type: ISCSI_TARGET_SERVER, properties: { WritesOnlyToDisks: 1 }, privateProperties: {} },
     };
   },
 };

@@ -1,5 +1,7 @@
+import { itemsOf, readEntries, writeEntry } from "./entry-lists.ts";
+import type { Entry } from "./entry-lists.ts";
 import { invalid } from "./errors.ts";
-import type { RolePart } from "./new-role.ts";
+import { hashText, printHash } from "./hash.ts";
 import { propertyTable } from "./property-definition.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { readSize, writeSize } from "./sizes.ts";
@@ -24,7 +26,7 @@ export const iscsiTargetProperties = propertyTable([
     default: [],
     live: true,
     description:
-      "Each is NAME iqn=IQN, and optionally initiators=IQN;IQN chap=USER mutual=USER. See: muster iscsi target --help",
+      "Each is NAME iqn=IQN, and optionally initiators=IQN,IQN chap=USER mutual=USER. See: muster iscsi target --help",
   },
   {
     name: "VirtualDisks",
@@ -32,7 +34,7 @@ export const iscsiTargetProperties = propertyTable([
     default: [],
     live: true,
     description:
-      "Each is NAME target=TARGET lun=NUMBER size=SIZE serial=HEX, and optionally thin=yes. " +
+      "Each is NAME target=TARGET lun=NUMBER size=SIZE serial=HEX, and optionally thin=true. " +
       "See: muster iscsi disk --help",
   },
   {
@@ -45,14 +47,6 @@ export const iscsiTargetProperties = propertyTable([
   },
   { name: "Port", type: "number", default: ISCSI_PORT, minimum: 1, maximum: 65_535, description: "Its TCP port." },
 ]);
-
-/** `role create --template iscsi-target`. Its address and the fence of its disk stop a former owner. */
-export const ISCSI_TARGET_PART: RolePart = {
-  word: "targets",
-  type: ISCSI_TARGET_SERVER,
-  properties: { WritesOnlyToDisks: 1 },
-  privateProperties: {},
-};
 
 export interface IscsiTarget {
   readonly name: string;
@@ -151,51 +145,42 @@ export function checkLun(value: unknown, field: string): number {
   throw invalid(field, `use a number from 0 to ${LUN_MAX}`);
 }
 
-function readEntry(text: string, property: string, keys: readonly string[]): Record<string, string | undefined> {
-  const [name, ...words] = text.trim().split(/ +/);
-  const pairs = words.map((word) => [word.split("=", 1)[0]!, word.slice(word.indexOf("=") + 1)] as const);
-  const unknown = pairs.find(([key]) => !keys.includes(key));
-  if (unknown !== undefined) throw invalid(property, `'${unknown[0]}' is not one of ${keys.join(", ")}`);
-  return { ...Object.fromEntries(pairs), name };
-}
-
-function readTarget(text: string): IscsiTarget {
-  const entry = readEntry(text, "Targets", ["iqn", "initiators", "chap", "mutual", "secret-version"]);
-  const { initiators, chap, mutual } = entry;
+function readTarget({ name, values }: Entry): IscsiTarget {
+  const { iqn, initiators, chap, mutual } = values;
   return {
-    name: checkIscsiName(entry["name"], "Targets"),
-    iqn: checkIqn(entry["iqn"], "Targets: iqn"),
-    initiators: (initiators?.split(";") ?? []).map((one) => checkIqn(one, "Targets: initiators")),
-    chapUser: chap === undefined ? null : checkChapUser(chap, "Targets: chap"),
-    mutualUser: mutual === undefined ? null : checkChapUser(mutual, "Targets: mutual"),
-    secretVersion: Number(checkForm(entry["secret-version"] ?? "0", /^\d{1,9}$/, "Targets", "use a number")),
+    name: checkIscsiName(name, "Targets"),
+    iqn: checkIqn(iqn, "Targets: iqn"),
+    initiators: itemsOf(initiators).map((one) => checkIqn(one, "Targets: initiators")),
+    chapUser: chap === "" ? null : checkChapUser(chap, "Targets: chap"),
+    mutualUser: mutual === "" ? null : checkChapUser(mutual, "Targets: mutual"),
+    secretVersion: Number(checkForm(values["secretVersion"], /^\d{0,9}$/, "Targets: secretVersion", "use a number")),
   };
 }
 
-function readDisk(text: string): IscsiDisk {
-  const entry = readEntry(text, "VirtualDisks", ["target", "lun", "size", "serial", "thin"]);
+function readDisk({ name, values }: Entry): IscsiDisk {
   return {
-    name: checkIscsiName(entry["name"], "VirtualDisks"),
-    target: checkIscsiName(entry["target"], "VirtualDisks: target"),
-    lun: checkLun(entry["lun"], "VirtualDisks: lun"),
-    sizeBytes: checkDiskSize(entry["size"], "VirtualDisks: size"),
-    serial: checkForm(entry["serial"], /^[\da-f]{32}$/, "VirtualDisks: serial", "use 32 hexadecimal digits"),
-    isThin: checkForm(entry["thin"] ?? "no", /^(yes|no)$/, "VirtualDisks: thin", "use yes or no") === "yes",
+    name: checkIscsiName(name, "VirtualDisks"),
+    target: checkIscsiName(values["target"], "VirtualDisks: target"),
+    lun: checkLun(values["lun"], "VirtualDisks: lun"),
+    sizeBytes: checkDiskSize(values["size"], "VirtualDisks: size"),
+    serial: checkForm(values["serial"], /^[\da-f]{32}$/, "VirtualDisks: serial", "use 32 hexadecimal digits"),
+    isThin: checkForm(values["thin"], /^(true|false|)$/, "VirtualDisks: thin", "use true or false") === "true",
   };
-}
-
-function writeEntry(name: string, fields: Readonly<Record<string, string | number | null>>): string {
-  const given = Object.entries(fields).filter(([, value]) => value !== null && value !== "");
-  return [name, ...given.map(([key, value]) => `${key}=${value}`)].join(" ");
 }
 
 export function writeIscsiSettings({ targets, disks, secrets }: IscsiSettings): PropertyBag {
   return {
-    Targets: targets.map(({ name, iqn, initiators, chapUser: chap, mutualUser: mutual, secretVersion }) =>
-      writeEntry(name, { iqn, initiators: initiators.join(";"), chap, mutual, "secret-version": secretVersion || null }),
+    Targets: targets.map(({ name, iqn, initiators, chapUser, mutualUser, secretVersion }) =>
+      writeEntry(name, {
+        iqn,
+        initiators,
+        chap: chapUser ?? "",
+        mutual: mutualUser ?? "",
+        secretVersion: secretVersion || "",
+      }),
     ),
     VirtualDisks: disks.map(({ name, target, lun, sizeBytes, serial, isThin }) =>
-      writeEntry(name, { target, lun, size: writeSize(sizeBytes), serial, thin: isThin ? "yes" : null }),
+      writeEntry(name, { target, lun, size: writeSize(sizeBytes), serial, thin: isThin }),
     ),
     ChapSecrets: [...secrets].map(([name, secret]) => `${name}=${secret}`),
   };
@@ -211,20 +196,19 @@ function refuseRepeated(property: string, what: string, values: readonly string[
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT, naming the property */
 export function readIscsiSettings(values: PropertyBag): IscsiSettings {
-  const targets = listOf(values, "Targets").map(readTarget);
-  const disks = listOf(values, "VirtualDisks").map(readDisk);
+  const targets = readEntries(values, "Targets", ["iqn", "initiators", "chap", "mutual", "secretVersion"]).map(
+    readTarget,
+  );
+  const disks = readEntries(values, "VirtualDisks", ["target", "lun", "size", "serial", "thin"]).map(readDisk);
   const pairs = listOf(values, "ChapSecrets").map((pair) => /^([^=]+)=(.+)$/s.exec(pair));
   if (pairs.includes(null)) throw invalid("ChapSecrets", "each is written TARGET=SECRET");
   const secrets = new Map(pairs.map((pair) => [pair![1]!, pair![2]!]));
-  const ofTargets = (what: string, of: (target: IscsiTarget) => string): void =>
-    refuseRepeated("Targets", what, targets.map(of), TARGETS_MAX);
-  const ofDisks = (what: string, of: (disk: IscsiDisk) => string): void =>
-    refuseRepeated("VirtualDisks", what, disks.map(of), VIRTUAL_DISKS_MAX);
-  ofTargets("the name", ({ name }) => name);
-  ofTargets("the IQN", ({ iqn }) => iqn);
-  ofDisks("the name", ({ name }) => name);
-  ofDisks("the WWID", ({ serial }) => wwidOf(serial));
-  ofDisks("the LUN", ({ target, lun }) => `${lun} of ${target}`);
+  const iqns = targets.map(({ iqn }) => iqn);
+  const wwids = disks.map(({ serial }) => wwidOf(serial));
+  const luns = disks.map(({ target, lun }) => `${lun} of ${target}`);
+  refuseRepeated("Targets", "the IQN", iqns, TARGETS_MAX);
+  refuseRepeated("VirtualDisks", "the WWID", wwids, VIRTUAL_DISKS_MAX);
+  refuseRepeated("VirtualDisks", "the LUN", luns, VIRTUAL_DISKS_MAX);
   for (const { name, target } of disks)
     if (!targets.some((one) => one.name === target))
       throw invalid("VirtualDisks", `'${name}' is in the target '${target}', which does not exist`);
@@ -237,12 +221,9 @@ export function readIscsiSettings(values: PropertyBag): IscsiSettings {
   return { targets, disks, secrets };
 }
 
-/** Identifies the targets and disks that a server has applied (FNV-1a). */
+/** Identifies the targets and disks that a server has applied. */
 function digestOf(values: PropertyBag): string {
-  const text = JSON.stringify([listOf(values, "Targets"), listOf(values, "VirtualDisks")]);
-  let digest = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) digest = Math.imul(digest ^ text.charCodeAt(at), 0x01000193);
-  return (digest >>> 0).toString(16);
+  return printHash(hashText(JSON.stringify([listOf(values, "Targets"), listOf(values, "VirtualDisks")]))).slice(0, 8);
 }
 
 /**

@@ -170,6 +170,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     properties: { LooksAlivePollInterval: 1_000, EmbeddedFailureAction: 1 },
     privateProperties: iscsiTargetProperties,
     protection: "process",
+    reportsProblems: true,
   },
   {
     name: "Scheduled Task",

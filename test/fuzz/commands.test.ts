@@ -303,6 +303,12 @@ const FILE_SERVER = [
   { verb: "share.user-add", ...FILES },
   { verb: "share.add", ...FILES },
 ];
+const ISCSI = [
+  { verb: "group.create", name: "san" },
+  { verb: "resource.create", name: "san server", group: "san", type: "iSCSI Target Server" },
+  { verb: "iscsi.target-add", group: "san", target: "db", chapUser: "host", chapSecret: "sealed:x" },
+];
+const LUN = [...ISCSI, { verb: "iscsi.disk-add", group: "san", disk: "data", target: "db", size: "1G" }];
 /** A replicated disk as a restore creates it. */
 const RESTORED = [
   { verb: "group.create", name: "restored" },
@@ -387,6 +393,12 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "share.remove": fc.constant([...FILE_SERVER, { verb: "share.remove", ...FILES }]),
   "share.user-set": fc.constant([...FILE_SERVER, { verb: "share.user-set", ...FILES, groups: ["staff"] }]),
   "share.user-remove": fc.constant([...FILE_SERVER, { verb: "share.user-remove", ...FILES }]),
+  "iscsi.target-add": fc.constant(ISCSI),
+  "iscsi.target-set": fc.constant([...ISCSI, { verb: "iscsi.target-set", group: "san", target: "db", chapUser: "" }]),
+  "iscsi.target-remove": fc.constant([...ISCSI, { verb: "iscsi.target-remove", group: "san", target: "db" }]),
+  "iscsi.disk-add": fc.constant(LUN),
+  "iscsi.disk-grow": fc.constant([...LUN, { verb: "iscsi.disk-grow", group: "san", disk: "data", size: "2G" }]),
+  "iscsi.disk-remove": fc.constant([...LUN, { verb: "iscsi.disk-remove", group: "san", disk: "data" }]),
   "volume.add": fc.constant(VOLUME),
   "volume.remove": fc.constant([
     ...VOLUME,

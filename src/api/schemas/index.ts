@@ -16,6 +16,7 @@ import {
 import { FailoverSchema } from "./failovers.ts";
 import { FileServerSchema } from "./file-servers.ts";
 import { GroupSetSchema } from "./group-sets.ts";
+import { IscsiTargetSchema } from "./iscsi.ts";
 import { LeaseSchema } from "./lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "./networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "./nodes.ts";
@@ -24,7 +25,6 @@ import { OverviewSchema } from "./overview.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "./roles.ts";
-import { IscsiTargetSchema } from "./iscsi.ts";
 import { UserSchema } from "./users.ts";
 import { VolumeSchema } from "./volumes.ts";
 

@@ -3,18 +3,20 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { checkLun } from "../../model/iscsi.ts";
+import { checkLun, ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import type { IscsiDiskView, IscsiTargetView } from "../../model/iscsi.ts";
 import { readList } from "../../model/property-lists.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { asking, print, printPlan, timeoutMs, until, waiting } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
+import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
-import { readSecret } from "../secrets.ts";
+import { newPassword } from "../password.ts";
 
 type IscsiCommand = Extract<Command, { readonly verb: `iscsi.${string}` }>;
-type Given<Name extends string> = ChangeOptions & { readonly [Key in Name]?: string };
+type WithoutGroup<One> = One extends unknown ? Omit<One, "group"> : never;
+type Given<Name extends string = never> = ChangeOptions & { readonly [Key in Name | "role"]?: string };
 type ChapOptions = Given<"chapUser" | "chapSecretFile" | "mutualUser" | "mutualSecretFile">;
 
 export function iscsiCommands(program: Program): void {
@@ -22,7 +24,7 @@ export function iscsiCommands(program: Program): void {
   const target = iscsi.command("target").description("targets, and who may log in to them");
   const disk = iscsi.command("disk").description("virtual disks: files on the role's disk, served as LUNs");
   const about = (noun: Program, verb: string, words: string): Program =>
-    waiting(noun.command(verb).argument("<role>").argument("<name>").description(words));
+    waiting(noun.command(verb).argument("<name>").description(words)).option("--role <name>", "if there are several");
   asking(target.command("list").description("the targets of all roles")).action(listTargets);
   withChapOptions(about(target, "add", "Add a target to a role that was created with --template iscsi-target"))
     .option("--initiators <names>", "the iSCSI names of those that may log in, with commas")
@@ -49,19 +51,19 @@ export function iscsiCommands(program: Program): void {
 function withChapOptions(command: Program): Program {
   return command
     .option("--chap-user <name>", "initiators must log in with this name and the secret; '' turns CHAP off")
-    .option("--chap-secret-file <file>", "its first line is the secret; - is the standard input")
+    .option("--chap-secret-file <file>", "its first line is the secret; - is the standard input; default: ask")
     .option("--mutual-user <name>", "the target answers with this name and its own secret; '' turns that off")
     .option("--mutual-secret-file <file>", "its first line is the target's secret");
 }
 
-function chapOf({ chapUser, chapSecretFile, mutualUser, mutualSecretFile }: ChapOptions) {
-  const read = (file: string | undefined, option: string): string | undefined =>
-    file === undefined ? undefined : readSecret(file, option);
+async function chapOf({ chapUser, chapSecretFile, mutualUser, mutualSecretFile }: ChapOptions) {
+  const read = (kind: string, user = "", file?: string): Promise<string> | undefined =>
+    user === "" && file === undefined ? undefined : newPassword(file, `--${kind}-secret-file`, `${kind} secret`);
   return {
     chapUser,
-    chapSecret: read(chapSecretFile, "--chap-secret-file"),
+    chapSecret: await read("chap", chapUser, chapSecretFile),
     mutualUser,
-    mutualSecret: read(mutualSecretFile, "--mutual-secret-file"),
+    mutualSecret: await read("mutual", mutualUser, mutualSecretFile),
   };
 }
 
@@ -108,108 +110,135 @@ async function listDisks(options: CommonOptions): Promise<void> {
   printList(options, all, heading, rows, "There are no virtual disks. See: muster iscsi disk add --help");
 }
 
+/** The role of --role; otherwise the only one, or the only one that has what the command is about. */
+async function chooseRole(client: ClusterClient, command: WithoutGroup<IscsiCommand>, given?: string): Promise<string> {
+  const servers = (await client.ask("resource list")).filter(({ type }) => type === ISCSI_TARGET_SERVER);
+  const roles = servers.map(({ group }) => group).filter((role) => given === undefined || same(role, given));
+  if (roles.length === 0)
+    throw invalid(
+      "--role",
+      `${given === undefined ? "there is no" : `'${given}' is not an`} ${ISCSI_TARGET_SERVER}. To create one: ` +
+        "muster role create san --template iscsi-target --disk DISK --address ADDRESS",
+    );
+  const having = (await client.ask("iscsi list")).filter(({ name, disks }) =>
+    "target" in command ? name === command.target : disks.some((one) => one.name === command.disk),
+  );
+  if (roles.length === 1) return roles[0]!;
+  if (having.length === 1 && command.verb !== "iscsi.target-add") return having[0]!.role;
+  throw invalid("--role", `say which ${ISCSI_TARGET_SERVER}: ${list(roles)}`);
+}
+
+interface Subject {
+  readonly target: IscsiTargetView;
+  readonly disk?: IscsiDiskView | undefined;
+}
+
+function subjectOf(command: WithoutGroup<IscsiCommand>, all: readonly IscsiTargetView[]): Subject | undefined {
+  if (!("disk" in command)) return all.filter(({ name }) => name === command.target).map((target) => ({ target }))[0];
+  const disks = all.flatMap((target) => target.disks.map((disk) => ({ target, disk })));
+  return disks.find(({ disk }) => disk.name === command.disk);
+}
+
 interface Change {
-  /** What to say when it is done. It gets them as they are now, or as they were before their removal. */
-  readonly said: (target: IscsiTargetView, disk: IscsiDiskView | undefined) => string;
+  /** What to say when it is done. It gets the subject as it is now, or as it was before its removal. */
+  readonly said: (subject: Subject) => string;
   /** Takes the change back if the server cannot apply it. */
-  readonly undo?: (client: ClusterClient, target: IscsiTargetView, before?: IscsiDiskView) => Promise<unknown>;
+  readonly undo?: (now: Subject, before: Subject | undefined, client: ClusterClient) => Command | Promise<Command>;
 }
 
 /** Sends the command, and waits until the server has applied it. */
-async function change(command: IscsiCommand, options: ChangeOptions, { said, undo }: Change): Promise<void> {
+async function change(command: WithoutGroup<IscsiCommand>, options: Given, { said, undo }: Change): Promise<void> {
   const limitMs = timeoutMs(options);
   const client = await connect(options);
-  const role = (await client.ask("role show", command.group)).name;
+  const group = await chooseRole(client, command, options.role);
   const ofRole = async (): Promise<IscsiTargetView[]> =>
-    (await client.ask("iscsi list", undefined, { consistent: true })).filter((one) => one.role === role);
-  const before = await ofRole();
-  const { plan } = await client.command(command, { dryRun: options.dryRun === true, timeoutMs: limitMs });
-  if (options.dryRun === true) return printPlan(options, plan!);
-  const isApplied = (all: readonly IscsiTargetView[]): boolean => all.every(({ state }) => state !== "Pending");
-  const after = await until(ofRole, (all) => options.wait === false || isApplied(all), limitMs);
-  const diskIn = ({ disks }: IscsiTargetView): IscsiDiskView | undefined =>
-    disks.find(({ name }) => "disk" in command && name === command.disk);
-  const isMeant = (one: IscsiTargetView): boolean =>
-    "disk" in command ? diskIn(one) !== undefined : one.name === command.target;
-  const target = after.find(isMeant) ?? before.find(isMeant);
-  if (target === undefined) throw invalid("name", "another administrator has removed it meanwhile");
-  const subject = diskIn(target) ?? target;
-  if (after.includes(target) && subject.state === "Failed") {
-    await undo?.(client, target, before.map(diskIn).find(Boolean));
-    const what = `'${subject.name}' cannot be served${undo === undefined ? "" : ", so nothing was changed"}`;
-    throw new MusterError("MUSTER_NOT_AS_ASKED", {
-      what: `${what}: ${subject.problem}`,
-      command: `muster events --role ${quoteWord(role)}`,
-    });
+    (await client.ask("iscsi list", undefined, { consistent: true })).filter(({ role }) => role === group);
+  const before = subjectOf(command, await ofRole());
+  const dryRun = options.dryRun === true;
+  const { plan } = await client.command({ ...command, group }, { dryRun, timeoutMs: limitMs });
+  if (dryRun) return printPlan(options, plan!);
+  const notAsAsked = (what: string): MusterError =>
+    new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${quoteWord(group)}` });
+  const isApplied = (all: readonly IscsiTargetView[]): boolean =>
+    options.wait === false || all.every(({ state }) => state !== "Pending");
+  const after = await until(ofRole, isApplied, limitMs).catch((error: unknown) => {
+    const isLate = error instanceof MusterError && error.code === "MUSTER_TIMEOUT";
+    throw isLate ? notAsAsked(`The change is stored, but role '${group}' has not confirmed it.`) : error;
+  });
+  const now = subjectOf(command, after);
+  const subject = now ?? before;
+  if (subject === undefined) throw notAsAsked("Another command has removed it meanwhile.");
+  const shown = subject.disk ?? subject.target;
+  if (now !== undefined && shown.state === "Failed") {
+    if (undo !== undefined) await client.command(await undo(now, before, client));
+    throw notAsAsked(`'${shown.name}': ${shown.problem}.${undo === undefined ? "" : " Nothing was changed."}`);
   }
-  if (options.json === true || options.output === "name") print(options, subject, () => subject.name);
-  talk(said(target, diskIn(target)));
-  if (subject.state === "Offline") talk(`It takes effect when the role is online: muster role start ${quoteWord(role)}`);
+  if (options.json === true || options.output === "name") print(options, shown, () => shown.name);
+  talk(said(subject));
+  if (shown.state === "Offline") talk(`Role '${group}' is not online. The change applies at its start.`);
 }
 
 const namesOf = (text: string | undefined): string[] | undefined => (text === undefined ? undefined : readList(text));
 
-function accessOf({ role, name, initiators }: IscsiTargetView): string {
+function accessOf({ name, initiators }: IscsiTargetView): string {
   if (initiators.length > 0) return `These initiators may log in: ${list(initiators)}.`;
-  return `No initiator may log in. To allow one: muster iscsi target set ${quoteWord(role)} ${name} --add-initiators IQN`;
+  return `No initiator may log in. To allow one: muster iscsi target set ${name} --add-initiators IQN`;
 }
 
-function addTarget(group: string, target: string, options: ChapOptions & Given<"iqn" | "initiators">): Promise<void> {
-  const fields = { iqn: options.iqn, initiators: namesOf(options.initiators), ...chapOf(options) };
-  return change({ verb: "iscsi.addTarget", group, target, ...fields }, options, {
-    said: (one) => `Added target '${target}' as ${one.iqn} on ${list(one.portals)}. ${accessOf(one)}`,
-    undo: (client) => client.command({ verb: "iscsi.removeTarget", group, target }),
+async function addTarget(name: string, options: ChapOptions & Given<"iqn" | "initiators">): Promise<void> {
+  const fields = { iqn: options.iqn, initiators: namesOf(options.initiators), ...(await chapOf(options)) };
+  await change({ verb: "iscsi.target-add", target: name, ...fields }, options, {
+    said: ({ target }) => `Added target '${name}' as ${target.iqn} on ${list(target.portals)}. ${accessOf(target)}`,
+    undo: ({ target }) => ({ verb: "iscsi.target-remove", group: target.role, target: name }),
   });
 }
 
-function setTarget(
-  group: string,
-  target: string,
-  options: ChapOptions & Given<"addInitiators" | "removeInitiators">,
-): Promise<void> {
+async function setTarget(name: string, options: ChapOptions & Given<`${"add" | "remove"}Initiators`>): Promise<void> {
   const [addInitiators, removeInitiators] = [options.addInitiators, options.removeInitiators].map(namesOf);
-  const fields = { addInitiators, removeInitiators, ...chapOf(options) };
+  const fields = { addInitiators, removeInitiators, ...(await chapOf(options)) };
   if (Object.values(fields).every((value) => value === undefined))
     throw invalid("options", "nothing to change was given. See: muster iscsi target set --help");
-  return change({ verb: "iscsi.setTarget", group, target, ...fields }, options, {
-    said: (one) => `Changed target '${target}'. ${accessOf(one)}`,
+  await change({ verb: "iscsi.target-set", target: name, ...fields }, options, {
+    said: ({ target }) => `Changed target '${name}'. ${accessOf(target)}`,
   });
 }
 
-function removeTarget(group: string, target: string, options: ChangeOptions): Promise<void> {
-  return change({ verb: "iscsi.removeTarget", group, target }, options, { said: () => `Removed target '${target}'.` });
+function removeTarget(name: string, options: Given): Promise<void> {
+  return change({ verb: "iscsi.target-remove", target: name }, options, { said: () => `Removed target '${name}'.` });
 }
 
 function addDisk(
-  group: string,
-  disk: string,
+  name: string,
   options: Given<"lun"> & { readonly target: string; readonly size: string; readonly thin?: boolean },
 ): Promise<void> {
   const { target, size, thin } = options;
   const lun = options.lun === undefined ? undefined : checkLun(options.lun, "--lun");
-  return change({ verb: "iscsi.addDisk", group, disk, target, size, lun, thin }, options, {
-    said: (_, one) => `Added virtual disk '${disk}' as LUN ${one!.lun} of target '${target}', with WWID ${one!.wwid}.`,
-    undo: (client) => client.command({ verb: "iscsi.removeDisk", group, disk }),
+  return change({ verb: "iscsi.disk-add", disk: name, target, size, lun, thin }, options, {
+    said: ({ disk }) => `Added virtual disk '${name}' as LUN ${disk!.lun} of '${target}', with WWID ${disk!.wwid}.`,
+    undo: (now) => ({ verb: "iscsi.disk-remove", group: now.target.role, disk: name }),
   });
 }
 
-function growDisk(group: string, disk: string, options: ChangeOptions & { readonly size: string }): Promise<void> {
-  return change({ verb: "iscsi.growDisk", group, disk, size: options.size }, options, {
-    said: (_, one) =>
-      `Virtual disk '${disk}' has ${writeSize(one!.sizeBytes)}. On a Linux initiator, run: iscsiadm -m session --rescan`,
+function growDisk(name: string, options: Given & { readonly size: string }): Promise<void> {
+  return change({ verb: "iscsi.disk-grow", disk: name, size: options.size }, options, {
+    said: ({ disk }) =>
+      `Virtual disk '${name}' has ${writeSize(disk!.sizeBytes)}. On a Linux initiator: iscsiadm -m session --rescan`,
     // No command shrinks a disk, and its file has not grown.
-    async undo(client, { resource }, before) {
+    async undo({ target: { resource } }, before, client) {
       const entries = (await client.ask("resource show", resource)).privateProperties["VirtualDisks"] as string[];
-      const entry = entries.find((one) => one.startsWith(`${disk} `))!;
-      const former = entry.replace(/ size=\S+/, ` size=${writeSize(before!.sizeBytes)}`);
-      const privateProperties = { "VirtualDisks-": [entry], "VirtualDisks+": [former] };
-      await client.command({ verb: "resource.set", resource, privateProperties });
+      const entry = entries.find((one) => one.startsWith(`${name} `))!;
+      const former = entry.replace(/ size=\S+/, ` size=${writeSize(before!.disk!.sizeBytes)}`);
+      return {
+        verb: "resource.set",
+        resource,
+        privateProperties: { "VirtualDisks-": [entry], "VirtualDisks+": [former] },
+      };
     },
   });
 }
 
-function removeDisk(group: string, disk: string, options: ChangeOptions): Promise<void> {
-  return change({ verb: "iscsi.removeDisk", group, disk }, options, {
-    said: (_, one) => `Removed virtual disk '${disk}'. To free its space, delete ${one!.file} on the role's node.`,
+function removeDisk(name: string, options: Given): Promise<void> {
+  return change({ verb: "iscsi.disk-remove", disk: name }, options, {
+    said: ({ disk }) => `Removed virtual disk '${name}'. To free its space, delete ${disk!.file} on the role's node.`,
   });
 }

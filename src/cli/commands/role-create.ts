@@ -7,6 +7,7 @@ import { isPair, namedCommands } from "../../model/commands/words.ts";
 import { adviceOnDatabase } from "../../model/database-templates.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers.ts";
+import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import { newRole, volumesOfRole } from "../../model/new-role.ts";
 import type { NewRole, RolePart } from "../../model/new-role.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
@@ -188,6 +189,7 @@ function adviceOn({ name, part }: NewRole): readonly string[] {
   if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];
   if (isFileServer(part?.type ?? ""))
     return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
+  if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];
   const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
   if (known === null) return [];
   const resource = quoteWord(`${name} ${part!.word}`);

@@ -15,6 +15,7 @@ import { groupSetsHandlers } from "./group-sets.ts";
 import { groupsHandlers } from "./groups.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { commandsFor, followRoles } from "./instances.ts";
+import { iscsiHandlers } from "./iscsi.ts";
 import { keysHandlers } from "./keys.ts";
 import { withWholeFields } from "./list-fields.ts";
 import { refuseOverlappingMounts } from "./mount-points.ts";
@@ -33,7 +34,6 @@ import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
 import { usersHandlers } from "./users.ts";
-import { iscsiHandlers } from "./iscsi.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
 

@@ -1,10 +1,10 @@
 import { invalid, MusterError } from "../../model/errors.ts";
+import { hashText, printHash } from "../../model/hash.ts";
 import { checkChapUser, checkDiskSize, checkIqn, checkIscsiName, checkLun, MUTUAL } from "../../model/iscsi.ts";
 import { ISCSI_TARGET_SERVER, readIscsiSettings, writeIscsiSettings } from "../../model/iscsi.ts";
 import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/iscsi.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { quote } from "../context/words.ts";
-import { hashText, printHash } from "../state/hash.ts";
 import { iscsiServers } from "../state/iscsi.ts";
 import { findGroup } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
@@ -12,12 +12,12 @@ import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { setResource } from "./resources.ts";
 
 export const iscsiHandlers = {
-  "iscsi.addTarget": editing(addTarget),
-  "iscsi.setTarget": editing(setTarget),
-  "iscsi.removeTarget": editing(removeTarget),
-  "iscsi.addDisk": editing(addDisk),
-  "iscsi.growDisk": editing(growDisk),
-  "iscsi.removeDisk": editing(removeDisk),
+  "iscsi.target-add": editing(addTarget),
+  "iscsi.target-set": editing(setTarget),
+  "iscsi.target-remove": editing(removeTarget),
+  "iscsi.disk-add": editing(addDisk),
+  "iscsi.disk-grow": editing(growDisk),
+  "iscsi.disk-remove": editing(removeDisk),
 } satisfies Partial<Handlers>;
 
 /** LIO's naming authority, which its own tools also use for the names that they generate. */
@@ -72,7 +72,7 @@ function initiatorsOf(value: unknown, field: string): string[] {
   return (value ?? []).map((one: unknown) => checkIqn(one, field));
 }
 
-function addTarget({ state, role, settings }: Editing, command: CommandOf<"iscsi.addTarget">): IscsiSettings {
+function addTarget({ state, role, settings }: Editing, command: CommandOf<"iscsi.target-add">): IscsiSettings {
   const name = freeName(settings.targets, "target", command.target);
   const word = (text: string): string => text.toLowerCase().replace(/[^a-z\d]+/g, "-");
   const cluster = state.tables.cluster.get(ONLY)!.name;
@@ -84,7 +84,7 @@ function addTarget({ state, role, settings }: Editing, command: CommandOf<"iscsi
   return withChap({ ...settings, targets: [...settings.targets, target] }, target, command);
 }
 
-function setTarget(editing: Editing, command: CommandOf<"iscsi.setTarget">): IscsiSettings {
+function setTarget(editing: Editing, command: CommandOf<"iscsi.target-set">): IscsiSettings {
   const target = named(editing, editing.settings.targets, "target", command.target);
   const removed = initiatorsOf(command.removeInitiators, "removeInitiators");
   const absent = removed.find((one) => !target.initiators.includes(one));
@@ -95,7 +95,7 @@ function setTarget(editing: Editing, command: CommandOf<"iscsi.setTarget">): Isc
   return withChap(editing.settings, { ...target, initiators }, command);
 }
 
-type Chap = Pick<CommandOf<"iscsi.setTarget">, "chapUser" | "chapSecret" | "mutualUser" | "mutualSecret">;
+type Chap = Pick<CommandOf<"iscsi.target-set">, "chapUser" | "chapSecret" | "mutualUser" | "mutualSecret">;
 
 /** The settings with this target in place of the one of its name. What the command does not mention stays. */
 function withChap(settings: IscsiSettings, target: IscsiTarget, command: Chap): IscsiSettings {
@@ -118,17 +118,17 @@ function withChap(settings: IscsiSettings, target: IscsiTarget, command: Chap): 
   return { ...settings, secrets, targets: settings.targets.map((one) => (one.name === target.name ? changed : one)) };
 }
 
-function removeTarget(editing: Editing, command: CommandOf<"iscsi.removeTarget">): IscsiSettings {
+function removeTarget(editing: Editing, command: CommandOf<"iscsi.target-remove">): IscsiSettings {
   const { settings, role } = editing;
   const target = named(editing, settings.targets, "target", command.target);
   const disk = settings.disks.find((one) => one.target === target.name);
   if (disk !== undefined)
-    throw invalid("target", `it has a virtual disk. Run: muster iscsi disk remove ${quote(role)} ${disk.name}`);
+    throw invalid("target", `it has a virtual disk. Run: muster iscsi disk remove ${disk.name} --role ${quote(role)}`);
   const { secrets } = withChap(settings, target, { chapUser: "" });
   return { ...settings, secrets, targets: settings.targets.filter((one) => one !== target) };
 }
 
-function addDisk(editing: Editing, command: CommandOf<"iscsi.addDisk">): IscsiSettings {
+function addDisk(editing: Editing, command: CommandOf<"iscsi.disk-add">): IscsiSettings {
   const { state, stamp, settings } = editing;
   const name = freeName(settings.disks, "disk", command.disk);
   const target = named(editing, settings.targets, "target", command.target).name;
@@ -144,7 +144,7 @@ function addDisk(editing: Editing, command: CommandOf<"iscsi.addDisk">): IscsiSe
   return { ...settings, disks: [...settings.disks, disk] };
 }
 
-function growDisk(editing: Editing, command: CommandOf<"iscsi.growDisk">): IscsiSettings {
+function growDisk(editing: Editing, command: CommandOf<"iscsi.disk-grow">): IscsiSettings {
   const { settings } = editing;
   const disk = named(editing, settings.disks, "disk", command.disk);
   const sizeBytes = checkDiskSize(command.size, "size");
@@ -153,7 +153,7 @@ function growDisk(editing: Editing, command: CommandOf<"iscsi.growDisk">): Iscsi
   return { ...settings, disks: settings.disks.map((one) => (one === disk ? { ...disk, sizeBytes } : one)) };
 }
 
-function removeDisk(editing: Editing, command: CommandOf<"iscsi.removeDisk">): IscsiSettings {
+function removeDisk(editing: Editing, command: CommandOf<"iscsi.disk-remove">): IscsiSettings {
   const { settings } = editing;
   const disk = named(editing, settings.disks, "disk", command.disk);
   return { ...settings, disks: settings.disks.filter((one) => one !== disk) };

@@ -3,6 +3,7 @@ import { clusterCommands } from "./cluster.ts";
 import { diskClaimCommands } from "./disk-claims.ts";
 import { diskCommands } from "./disks.ts";
 import type { ValuesOf } from "./field.ts";
+import { iscsiCommands } from "./iscsi.ts";
 import { nodeCommands } from "./nodes.ts";
 import { operationCommands } from "./operations.ts";
 import { placementCommands } from "./placement.ts";
@@ -11,7 +12,6 @@ import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
 import { shareCommands } from "./shares.ts";
 import { userCommands } from "./users.ts";
-import { iscsiCommands } from "./iscsi.ts";
 import { volumeCommands } from "./volumes.ts";
 
 /** Every command that there is, by its verb in the log. */

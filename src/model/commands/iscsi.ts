@@ -16,7 +16,7 @@ const chap = {
 
 /** They edit the private properties of the role's iSCSI Target Server, which applies them while it runs. */
 export const iscsiCommands = {
-  "iscsi.addTarget": command({
+  "iscsi.target-add": command({
     names: [],
     api: "POST /groups/:group/iscsi-targets",
     words: "Add a target to an iSCSI Target Server",
@@ -28,7 +28,7 @@ export const iscsiCommands = {
       ...chap,
     },
   }),
-  "iscsi.setTarget": command({
+  "iscsi.target-set": command({
     names: [],
     api: "PATCH /groups/:group/iscsi-targets/:target",
     words: "Change who may log in to an iSCSI target",
@@ -40,13 +40,13 @@ export const iscsiCommands = {
       ...chap,
     },
   }),
-  "iscsi.removeTarget": command({
+  "iscsi.target-remove": command({
     names: [],
     api: "DELETE /groups/:group/iscsi-targets/:target",
     words: "Remove an iSCSI target that has no virtual disks",
     fields: { group, target },
   }),
-  "iscsi.addDisk": command({
+  "iscsi.disk-add": command({
     names: [],
     api: "POST /groups/:group/iscsi-disks",
     words: "Add a virtual disk to an iSCSI target. It is a file on the role's disk",
@@ -55,17 +55,19 @@ export const iscsiCommands = {
       disk,
       target,
       size,
-      lun: optional(data<number>("default: the lowest that is free", { type: "integer", minimum: 0, maximum: LUN_MAX })),
+      lun: optional(
+        data<number>("default: the lowest that is free", { type: "integer", minimum: 0, maximum: LUN_MAX }),
+      ),
       thin: optional(flag("allocate its space only when it is written")),
     },
   }),
-  "iscsi.growDisk": command({
+  "iscsi.disk-grow": command({
     names: [],
     api: "PATCH /groups/:group/iscsi-disks/:disk",
     words: "Enlarge a virtual disk",
     fields: { group, disk, size },
   }),
-  "iscsi.removeDisk": command({
+  "iscsi.disk-remove": command({
     names: [],
     api: "DELETE /groups/:group/iscsi-disks/:disk",
     words: "Remove a virtual disk from its target. Its file is kept",

@@ -136,8 +136,7 @@ export class Server {
     if (!this.#targets.has(target.iqn)) await this.#createTarget(target.iqn);
     for (const known of await readdir(`${group}/acls`))
       if (!target.initiators.includes(known)) await remove("initiator", `${group}/acls/${known}`);
-    for (const { disk } of stores)
-      await link(`${group}/lun/lun_${disk.lun}`, storePath(this.#site.owner, disk.serial));
+    for (const { disk } of stores) await link(`${group}/lun/lun_${disk.lun}`, storePath(this.#site.owner, disk.serial));
     // Required before a new initiator is known, so that it cannot log in without its secret.
     if (target.chapUser !== null) await writeAttribute(`${group}/attrib/authentication`, 1);
     for (const initiator of target.initiators) {

@@ -58,8 +58,8 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   // The core cannot check a hash that is encrypted.
   "share.user-add": (state, command) => void changeOfFileServer(state, command),
   "share.user-set": (state, command) => void changeOfFileServer(state, command),
-  "iscsi.addTarget": checkChapSecrets,
-  "iscsi.setTarget": checkChapSecrets,
+  "iscsi.target-add": checkChapSecrets,
+  "iscsi.target-set": checkChapSecrets,
   "resource.set": checkChange,
   "group.offline": refuseLockedRole,
   "group.restart": refuseLockedRole,

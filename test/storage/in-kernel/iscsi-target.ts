@@ -45,7 +45,9 @@ afterEach(async () => {
 });
 
 test("a kernel without the modules is named as the reason", async () => {
-  await sh(`mkdir -p /usr/local/sbin; printf '#!/bin/sh\\nexit 1\\n' > /usr/local/sbin/modprobe; chmod +x /usr/local/sbin/modprobe`);
+  await sh(
+    `mkdir -p /usr/local/sbin; printf '#!/bin/sh\\nexit 1\\n' > /usr/local/sbin/modprobe; chmod +x /usr/local/sbin/modprobe`,
+  );
   const reason = await whyNoTarget().finally(() => sh("rm /usr/local/sbin/modprobe"));
   assert.match(reason ?? "", /kernel has no module target_core_mod/);
   assert.equal(await whyNoTarget(), null);
@@ -119,7 +121,8 @@ test("a reservation of type 8 is restored from the kernel's file, and from the c
 
 test("only listed initiators log in, and a removed one loses its session and reservation for good", async () => {
   await san.create(ONE);
-  const discover = (name: string) => sh(`iscsiadm -m discovery -t st -p ${san.address} -I ${name} -o nonpersistent || :`);
+  const discover = (name: string) =>
+    sh(`iscsiadm -m discovery -t st -p ${san.address} -I ${name} -o nonpersistent || :`);
   assert.equal(await logIn("c", san, "db"), false);
   assert.equal(await discover("c"), "");
   assert.equal(await discover("a"), `${san.address}:3260,1 ${db.iqn}`);
@@ -156,7 +159,10 @@ test("disks are added, grown and removed in a session, and one that does not fit
   await san.create(ONE);
   const a = await connect("a", san, "db");
   assert.ok(await writeWord(a, "kept"));
-  const [grown, thin] = [{ ...data, sizeBytes: 8 * MIB }, diskOf("thin", "db", { lun: 3, sizeBytes: 512 * MIB, isThin: true })];
+  const [grown, thin] = [
+    { ...data, sizeBytes: 8 * MIB },
+    diskOf("thin", "db", { lun: 3, sizeBytes: 512 * MIB, isThin: true }),
+  ];
   const huge = diskOf("huge", "db", { lun: 1, sizeBytes: 512 * MIB });
   assert.deepEqual(await san.change({ disks: [grown, huge, thin] }), ["Online", "Online", "Failed", "Online"]);
   assert.match(san.trouble ?? "", /^virtual disk 'huge': the role's disk has only \d+M free/);
