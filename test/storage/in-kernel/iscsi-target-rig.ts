@@ -58,8 +58,8 @@ export class Role {
   }
 
   /** Starts on an empty disk. */
-  async create(settings: Partial<IscsiSettings>): Promise<void> {
-    await sh(`mkfs.ext4 -qF ${this.#device}; mkdir -p ${this.path}`);
+  async create(settings: Partial<IscsiSettings>, mkfs = "mkfs.ext4 -qF"): Promise<void> {
+    await sh(`${mkfs} ${this.#device}; mkdir -p ${this.path}`);
     this.set({ targets: [], disks: [], secrets: new Map(), ...settings });
     await this.start();
     assert.equal(this.trouble, null);
@@ -113,11 +113,11 @@ export class Role {
   }
 
   /** The next start has only what has reached the device by now. */
-  async crash(spare: string): Promise<void> {
+  async crash(): Promise<void> {
     await this.stopChecks();
-    await sh(`dd if=${this.#device} of=${spare} bs=1M iflag=direct oflag=direct status=none`);
+    await sh(`dd if=${this.#device} of=/tmp/image bs=1M iflag=direct conv=sparse status=none`);
     await this.kill();
-    await sh(`dd if=${spare} of=${this.#device} bs=1M iflag=direct oflag=direct status=none`);
+    await sh(`dd if=/tmp/image of=${this.#device} bs=1M oflag=direct status=none`);
   }
 }
 

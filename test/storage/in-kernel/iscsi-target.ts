@@ -11,7 +11,7 @@ import { readWord, sh, until, writeWord } from "./support.ts";
 
 const san = new Role("san", "/dev/ubdb", "127.0.0.21");
 const other = new Role("other", "/dev/ubdc", "::1");
-const SPARE = "/dev/ubdd";
+const onXfs = new Role("xfs", "/dev/ubdd", "127.0.0.23");
 const [db, data] = [targetOf("db"), diskOf("data", "db")];
 const ONE = { targets: [db], disks: [data] };
 const HELD_BY_A = "0xa 0xb, held by 0xa: Write Exclusive";
@@ -38,7 +38,7 @@ before(startInitiators);
 
 afterEach(async () => {
   await logOut();
-  await Promise.all([san.stop(), other.stop()]);
+  await Promise.all([san.stop(), other.stop(), onXfs.stop()]);
   const targets = existsSync(STORES) ? [...readdirSync(`${ROOT}/iscsi`), ...readdirSync(STORES)] : [];
   const links = existsSync("/var/target/pr") ? readdirSync("/var/target/pr") : [];
   assert.deepEqual([...targets.filter((name) => /^(iqn|muster)/.test(name)), ...links], []);
@@ -61,7 +61,7 @@ test("identity, data and the last preemption survive a crash", async () => {
   assert.ok(await writeWord(a, "kept"));
   // Nothing but the kernel's own write makes this one durable.
   await persist(b, "--out --preempt-abort --param-rk=b --param-sark=a --prout-type=5");
-  await san.crash(SPARE);
+  await san.crash();
   await san.start();
   assert.equal(await reservationsOf(b), "0xb, held by 0xb: Write Exclusive, registrants only");
   await checkRefused(a);
@@ -71,14 +71,16 @@ test("identity, data and the last preemption survive a crash", async () => {
   assert.ok(await writeWord(b, "second"));
 });
 
-test("a write is durable when it is acknowledged, and the disk reports no write cache", async () => {
-  await san.create(ONE);
-  const a = await connect("a", san, "db");
+test("on XFS too, writes and registrations are durable when they are acknowledged", async () => {
+  await onXfs.create(ONE, "modprobe xfs; mkfs.xfs -qf");
+  const a = await connect("a", onXfs, "db");
   assert.equal(await sh(`cat /sys/block/${a.slice(5)}/queue/write_cache`), "write through");
-  await san.stopChecks();
+  await onXfs.stopChecks();
   assert.ok(await writeWord(a, "kept"));
-  await san.crash(SPARE);
-  await san.start();
+  await persist(a, "--out --register --param-sark=a --param-aptpl");
+  await onXfs.crash();
+  await onXfs.start();
+  assert.equal(await reservationsOf(a), "0xa");
   const word = await readWord(a);
   checkSafety("lost write", () => assert.equal(word, "kept"));
 });

@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { createProgram } from "../../../src/cli/program.ts";
+import { run } from "../../../src/cli/run.ts";
+import { describeIscsiTargets } from "../../../src/core/index.ts";
+import { iscsiServers } from "../../../src/core/state/iscsi.ts";
+import { ISCSI_TARGET_SERVER, writeOutcome } from "../../../src/model/iscsi.ts";
+import { FacadeOfCore } from "../api/facade.ts";
+import { serveLocally } from "../api/local-api.ts";
+
+const GIB = 1024 ** 3;
+
+test("the command finds the role, waits for its server, and takes back what does not fit", async (t) => {
+  const facade = new FacadeOfCore();
+  const directory = mkdtempSync(join(tmpdir(), "muster-iscsi-"));
+  const close = await serveLocally(facade, join(directory, "api.sock"));
+  // The servers have room for disks of 1G.
+  const timer = setInterval(() => {
+    for (const { server, settings } of iscsiServers(facade.state())) {
+      const problems = settings.disks.filter((one) => one.sizeBytes > GIB).map((one) => [one, "no room"] as const);
+      const memo = writeOutcome(server.privateProperties, settings, new Map(problems));
+      void facade.command({ verb: "core.record", memos: [[server.id, memo]] });
+    }
+  }, 100);
+  t.after(async () => {
+    clearInterval(timer);
+    await close();
+    rmSync(directory, { recursive: true });
+  });
+  const iscsi = (line: string) =>
+    run(["iscsi", ...line.split(" "), "--connect", `unix:${directory}/api.sock`], createProgram);
+  const disks = (): string[] =>
+    describeIscsiTargets(facade.state()).flatMap(({ role, disks }) =>
+      disks.map(({ name, sizeBytes }) => `${role} ${name} ${sizeBytes / GIB}`),
+    );
+
+  await assert.rejects(iscsi("target add db"), /--template iscsi-target/);
+  for (const group of ["one", "two"]) {
+    await facade.command({ verb: "group.create", name: group });
+    await facade.command({ verb: "resource.create", name: `${group} server`, group, type: ISCSI_TARGET_SERVER });
+    await facade.command({ verb: "group.online", group });
+  }
+  await assert.rejects(iscsi("target add db"), /--role: say which/);
+  await iscsi("target add db --role TWO");
+  await assert.rejects(iscsi("disk add data --target db --size 2G"), /no room. Nothing was changed/);
+  await iscsi("disk add data --target db --size 1G --dry-run");
+  assert.deepEqual(disks(), []);
+  await iscsi("disk add data --target db --size 512M");
+  await assert.rejects(iscsi("disk grow data --size 2G"), /no room. Nothing was changed/);
+  assert.deepEqual(disks(), ["two data 0.5"]);
+  await iscsi("disk grow data --size 1G");
+  assert.deepEqual(disks(), ["two data 1"]);
+  await iscsi("disk remove data");
+  await iscsi("target remove db");
+  assert.deepEqual(describeIscsiTargets(facade.state()), []);
+});
