@@ -171,7 +171,7 @@ async function change(command: WithoutGroup<IscsiCommand>, options: Given, { sai
   const shown = subject.disk ?? subject.target;
   if (now !== undefined && shown.state === "Failed") {
     if (undo !== undefined) await client.command(await undo(now, before, client));
-    throw notAsAsked(`'${shown.name}': ${shown.problem}.${undo === undefined ? "" : " Nothing was changed."}`);
+    throw notAsAsked(`${undo === undefined ? "" : "Nothing was changed. "}'${shown.name}': ${shown.problem}`);
   }
   if (options.json === true || options.output === "name") print(options, shown, () => shown.name);
   talk(said(subject));

@@ -45,11 +45,11 @@ test("the command finds the role, waits for its server, and takes back what does
   }
   await assert.rejects(iscsi("target add db"), /--role: say which/);
   await iscsi("target add db --role TWO");
-  await assert.rejects(iscsi("disk add data --target db --size 2G"), /no room. Nothing was changed/);
+  await assert.rejects(iscsi("disk add data --target db --size 2G"), /Nothing was changed.*no room/);
   await iscsi("disk add data --target db --size 1G --dry-run");
   assert.deepEqual(disks(), []);
   await iscsi("disk add data --target db --size 512M");
-  await assert.rejects(iscsi("disk grow data --size 2G"), /no room. Nothing was changed/);
+  await assert.rejects(iscsi("disk grow data --size 2G"), /Nothing was changed.*no room/);
   assert.deepEqual(disks(), ["two data 0.5"]);
   await iscsi("disk grow data --size 1G");
   assert.deepEqual(disks(), ["two data 1"]);
