@@ -21,6 +21,7 @@ QUESTIONS = {
     "resource show": "/resources/{}",
     "resource why": "/resources/{}/why",
     "disk list": "/disks",
+    "iscsi list": "/iscsi-targets",
     "volume list": "/volumes",
     "share list": "/file-servers",
     "operation list": "/operations",

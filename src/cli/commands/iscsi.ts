@@ -239,6 +239,7 @@ function growDisk(name: string, options: Given & { readonly size: string }): Pro
 
 function removeDisk(name: string, options: Given): Promise<void> {
   return change({ verb: "iscsi.disk-remove", disk: name }, options, {
-    said: ({ disk }) => `Removed virtual disk '${name}'. To free its space, delete ${disk!.file ?? "its file"} on the role's node.`,
+    said: ({ disk }) =>
+      `Removed virtual disk '${name}'. To free its space, delete ${disk!.file ?? "its file"} on the role's node.`,
   });
 }
