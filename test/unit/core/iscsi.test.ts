@@ -68,7 +68,7 @@ test("secrets are checked before they are encrypted, and are encrypted as a whol
   for (const chapSecret of ["short", "NULL-means-none", "with a space in it"])
     assert.throws(
       check({ chapSecret }),
-      ({ message }: Error) => /^chapSecret/.test(message) && !message.includes(chapSecret),
+      ({ message }: Error) => message.startsWith("chapSecret") && !message.includes(chapSecret),
     );
   assert.throws(check({ chapSecret: "the-same-secret", mutualSecret: "the-same-secret" }), /must differ/);
   const command: Command = { verb: "iscsi.target-set", ...db, chapSecret: "https://a/b", mutualSecret: "c" };
