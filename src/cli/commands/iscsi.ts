@@ -194,6 +194,7 @@ async function addTarget(name: string, options: ChapOptions & Given<"iqn" | "ini
 }
 
 async function setTarget(name: string, options: ChapOptions & Given<`${"add" | "remove"}Initiators`>): Promise<void> {
+  timeoutMs(options);
   const [addInitiators, removeInitiators] = [options.addInitiators, options.removeInitiators].map(namesOf);
   const fields = { addInitiators, removeInitiators, ...(await chapOf(options)) };
   if (Object.values(fields).every((value) => value === undefined))

@@ -60,7 +60,7 @@ export function readListings(list: string, holder: string, type: string): Regist
   return holding === undefined || all.some((one) => one.holds !== null) ? all : null;
 }
 
-/** For `res_aptpl_metadata`. The kernel writes type 8 as "08" but refuses that as octal, so its own text will not do. */
+/** For `res_aptpl_metadata`. The kernel writes type 8 as "08" but refuses that as octal, so it is rewritten. */
 export function restoreLine({ initiator, session, key, holds }: Registration, iqn: string, lun: number): string {
   return [
     `initiator_fabric=iSCSI,initiator_node=${initiator}`,

@@ -45,9 +45,7 @@ afterEach(async () => {
 });
 
 test("a kernel without the modules is named as the reason", async () => {
-  await sh(
-    `mkdir -p /usr/local/sbin; printf '#!/bin/sh\\nexit 1\\n' > /usr/local/sbin/modprobe; chmod +x /usr/local/sbin/modprobe`,
-  );
+  await sh("mkdir -p /usr/local/sbin; ln -s /bin/false /usr/local/sbin/modprobe");
   const reason = await whyNoTarget().finally(() => sh("rm /usr/local/sbin/modprobe"));
   assert.match(reason ?? "", /kernel has no module target_core_mod/);
   assert.equal(await whyNoTarget(), null);
