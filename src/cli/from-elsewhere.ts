@@ -29,7 +29,6 @@ function table(tool: string, text: string): Elsewhere {
   return { tool, known };
 }
 
-const STORAGE = "File servers and storage pools come with a later release.";
 const OF_VOLUME = "The role of a volume is 'NAME volume'.";
 const MACHINES = "Virtual machines come with a later release.";
 const WINDOWS = "It is about Windows alone.";
