@@ -29,7 +29,6 @@ function table(tool: string, text: string): Elsewhere {
   return { tool, known };
 }
 
-const STORAGE = "File servers and storage pools come with a later release.";
 const OF_VOLUME = "The role of a volume is 'NAME volume'.";
 const MACHINES = "Virtual machines come with a later release.";
 const WINDOWS = "It is about Windows alone.";
@@ -65,7 +64,7 @@ Add-ClusterSharedVolume | volume add DISK
 Add-ClusterSharedVolumeToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}
 Add-ClusterVMMonitoredItem | - | ${MACHINES}
 Add-ClusterVirtualMachineRole | - | ${MACHINES}
-Add-ClusteriSCSITargetServerRole | - | ${STORAGE}
+Add-ClusteriSCSITargetServerRole | role create ROLE --template iscsi-target --disk DISK --address ADDRESS
 Add-WorkgroupClusterNode | node token; node join TOKEN | Every cluster of Muster is one without a domain.
 Block-ClusterAccess | user delete USER | Nobody has access who is not a user, but root on the nodes.
 Clear-ClusterDiskReservation | disk take-over DISK | Takes effect at the next start of the disk.
@@ -186,6 +185,20 @@ Register-ClusteredScheduledTask | ${OF_TASK}
 Get-ClusteredScheduledTask | resource list
 Set-ClusteredScheduledTask | resource set RESOURCE NAME=VALUE
 Unregister-ClusteredScheduledTask | resource delete RESOURCE
+`,
+  ),
+  table(
+    "iSCSI Target Server (PowerShell)",
+    `
+Add-IscsiVirtualDiskTargetMapping | iscsi disk add NAME --target TARGET --size SIZE | A disk is in exactly one target.
+Get-IscsiServerTarget | iscsi target list
+Get-IscsiVirtualDisk | iscsi disk list
+New-IscsiServerTarget | iscsi target add NAME --initiators IQNS
+New-IscsiVirtualDisk | iscsi disk add NAME --target TARGET --size SIZE | It is a raw file on the role's disk.
+Remove-IscsiServerTarget | iscsi target remove NAME
+Remove-IscsiVirtualDisk | iscsi disk remove NAME
+Resize-IscsiVirtualDisk | iscsi disk grow NAME --size SIZE | It cannot shrink.
+Set-IscsiServerTarget | iscsi target set NAME --add-initiators IQNS --chap-user USER
 `,
   ),
   table(

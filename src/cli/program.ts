@@ -13,6 +13,7 @@ import { eventCommands } from "./commands/events.ts";
 import { explainingCommands } from "./commands/explaining.ts";
 import { helpCommand } from "./commands/help.ts";
 import { historyCommands } from "./commands/history.ts";
+import { iscsiCommands } from "./commands/iscsi.ts";
 import { labCommands } from "./commands/lab/index.ts";
 import { leaseCommands } from "./commands/lease.ts";
 import { networkCommands } from "./commands/networks.ts";
@@ -39,7 +40,7 @@ import { data } from "./output.ts";
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history"]],
-  ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "type", "order", "rule", "site"]],
+  ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
     ["cluster", "node", "user", "alert", "network", "interface", "quorum", "witness", "database"],
@@ -66,6 +67,7 @@ export function createProgram(): Program {
   diskCommands(program);
   volumeCommands(program);
   shareCommands(program);
+  iscsiCommands(program);
   operationCommands(program);
   typeCommands(program);
   placementCommands(program);

@@ -11,6 +11,7 @@ import {
   describeCluster,
   describeDisks,
   describeFileServers,
+  describeIscsiTargets,
   describeVolumes,
   describeDocument,
   withUnits,
@@ -55,6 +56,7 @@ import { ClusterDocumentSchema } from "../schemas/document.ts";
 import { ExplanationSchema, NodeExplanationSchema, ResourceExplanationSchema } from "../schemas/explanations.ts";
 import { FileServerSchema } from "../schemas/file-servers.ts";
 import { GroupSetSchema } from "../schemas/group-sets.ts";
+import { IscsiTargetSchema } from "../schemas/iscsi.ts";
 import { LeaseSchema } from "../schemas/lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "../schemas/networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "../schemas/nodes.ts";
@@ -118,6 +120,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource why": one(ResourceExplanationSchema, explainResource),
   "disk list": all(DiskSchema, describeDisks),
   "share list": all(FileServerSchema, describeFileServers),
+  "iscsi list": all(IscsiTargetSchema, describeIscsiTargets),
   "volume list": all(VolumeSchema, describeVolumes),
   "operation list": {
     schema: Type.Array(ref(OperationSchema)),

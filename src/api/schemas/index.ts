@@ -16,6 +16,7 @@ import {
 import { FailoverSchema } from "./failovers.ts";
 import { FileServerSchema } from "./file-servers.ts";
 import { GroupSetSchema } from "./group-sets.ts";
+import { IscsiTargetSchema } from "./iscsi.ts";
 import { LeaseSchema } from "./lease.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "./networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "./nodes.ts";
@@ -48,6 +49,7 @@ export const components = [
   ClusterDocumentSchema,
   NetworkSchema,
   DiskSchema,
+  IscsiTargetSchema,
   VolumeSchema,
   FileServerSchema,
   OperationSchema,

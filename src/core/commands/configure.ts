@@ -15,6 +15,7 @@ import { groupSetsHandlers } from "./group-sets.ts";
 import { groupsHandlers } from "./groups.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { commandsFor, followRoles } from "./instances.ts";
+import { iscsiHandlers } from "./iscsi.ts";
 import { keysHandlers } from "./keys.ts";
 import { withWholeFields } from "./list-fields.ts";
 import { refuseOverlappingMounts } from "./mount-points.ts";
@@ -48,6 +49,7 @@ const handlers: Handlers = {
   ...checkpointHandlers,
   ...disksHandlers,
   ...diskCopiesHandlers,
+  ...iscsiHandlers,
   ...volumesHandlers,
   ...sharesHandlers,
   ...operationsHandlers,

@@ -3,6 +3,7 @@ import { clusterCommands } from "./cluster.ts";
 import { diskClaimCommands } from "./disk-claims.ts";
 import { diskCommands } from "./disks.ts";
 import type { ValuesOf } from "./field.ts";
+import { iscsiCommands } from "./iscsi.ts";
 import { nodeCommands } from "./nodes.ts";
 import { operationCommands } from "./operations.ts";
 import { placementCommands } from "./placement.ts";
@@ -19,6 +20,7 @@ export const commands = {
   ...runningCommands,
   ...resourceCommands,
   ...diskCommands,
+  ...iscsiCommands,
   ...volumeCommands,
   ...shareCommands,
   ...operationCommands,
