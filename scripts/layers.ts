@@ -137,8 +137,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform"],
     about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
+  domain: {
+    uses: ["model", "platform", "network"],
+    about: "Active Directory: tickets, computer accounts and secure DNS updates, by the programs of Samba and Kerberos",
+  },
   "file-server": {
-    uses: ["model", "platform", "monitor", "storage"],
+    uses: ["model", "platform", "monitor", "storage", "domain"],
     about: "Samba, CTDB and nfs-ganesha for a role: their configuration, their processes and their clients",
   },
   resources: {
@@ -255,6 +259,10 @@ export const layers: Readonly<Record<string, Layer>> = {
   "service/storage": {
     uses: ["model", "platform", "core", "storage", "file-server", "security", "node"],
     about: "keeps this node's copies of replicated disks and its mounts of volumes, and does its part of operations",
+  },
+  "service/domain": {
+    uses: ["model", "core", "domain", "security"],
+    about: "the accounts of the cluster and its roles in Active Directory, and their names in DNS",
   },
   service: {
     uses: [

@@ -2,7 +2,7 @@ import { family } from "./table.ts";
 import type { Family } from "./table.ts";
 
 const STORAGE = "There are no storage pools, and file servers have no control codes.";
-const ACCOUNTS = "There are no accounts of computers: there is no Active Directory.";
+const ACCOUNTS = "The tokens and passwords of computer accounts are not available to programs.";
 const TYPES = "Resource types have [an interface of their own](resource-types.md).";
 const UPGRADE = "A release replaces the other one node by node; nothing is committed by hand.";
 

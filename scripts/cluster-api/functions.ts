@@ -4,7 +4,6 @@ import type { Family } from "./table.ts";
 const HANDLES = "There are no handles: names and ids are enough.";
 const ONE_ANSWER = "One answer has all of them.";
 const CODES = "By names instead of numbers: see [control codes](#control-codes).";
-const DIRECTORY = "There is no Active Directory.";
 const CLOUD = "Nothing depends on whose machines the nodes are.";
 const STORAGE = "There are no storage pools, and file servers have no control codes.";
 const KEYS = "A key is a path and needs no opening. What belongs to an object are its properties.";
@@ -33,8 +32,9 @@ ClusterOpenEnumEx, ClusterGetEnumCountEx, ClusterEnumEx, ClusterCloseEnumEx | as
   resource list; ask type list; ask network list; ask interface list | ${ONE_ANSWER}
 ClusterSetAccountAccess | run user create; run user set; run user delete
 CreateCluster, CreateClusterCNOless | muster cluster create | On the first machine, which has no API before.
-CreateClusterNameAccount, RemoveClusterNameAccount, RepairClusterNameAccount | - | ${DIRECTORY}
-DetermineCNOResTypeFromNodelist, DetermineCNOResTypeFromCluster | - | ${DIRECTORY}
+CreateClusterNameAccount, RepairClusterNameAccount | muster cluster join-domain
+RemoveClusterNameAccount | muster cluster leave-domain | The computer object stays.
+DetermineCNOResTypeFromNodelist, DetermineCNOResTypeFromCluster | - | The name of a cluster is never a distributed one.
 DetermineClusterCloudTypeFromNodelist, DetermineClusterCloudTypeFromCluster, GetNodeCloudTypeDW | - | ${CLOUD}
 DestroyCluster | muster cluster destroy`,
   ),

@@ -1,5 +1,5 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
+import { DOMAIN, FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -57,6 +57,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "checkers",
       "cluster-disks",
       "databases",
+      "domain",
       "file-servers",
       "interrupted-join",
       "keys",
@@ -73,6 +74,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "mkfs.xfs",
       "pg_createcluster",
       "python3",
+      ...DOMAIN,
       ...FILE_SERVER_PROGRAMS,
     ],
   },

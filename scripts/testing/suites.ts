@@ -42,7 +42,18 @@ export const FILE_SERVER_PROGRAMS = [
   "../lib/python3/dist-packages/impacket",
 ];
 /** From systemctl on, they are for services of systemd as roles. */
+/** A domain controller, its members and a client. */
+export const DOMAIN = [
+  "smbd",
+  "../share/samba/setup/provision.ldif",
+  "winbindd",
+  "kinit",
+  "ldbsearch",
+  "nsupdate",
+  "smbclient",
+];
 const LAB_PROGRAMS = [
+  ...DOMAIN,
   "fence_dummy",
   "ssh",
   "sshd",

@@ -27,6 +27,7 @@ import { crashRoutes } from "./routes/crash.ts";
 import { databaseRoutes } from "./routes/database.ts";
 import { diskRoutes } from "./routes/disks.ts";
 import { documentRoutes } from "./routes/document.ts";
+import { domainRoutes } from "./routes/domain.ts";
 import { eventRoutes } from "./routes/events.ts";
 import { failoverRoutes } from "./routes/failovers.ts";
 import { historyRoutes } from "./routes/history.ts";
@@ -114,6 +115,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       eventRoutes(routes as ApiServer, facade);
       changeRoutes(routes as ApiServer, facade);
       joiningRoutes(routes as ApiServer, facade);
+      domainRoutes(routes as ApiServer, facade);
       keyRoutes(routes as ApiServer, facade);
       userRoutes(routes as ApiServer, facade);
       alertRoutes(routes as ApiServer, facade);

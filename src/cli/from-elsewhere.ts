@@ -117,7 +117,7 @@ New-Cluster | cluster create NAME | On the first machine.
 New-ClusterAffinityRule | rule create RULE --type different-node --roles ROLES
 New-ClusterFaultDomain | site create SITE --type site
 New-ClusterGroupSet | order create ORDER --roles ROLES
-New-ClusterNameAccount | - | There is no Active Directory.
+New-ClusterNameAccount | cluster join-domain DOMAIN --user USER
 New-WorkgroupCluster | cluster create NAME | On the first machine.
 Remove-Cluster | cluster destroy
 Remove-ClusterAccess | user delete USER
@@ -139,7 +139,7 @@ Remove-ClusterSharedVolumeFromAffinityRule | rule set RULE --roles ROLES | Names
 Remove-ClusterVMMonitoredItem | - | ${MACHINES}
 Remove-WorkgroupCluster | cluster destroy
 Remove-WorkgroupClusterNode | node remove NODE
-Repair-ClusterNameAccount | - | There is no Active Directory.
+Repair-ClusterNameAccount | cluster join-domain DOMAIN --user USER; role join-domain ROLE | Joining again repairs it.
 Repair-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Reset-ClusterVMMonitoredState | - | ${MACHINES}
 Resume-ClusterNode | node resume NODE --failback now

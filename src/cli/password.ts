@@ -9,7 +9,16 @@ import { readSecret } from "./secrets.ts";
  * @param file the value of --password-file; "-" is the standard input
  * @throws MusterError naming that option
  */
-export async function newPassword(file: string | undefined): Promise<string> {
+export function newPassword(file: string | undefined): Promise<string> {
+  return readPassword(file, "New password: ", true);
+}
+
+/** As {@link newPassword}, but it asks only once. */
+export function existingPassword(file: string | undefined, user: string): Promise<string> {
+  return readPassword(file, `Password of ${user}: `, false);
+}
+
+async function readPassword(file: string | undefined, prompt: string, isNew: boolean): Promise<string> {
   if (file !== undefined) return readSecret(file, "--password-file");
   if (!process.stdin.isTTY) throw invalid("--password-file", "without a terminal, give a file, or - for the input");
   const hidden = new Writable({ write: (_bytes, _encoding, done) => done() });
@@ -20,9 +29,9 @@ export async function newPassword(file: string | undefined): Promise<string> {
     return terminal.question("").finally(() => process.stderr.write("\n"));
   };
   try {
-    const password = await ask("New password: ");
+    const password = await ask(prompt);
     if (password === "") throw invalid("password", "it is empty");
-    if ((await ask("Repeat it: ")) !== password) throw invalid("password", "the two differ");
+    if (isNew && (await ask("Repeat it: ")) !== password) throw invalid("password", "the two differ");
     return password;
   } finally {
     terminal.close();

@@ -8,6 +8,7 @@ import { TOOL_PATH } from "../storage/tools.ts";
 import { groupFile, nsswitchFile, passwdFile, passwordFile } from "./accounts.ts";
 import { Daemon } from "./daemon.ts";
 import { hasLibrary } from "./libraries.ts";
+import { Membership } from "./membership.ts";
 import { inNamespace } from "./namespace.ts";
 import { probeSmb, SMB_PORT } from "./probes.ts";
 import { readStatus, runSambaTool } from "./sessions.ts";
@@ -31,6 +32,8 @@ export async function whyNoSamba({ probe }: Examining, module?: string): Promise
 
 /** The smbd of one start of a file server. */
 export class Samba {
+  /** null = it is in no domain. */
+  readonly membership: Membership | null;
   readonly #context: ResourceContext;
   readonly #site: SambaSite;
   readonly #options: readonly SambaOptions[];
@@ -41,9 +44,11 @@ export class Samba {
   constructor(context: ResourceContext, site: SambaSite, options: SambaOptions = {}) {
     this.#context = context;
     this.#site = site;
-    this.#options = [readSambaOptions(context.values["SambaOptions"] as readonly string[]), options];
+    this.membership = Membership.of(context, site);
+    const own = readSambaOptions(context.values["SambaOptions"] as readonly string[]);
+    this.#options = [own, this.membership?.options ?? {}, options];
     for (const name of ["private", "state"]) mkdirSync(`${site.stateDirectory}/${name}`, { recursive: true });
-    writeWhole(`${site.layout.etc}/nsswitch.conf`, nsswitchFile([]), READABLE);
+    writeWhole(`${site.layout.etc}/nsswitch.conf`, nsswitchFile(this.membership ? ["winbind"] : []), READABLE);
   }
 
   /** Writes the configuration. A running server reloads it, and disconnects the clients that have lost a right. */
@@ -62,6 +67,7 @@ export class Samba {
 
   async start(): Promise<void> {
     const { layout } = this.#site;
+    await this.membership?.start();
     // It needs a session of its own, which the monitor gives it, and also the option.
     const words = ["smbd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
     this.#smbd = new Daemon(this.#context, "smbd", inNamespace(layout, words));
@@ -79,7 +85,7 @@ export class Samba {
   }
 
   async stop(): Promise<void> {
-    await this.#smbd?.stop(STOP_LIMIT_MS);
+    await Promise.all([this.#smbd?.stop(STOP_LIMIT_MS), this.membership?.stop()]);
   }
 
   #control(...words: readonly string[]): Promise<string> {

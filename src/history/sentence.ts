@@ -41,6 +41,7 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
         return "The cluster recorded which node may write to a disk.";
       if (input.command.verb === "disk.promise") return "A node promised to keep its watchdog running for a disk.";
       if (input.command.verb === "keys.record") return "A node recorded a step of the rotation of keys.";
+      if (input.command.verb === "domain.record") return "A node recorded the cluster's account in the domain.";
       return `${typed(input.command)} was carried out.`;
     case "report":
       return `${nameOf(input.from.node)} reports that '${nameOf(input.resource)}' is ${stateWords[input.state]}.`;

@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { invalid } from "../model/errors.ts";
 import { until } from "./commands.ts";
 import type { CutOptions, Drop } from "./cuts.ts";
+import { ControllerHost, checkDomainPackages } from "./domain.ts";
 import { labExists, switchIsGone } from "./errors.ts";
 import { LabHost } from "./host.ts";
 import { CephClientHost, CephHost } from "./kernel/ceph.ts";
@@ -14,12 +15,14 @@ import type { KernelOptions } from "./kernel/options.ts";
 import { InitiatorHost, StorageHost } from "./kernel/storage.ts";
 import {
   CLIENT_NAME,
+  CONTROLLER_NAME,
   DEFAULT_NETWORK_COUNT,
   STORAGE_NAME,
   checkLabName,
   checkNetworks,
   findAddresses,
   findHost,
+  planController,
   planHosts,
   planStorage,
   standardNetworks,
@@ -61,6 +64,8 @@ export interface LabOptions {
   readonly hasSystemd?: boolean;
   /** Each host but the client boots its own kernel. Not together with `hasSystemd`. */
   readonly kernel?: KernelOptions;
+  /** Adds the host `dc`, the controller of an Active Directory domain and the name server of all hosts. */
+  readonly hasDomain?: boolean;
 }
 
 export interface DelayOptions {
@@ -87,11 +92,11 @@ const STATE_BYTES_MIN = 64 * 1024;
 export class Lab {
   readonly name: string;
   readonly networks: readonly NetworkOptions[];
-  /** In order, without the client and the storage host. */
+  /** In order, without the client, the storage host and the domain controller. */
   readonly hosts: readonly LabHost[];
   readonly client: LabHost;
   readonly storage: StorageHost | null;
-  /** The hosts, the storage host and the client. */
+  /** The hosts, the storage host, the domain controller and the client. */
   readonly everyHost: readonly LabHost[];
   readonly #record: LabRecord;
 
@@ -103,7 +108,8 @@ export class Lab {
     this.client = this.everyHost.at(-1)!;
     this.storage = this.everyHost.find((host) => host instanceof StorageHost) ?? null;
     this.hosts = this.everyHost.filter(
-      (host) => host !== this.client && host !== this.storage && !(host instanceof CephHost),
+      (host) =>
+        host !== this.client && host !== this.storage && !(host instanceof CephHost || host instanceof ControllerHost),
     );
   }
 
@@ -121,6 +127,7 @@ export class Lab {
       directory = null,
       visible = [],
       hasSystemd = false,
+      hasDomain = false,
     } = options;
     checkLabName(name);
     checkNetworks(networks);
@@ -128,9 +135,11 @@ export class Lab {
     if (options.kernel !== undefined) checkKernelOptions(options.kernel, hasSystemd, stateBytesMax);
     const storage = options.kernel?.storage;
     if (storage === "iscsi" || storage === "ceph") plans.splice(-1, 0, planStorage(plans, networks));
+    if (hasDomain) plans.splice(-1, 0, planController(plans, networks));
     if (stateBytesMax !== null && !(Number.isInteger(stateBytesMax) && stateBytesMax >= STATE_BYTES_MIN))
       throw invalid("--state-size", `it must be at least ${STATE_BYTES_MIN} bytes`);
     checkRequirements();
+    if (hasDomain) checkDomainPackages();
     if (existsSync(labPaths.record(name))) throw labExists(name);
     const stateRoot = directory === null ? labPaths.state(name) : resolve(directory);
     checkStateRoot(stateRoot, directory);
@@ -146,6 +155,7 @@ export class Lab {
       stateBytesMax,
       visible: [...new Set(shown)],
       hasSystemd,
+      hasDomain,
       kernel,
     };
     createRecord(record);
@@ -385,6 +395,7 @@ export class Lab {
 }
 
 function hostOf(record: LabRecord, plan: HostPlan): LabHost {
+  if (record.hasDomain === true && plan.name === CONTROLLER_NAME) return new ControllerHost(record, plan);
   if (record.kernel === undefined || plan.name === CLIENT_NAME) return new LabHost(record, plan);
   if (record.kernel.storage === null || record.kernel.storage === "drbd") return new KernelHost(record, plan);
   if (record.kernel.storage === "ceph")

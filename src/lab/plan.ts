@@ -46,6 +46,8 @@ export const CLIENT_NAME = "client";
 const CLIENT_NUMBER = 250;
 export const STORAGE_NAME = "storage";
 const STORAGE_NUMBER = 251;
+export const CONTROLLER_NAME = "dc";
+const CONTROLLER_NUMBER = 252;
 /** Each path to the storage host is one of the first networks. */
 const STORAGE_PATHS = 2;
 /** Beyond that the switch's broadcasts would be what is measured. */
@@ -106,6 +108,13 @@ export function planStorage(hosts: readonly HostPlan[], networks: readonly Netwo
   if (hosts.some(({ name }) => name === STORAGE_NAME))
     throw invalid("--names", `'${STORAGE_NAME}' is the name of the storage host`);
   return planHost(STORAGE_NAME, STORAGE_NUMBER, networks.slice(0, STORAGE_PATHS), () => true);
+}
+
+/** The domain controller for these hosts. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function planController(hosts: readonly HostPlan[], networks: readonly NetworkOptions[]): HostPlan {
+  if (hosts.some(({ name }) => name === CONTROLLER_NAME))
+    throw invalid("--names", `'${CONTROLLER_NAME}' is the name of the domain controller`);
+  return planHost(CONTROLLER_NAME, CONTROLLER_NUMBER, networks.slice(0, 1), () => true);
 }
 
 function planHost(

@@ -37,6 +37,8 @@ export interface LabRecord {
   readonly visible: readonly string[];
   /** The first process of each host is systemd. */
   readonly hasSystemd?: boolean;
+  /** The host `dc` is a domain controller. */
+  readonly hasDomain?: boolean;
   /** Each host but the client has its own kernel. */
   readonly kernel?: KernelRecord;
 }

@@ -33,9 +33,9 @@ exec sleep infinity
 /**
  * A host, up to the process namespace. Starts in the mount namespace of the switch.
  *
- * HOST: its name; SWITCH: the switch's process; SCRATCH; STATE: its state directory; HOSTS_FILE: text; VISIBLE:
- * directories, one a line, that stay visible below the private ones; LAB: the lab's name; INIT: the next script; PORTS,
- * DEVICES: commands of ip, @HOST@ stands for this process.
+ * HOST: its name; SWITCH: the switch's process; SCRATCH; STATE: its state directory; HOSTS_FILE, RESOLVER: texts;
+ * VISIBLE: directories, one a line, that stay visible below the private ones; LAB: the lab's name; INIT: the next
+ * script; PORTS, DEVICES: commands of ip, @HOST@ stands for this process.
  */
 export const HOST_SCRIPT = `
 set -eu
@@ -58,9 +58,9 @@ mount -n --bind "$STATE/var" /var/lib/muster
 mount -n --bind "$STATE/etc" /etc/muster
 printf '%s' "$HOSTS_FILE" > /etc/hosts
 echo "$HOST" > /etc/hostname
-# No name server: an unknown name is unknown at once, not after a time-out.
+# Without a domain there is no name server: an unknown name is unknown at once, not after a time-out.
 rm -f /etc/resolv.conf
-: > /etc/resolv.conf
+printf '%s' "$RESOLVER" > /etc/resolv.conf
 
 # /sys shows the interfaces of whoever mounts it.
 mkdir -p "$stage/sys"

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
 import { LabError } from "./errors.ts";
-import { CLIENT_NAME, hostsFile } from "./plan.ts";
+import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { LAB_VARIABLE, identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
@@ -70,7 +70,8 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       `address add ${ipv6}/64 dev ${device} nodad`,
     ]),
   ];
-  const hasKernel = record.kernel !== undefined && host.name !== CLIENT_NAME;
+  const controller = record.hasDomain === true ? findHost(record.hosts, CONTROLLER_NAME) : null;
+  const hasKernel = record.kernel !== undefined && host.name !== CLIENT_NAME && host.name !== controller?.name;
   const namespaces = ["unshare", "--mount", "--net", "--uts", "--ipc", "--propagation", "private"];
   return start(
     record,
@@ -93,6 +94,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       SCRATCH: labPaths.scratch(record.name),
       STATE: join(record.stateRoot, host.name),
       HOSTS_FILE: hostsFile(record.hosts),
+      RESOLVER: controller === null ? "" : `nameserver ${controller.addresses[0]!.ipv4}\n`,
       VISIBLE: [
         ...record.visible,
         // A kernel opens its disks and its kit from inside.

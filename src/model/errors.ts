@@ -1,4 +1,5 @@
 import { clusterErrors } from "./errors/cluster.ts";
+import { domainErrors } from "./errors/domain.ts";
 import { machineErrors } from "./errors/machine.ts";
 import { networkErrors } from "./errors/network.ts";
 import { nlbErrors } from "./errors/nlb.ts";
@@ -17,6 +18,7 @@ export const ErrorCatalogue = {
   ...clusterErrors,
   ...nlbErrors,
   ...networkErrors,
+  ...domainErrors,
   ...machineErrors,
   ...toolErrors,
 } as const;

@@ -22,6 +22,7 @@ export const FINDING_CODES = [
   "certificate",
   "history",
   "keys",
+  "domain",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

@@ -1,3 +1,4 @@
+import type { DomainRecord } from "./domain.ts";
 import type { Generation, EffectId, GroupId, NodeId, ResourceId } from "./identifiers.ts";
 import type { KeyRotation } from "./keys.ts";
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
@@ -34,6 +35,8 @@ export interface ClusterRecord {
   readonly keys?: KeyRotation;
   /** Name of the last machine that was removed by force. Absent = none since the last request to rotate the keys. */
   readonly keysLeftOn?: string;
+  /** Absent = it is in no Active Directory domain. */
+  readonly domain?: DomainRecord;
 }
 
 /** The cluster changes nothing by itself, or did (docs/safety.md, "On hold"). */

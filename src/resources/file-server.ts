@@ -2,6 +2,7 @@ import { chmod, mkdir } from "node:fs/promises";
 import { Ganesha, whyNoGanesha } from "../file-server/ganesha.ts";
 import { layoutOf } from "../file-server/layout.ts";
 import type { Layout } from "../file-server/layout.ts";
+import { checkMembership, whyNoMembership } from "../file-server/membership.ts";
 import { prepareNamespace, removeNamespace } from "../file-server/namespace.ts";
 import { PROBE_LIMIT_MS } from "../file-server/probes.ts";
 import { Samba, whyNoSamba } from "../file-server/samba.ts";
@@ -20,7 +21,12 @@ import { addressesOf } from "./network-name-values.ts";
 interface FileServer {
   readonly layout: Layout;
   /** null = it has not started. */
-  running: { readonly samba: Samba; readonly ganesha: Ganesha; readonly shares: ShareKeeper } | null;
+  running: {
+    readonly samba: Samba;
+    readonly ganesha: Ganesha;
+    readonly shares: ShareKeeper;
+    readonly warnings: Warnings;
+  } | null;
 }
 
 /** File Server (Windows: resource types): Samba and nfs-ganesha at the role's address, with their state on its disk. */
@@ -36,7 +42,7 @@ export const fileServer = defineResourceType<FileServer>({
   async whyNotHere(values, place) {
     const hasNfs = readShareConfiguration(values).shares.some(({ protocol }) => protocol === "nfs");
     const noNfs = hasNfs ? await whyNoGanesha() : null;
-    return (await whyNoSamba(place)) ?? (noNfs && SHARE_PROBLEMS[noNfs]);
+    return (await whyNoSamba(place)) ?? (await whyNoMembership(values, place)) ?? (noNfs && SHARE_PROBLEMS[noNfs]);
   },
 
   isAliveLimitMs: () => 2 * PROBE_LIMIT_MS + 2_000,
@@ -58,7 +64,7 @@ export const fileServer = defineResourceType<FileServer>({
     const ganesha = new Ganesha(context, layout, nfs);
     const warnings = new Warnings(context);
     const shares = new ShareKeeper(context, { roots: () => rootsOf(context), samba, ganesha, warnings });
-    server.running = { samba, ganesha, shares };
+    server.running = { samba, ganesha, shares, warnings };
     await shares.apply();
     await samba.start();
   },
@@ -71,6 +77,7 @@ export const fileServer = defineResourceType<FileServer>({
   async isAlive(_context, { running }) {
     if (running === null) return { reason: "it was not started" };
     running.shares.check();
+    running.samba.membership?.check(running.warnings);
     const reason = (await running.samba.problem()) ?? (await running.ganesha.problem());
     return reason === null || { reason };
   },
@@ -90,6 +97,7 @@ export function validateShares(values: PrivateValues, isGated: boolean): void {
   if (!isGated) throw invalid("ServerName", "the nodes of this cluster share one machine. Use: muster lab up");
   checkServerName(text(values, "ServerName"), "ServerName");
   readShareConfiguration(values);
+  checkMembership(values);
   readSambaOptions(values["SambaOptions"] as readonly string[]);
 }
 

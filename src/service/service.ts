@@ -33,6 +33,7 @@ import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { readKey } from "./directory/key-files.ts";
 import { NodeKeys } from "./directory/node-keys.ts";
+import { DomainKeeper } from "./domain/keeper.ts";
 import { embeddedEngines } from "./engines/engines.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { HostEngines } from "./engines/host-engines.ts";
@@ -152,6 +153,8 @@ export class ClusterService implements ServiceFacade {
 
   #createIncarnations(self: () => ReturnType<typeof selfIn>, storedKeys: KeySource): Incarnations {
     const { directory, configuration, workingDirectory, start, log } = this.#options;
+    const isOrderer = (): boolean =>
+      this.#status.phase === "active" && this.#incarnations.current?.node.replica.isOrderer === true;
     return new Incarnations(
       {
         directory,
@@ -161,7 +164,7 @@ export class ClusterService implements ServiceFacade {
         engines: this.#engines,
         secrets: this.secrets,
         storedKeys,
-        lasting: [this.history, this.keyKeeper],
+        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer)],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,

@@ -324,6 +324,13 @@ const RESTORED = [
 /** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
 const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   "cluster.release": fc.constant([{ verb: "cluster.hold" }, { verb: "cluster.release" }]),
+  "domain.record": fc.constant([
+    {
+      verb: "domain.record",
+      replaces: "",
+      record: { domain: "lab.test", workgroup: "LAB", account: "CLUS", password: "sealed:a", changedAtWallMs: 1 },
+    },
+  ]),
   "network.unlink": fc.constantFrom("Network 1", "Network 2").map((network) => [
     { verb: "network.link", network: "Network 2" },
     { verb: "network.unlink", network },

@@ -11,6 +11,7 @@ import { backupCommands } from "./cluster-backup.ts";
 import { certificateCommand } from "./cluster-certificate.ts";
 import { documentCommands } from "./cluster-document.ts";
 import { rotateKeysCommand } from "./cluster-keys.ts";
+import { clusterDomainCommands } from "./domain.ts";
 
 /** Properties of the cluster as a whole; `muster status` says how it is. */
 export function clusterCommands(program: Program): Program {
@@ -31,6 +32,7 @@ export function clusterCommands(program: Program): Program {
   backupCommands(cluster);
   certificateCommand(cluster);
   rotateKeysCommand(cluster);
+  clusterDomainCommands(cluster);
   return cluster;
 }
 

@@ -27,6 +27,7 @@ import type { Sent } from "../settle.ts";
 import { applyTemplate, TEMPLATE_NAMES } from "../template.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
 import { disksOfRole } from "./disks.ts";
+import { planDomainJoin } from "./domain.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
 import { findVolume } from "./volumes.ts";
 
@@ -40,6 +41,8 @@ interface CreateOptions extends ChangeOptions, PartOptions {
   readonly template?: string;
   readonly force?: boolean;
   readonly fix?: boolean;
+  readonly domain: boolean;
+  readonly ou?: string;
 }
 
 const EXAMPLES = `
@@ -76,6 +79,8 @@ export function createCommand(role: Program): void {
     .option("--agent <name>", "it runs what this OCF agent controls")
     .option("--script <path>", "it runs what this script controls")
     .option("--template <name>", `it runs a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)
+    .option("--ou <dn>", "where the computer object of a file server goes; default: beside the cluster's")
+    .option("--no-domain", "a file server does not join the domain of the cluster")
     .option("--type <type>", "program, service, agent or script: asks at a terminal for what is missing")
     .option("--fix", "with --unit: no node goes on starting the service by itself, as its package wants it")
     .option("--force", "also when no node can run it or have the address")
@@ -127,6 +132,7 @@ async function createWhole(words: readonly string[], given: RolePart | null, opt
   };
   for (const volume of volumesOfRole(whole)) await findVolume(client, volume);
   const limitMs = timeoutMs(options);
+  const joinDomain = await planDomainJoin(client, whole, options);
   const start: Command = { verb: "group.online", group: name };
   if (options.dryRun === true)
     return printPlan(
@@ -139,6 +145,7 @@ async function createWhole(words: readonly string[], given: RolePart | null, opt
     throw new MusterError("MUSTER_ON_HOLD", { what: "The cluster", why: "", command: "muster cluster release" });
   const at = await withInterruption(async (signal) => {
     await make(client, whole, options.fix === true, signal);
+    await joinDomain?.();
     return (await client.command(start)).at;
   });
   const undo = `muster role delete ${quoteWord(name)} --force`;

@@ -10,6 +10,7 @@ import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { list, table } from "../output.ts";
 import { stateWord, whereIs } from "../where.ts";
 import { crashTestCommand } from "./crash-test.ts";
+import { roleDomainCommands } from "./domain.ts";
 import { createCommand } from "./role-create.ts";
 import { logCommand } from "./role-log.ts";
 
@@ -30,6 +31,7 @@ export function roleCommands(program: Program): void {
   declaredCommands(role, ["create"]);
   logCommand(role);
   crashTestCommand(role);
+  roleDomainCommands(role);
 }
 
 /** What says most about a role, by the private properties that hold it. */

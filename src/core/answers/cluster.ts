@@ -1,3 +1,4 @@
+import { AccessPoint } from "../../model/domain.ts";
 import type { Risks } from "../../model/health.ts";
 import { clusterProperties } from "../../model/properties.ts";
 import { hideSecrets } from "../../model/secrets.ts";
@@ -9,6 +10,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownWeights } from "../votes/votes.ts";
 import { describeNodes, nodeName } from "./describe.ts";
+import { accessPointOf } from "./domain.ts";
 import { describeHealth } from "./health.ts";
 import { describeHold } from "./hold.ts";
 import { describeRoles } from "./roles.ts";
@@ -40,6 +42,7 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
     stop: describeStop(state),
     properties: {
       ...hideSecrets(clusterProperties, effectiveProperties(clusterProperties, cluster?.properties ?? {})),
+      AdminAccessPoint: AccessPoint[accessPointOf(state)],
       ClusterFunctionalLevel: PROTOCOL_VERSION,
       FixQuorum: state.tables.quorum.get(ONLY)?.forced === true ? 1 : 0,
       WitnessDynamicWeight: knownWeights(state).witness?.votes ?? 0,

@@ -10,6 +10,7 @@ import { databaseHandlers } from "./database.ts";
 import { diskClaimsHandlers, followWatchdogs } from "./disk-claims.ts";
 import { diskCopiesHandlers, followCopies } from "./disk-copies.ts";
 import { disksHandlers, forgetDisks } from "./disks.ts";
+import { domainHandlers } from "./domain.ts";
 import { faultDomainsHandlers } from "./fault-domains.ts";
 import { groupSetsHandlers } from "./group-sets.ts";
 import { groupsHandlers } from "./groups.ts";
@@ -66,6 +67,7 @@ const handlers: Handlers = {
   ...auditHandlers,
   ...alertsHandlers,
   ...keysHandlers,
+  ...domainHandlers,
 };
 
 /**

@@ -1,3 +1,4 @@
+import type { DomainRecord } from "../domain.ts";
 import type { GroupId, NodeId, ResourceId } from "../identifiers.ts";
 import type { KeyStep } from "../keys.ts";
 import type { DatabaseValue } from "../objects.ts";
@@ -106,6 +107,15 @@ export const clusterCommands = {
     api: null,
     words: "Record a step of the rotation of keys",
     fields: { step: data<KeyStep>("the step", { type: "object" }) },
+  }),
+  "domain.record": command({
+    names: [],
+    api: null,
+    words: "Record the cluster's account in Active Directory; null = it has none",
+    fields: {
+      replaces: data<string>("the version that the sender read", { type: "string" }),
+      record: orNone(data<DomainRecord>("the account", { type: "object" })),
+    },
   }),
   /** null = no witness (Windows: quorum modes). */
   "quorum.set": command({

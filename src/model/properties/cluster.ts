@@ -1,3 +1,4 @@
+import { AccessPoint } from "../domain.ts";
 import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
 import { PRIORITIES } from "./group.ts";
@@ -125,6 +126,19 @@ export const clusterProperties = propertyTable([
     description:
       "Muster's own: 1 = that the loss of one node, of the witness or of the only network may stop the cluster is " +
       "not reported.",
+  },
+  {
+    name: "AdminAccessPoint",
+    type: "number",
+    default: AccessPoint.None,
+    minimum: 0,
+    maximum: 2,
+    words: AccessPoint,
+    readOnly: true,
+    computed: true,
+    description:
+      "Where the cluster has a name: 0 nowhere, 1 in Active Directory and DNS (muster cluster join-domain), 2 in DNS " +
+      "only (muster cluster create --dns).",
   },
   {
     name: "AdminExtensions",

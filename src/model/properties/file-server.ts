@@ -1,3 +1,4 @@
+import { domainMemberProperties } from "../domain.ts";
 import { ID_MAX } from "../file-servers.ts";
 import { propertyTable } from "../property-definition.ts";
 
@@ -35,6 +36,7 @@ export const shareProperties = propertyTable([
 
 export const fileServerProperties = propertyTable([
   ...shareProperties,
+  ...domainMemberProperties,
   {
     name: "StateDirectory",
     type: "string",

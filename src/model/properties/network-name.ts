@@ -13,7 +13,7 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     stored: true,
-    description: "Objects in Active Directory, which is not used.",
+    description: "A Network Name has no object in Active Directory.",
   },
   { name: "Aliases", type: "string", default: "", stored: true, description: "Further names." },
   {

@@ -28,10 +28,10 @@ export class Site {
     this.shared = shared;
   }
 
-  static async with(hosts: number, body: (site: Site) => Promise<void>): Promise<void> {
+  static async with(hosts: number, body: (site: Site) => Promise<void>, hasDomain = false): Promise<void> {
     const shared = mkdtempSync(join(tmpdir(), "muster-site-"));
     try {
-      await withLab({ hosts, hasSystemd: true, visible: [shared], logs: LOGS }, async (lab) => {
+      await withLab({ hosts, hasSystemd: true, hasDomain, visible: [shared], logs: LOGS }, async (lab) => {
         for (const host of lab.hosts) installUnit(host);
         const site = new Site(await LabCluster.create(lab), shared);
         site.setDelays(0, 0);

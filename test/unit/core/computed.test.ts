@@ -29,6 +29,7 @@ function driver(): Driver {
 test("of the cluster", () => {
   const { state } = driver();
   shows(core.describeCluster(state), {
+    AdminAccessPoint: 0,
     ClusterFunctionalLevel: PROTOCOL_VERSION,
     FixQuorum: 0,
     WitnessDynamicWeight: 0,

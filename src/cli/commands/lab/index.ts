@@ -24,6 +24,7 @@ interface UpOptions extends LabCommandOptions {
   readonly kernel?: boolean;
   readonly storage?: "iscsi" | "ceph" | "drbd";
   readonly disks?: string;
+  readonly domain?: boolean;
   readonly cluster: boolean;
   readonly systemd: boolean;
 }
@@ -104,6 +105,7 @@ function upCommand(lab: Program): void {
         .implies({ kernel: true }),
     )
     .option("--disks <sizes>", "the disks for iscsi or drbd, as 1G,512M; default: 1G")
+    .option("--domain", "add the host dc: Samba as the controller of the Active Directory domain lab.test")
     .option("--no-cluster", "hosts alone: they form no cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
@@ -155,6 +157,7 @@ async function up(options: UpOptions): Promise<void> {
     stateBytesMax: options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, SIZE),
     directory: options.directory ?? null,
     hasSystemd: wantsSystemd && obstacle === null,
+    hasDomain: options.domain === true,
     kernel,
   });
   if (obstacle !== null) talk(`The hosts run without systemd, so roles cannot use --unit: ${obstacle}.`);

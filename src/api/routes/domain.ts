@@ -1,0 +1,140 @@
+import * as Type from "typebox";
+import { describeDomain } from "../../core/index.ts";
+import { failures, mutable } from "../../http/answers.ts";
+import type { ApiServer } from "../../http/http-server.ts";
+import { orNull, text } from "../../http/schemas.ts";
+import { AccessPoint } from "../../model/domain.ts";
+import { changePassword } from "../../service/domain/cluster-account.ts";
+import { checkRoleName, joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { runnerOf } from "../callers.ts";
+import { beforeReading } from "./answers.ts";
+
+const DomainSchema = Type.Object({
+  accessPoint: Type.String({ enum: Object.keys(AccessPoint) }),
+  joined: orNull(
+    Type.Object({
+      domain: Type.String(),
+      workgroup: text("The short name of the domain."),
+      account: text("The name of the cluster's computer account."),
+      changedAtWallMs: Type.Number({ description: "When its password was last changed." }),
+    }),
+  ),
+  names: Type.Array(
+    Type.Object({
+      name: Type.String(),
+      role: orNull(text("null = it is the name of the cluster.")),
+      addresses: Type.Array(Type.String()),
+    }),
+  ),
+});
+
+const line = (description: string) => Type.String({ pattern: "^[^\\x00-\\x1f]+$", maxLength: 512, description });
+const flag = Type.Optional(Type.Union([Type.Literal("true"), Type.Literal("false")]));
+const ou = Type.Optional(line("The distinguished name of the container for a new computer object."));
+const params = Type.Object({ group: Type.String() });
+const config = { needs: "Full" } as const;
+const answering = {
+  tags: ["domain"],
+  response: {
+    200: Type.Object({
+      object: text("The computer object; empty = none was looked at."),
+      warnings: Type.Array(Type.String()),
+      restart: Type.Optional(
+        Type.Object({
+          resource: Type.String(),
+          at: orNull(Type.Object({ epoch: Type.Number(), index: Type.Number() })),
+        }),
+      ),
+    }),
+    ...failures,
+  },
+};
+const changing = { ...answering, querystring: Type.Object({ dryRun: flag }) };
+const leaving = { ...answering, querystring: Type.Object({ dryRun: flag, force: flag }) };
+const leavingOf = ({ dryRun, force }: { dryRun?: string; force?: string }) => ({
+  isDryRun: dryRun === "true",
+  isForced: force === "true",
+});
+
+/** Active Directory. These are not commands of the log: the node that is asked works in the domain first. */
+export function domainRoutes(server: ApiServer, facade: ServiceFacade): void {
+  server.get(
+    "/domain",
+    {
+      schema: {
+        operationId: "clusterDomain",
+        tags: ["domain"],
+        summary: "The cluster's domain, and the names that it registers there",
+        response: { 200: DomainSchema, ...failures },
+      },
+    },
+    async () => {
+      await beforeReading(facade, {});
+      return mutable(describeDomain(facade.state()));
+    },
+  );
+  const body = Type.Object({
+    domain: line("Its name in DNS."),
+    user: line("A user who may create the computer object, or has full control of a prestaged one."),
+    password: line("It is not stored."),
+    name: Type.Optional(line("Of the computer object; default: the name of the cluster.")),
+    ou,
+  });
+  server.post(
+    "/domain/join",
+    { config, schema: { ...changing, operationId: "clusterJoinDomain", summary: "Join a domain", body } },
+    async (request) => mutable(await joinCluster(facade, request.body, request.query.dryRun === "true")),
+  );
+  server.post(
+    "/domain/leave",
+    { config, schema: { ...leaving, operationId: "clusterLeaveDomain", summary: "Leave the domain" } },
+    async ({ query }) => mutable(await leaveCluster(facade, leavingOf(query))),
+  );
+  const summary = "Change the password of the cluster's computer account now";
+  server.post(
+    "/domain/change-password",
+    { config, schema: { ...changing, operationId: "clusterChangeDomainPassword", summary } },
+    async ({ query }) => ({ object: await changePassword(facade, query.dryRun === "true"), warnings: [] }),
+  );
+  roleRoutes(server, facade);
+}
+
+function roleRoutes(server: ApiServer, facade: ServiceFacade): void {
+  server.post(
+    "/domain/check-name",
+    {
+      config: { ...config, isQuery: true },
+      schema: {
+        ...answering,
+        operationId: "domainCheckName",
+        summary: "Whether a role with this name could join the domain",
+        body: Type.Object({ name: line("Of the server."), addresses: Type.Array(line("Of the role.")), ou }),
+      },
+    },
+    async ({ body }) => mutable(await checkRoleName(facade, body)),
+  );
+  server.post(
+    "/groups/:group/join-domain",
+    {
+      config,
+      schema: {
+        ...changing,
+        operationId: "roleJoinDomain",
+        summary: "Give a file server a computer account in the cluster's domain",
+        params,
+        body: Type.Object({ ou }),
+      },
+    },
+    async (request) => {
+      const how = { ou: request.body.ou, isDryRun: request.query.dryRun === "true", run: runnerOf(request) };
+      return mutable(await joinRole(facade, request.params.group, how));
+    },
+  );
+  const summary = "Take a file server out of the domain";
+  server.post(
+    "/groups/:group/leave-domain",
+    { config, schema: { ...leaving, operationId: "roleLeaveDomain", summary, params } },
+    async ({ params: { group }, query }) => mutable(await leaveRole(facade, group, leavingOf(query))),
+  );
+}

@@ -1,0 +1,204 @@
+import { describeCluster, describeResource, domainMemberOf, domainOf, ownAddresses } from "../../core/index.ts";
+import { describeDomain, refusalOf } from "../../core/index.ts";
+import type { DomainMember } from "../../core/index.ts";
+import { claimAccount, disableAccount, findAccount, isMarked, newPassword } from "../../domain/accounts.ts";
+import { planClaim, provisionMember } from "../../domain/accounts.ts";
+import type { Claim } from "../../domain/accounts.ts";
+import { readWorkgroup } from "../../domain/directory.ts";
+import { parentOf } from "../../domain/ldif.ts";
+import { refuseForeignName, registerAddresses } from "../../domain/secure-dns.ts";
+import { Session } from "../../domain/session.ts";
+import { normalizeAddress } from "../../model/addresses.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { checkComputerName, checkDomainName, DOMAIN_JOIN, hostNameOf } from "../../model/domain.ts";
+import type { DomainOutcome, DomainRecord, JoinRequest, NameRequest } from "../../model/domain.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { RunSliced } from "../../model/sliced.ts";
+import { asCluster, LOG_LIMIT_MS, ownObject, readAccount, recordAccount } from "./cluster-account.ts";
+import type { DomainService } from "./cluster-account.ts";
+
+/**
+ * Joining and leaving a domain, on the node that is asked. Every check comes before the first change. All functions
+ * throw MusterError.
+ */
+
+const NOT_ASKED: DomainOutcome = { object: "", warnings: [] };
+
+export interface Leaving {
+  readonly isDryRun: boolean;
+  /** Leave without asking the domain. */
+  readonly isForced: boolean;
+}
+
+/** On a cluster that is in this domain already, it repairs the account: that gets a new password. */
+export async function joinCluster(
+  service: DomainService,
+  request: JoinRequest,
+  isDryRun: boolean,
+): Promise<DomainOutcome> {
+  const domain = checkDomainName("domain", request.domain);
+  const user = userOf(request.user, domain);
+  await service.read(LOG_LIMIT_MS);
+  const before = domainOf(service.state());
+  const name = checkComputerName("name", request.name ?? before?.account ?? describeCluster(service.state()).name);
+  if (before !== null && (before.domain !== domain || before.account !== name))
+    throw invalid(
+      before.domain === domain ? "name" : "domain",
+      `the cluster is in ${before.domain} as ${before.account}. Leave it first: muster cluster leave-domain`,
+    );
+  const addresses = ownAddresses(service.state());
+  return Session.with(domain, async (session) => {
+    await session.logOn(user, request.password);
+    const workgroup = await readWorkgroup(session);
+    const claim = await planClaim(session, { name, mark: markOf(service, "Cluster"), container: request.ou ?? null });
+    if (addresses.length > 0 && !claim.isOurs) await refuseForeignName(session, hostNameOf(name, domain), addresses);
+    if (isDryRun) return { object: claim.dn, warnings: [] };
+    const password = newPassword();
+    await claimAccount(session, claim, password);
+    const record = { domain, workgroup, account: name, password: service.secrets.seal(password) };
+    await recordAccount(service, before, { ...record, changedAtWallMs: Date.now() });
+    const warnings = await warningsOf(async () => {
+      await session.logOn(`${name}$`, password);
+      if (addresses.length > 0) await registerAddresses(session, hostNameOf(name, domain), addresses);
+    });
+    return { object: claim.dn, warnings };
+  });
+}
+
+/** An account cannot disable itself, so the computer object stays. Only this cluster can claim it again. */
+export async function leaveCluster(service: DomainService, { isDryRun, isForced }: Leaving): Promise<DomainOutcome> {
+  const record = await readAccount(service);
+  const [own, member] = describeDomain(service.state()).names;
+  if (member !== undefined)
+    throw invalid(
+      "cluster",
+      `role '${member.role}' is in the domain. First run: muster role leave-domain ${quoteWord(member.role!)}`,
+    );
+  const leave = (): Promise<void> => recordAccount(service, record, null);
+  if (isForced) return isDryRun ? NOT_ASKED : leave().then(() => NOT_ASKED);
+  return asCluster(service, record, async (session) => {
+    const object = await ownObject(session, record);
+    if (isDryRun) return { object, warnings: [] };
+    await leave();
+    const isRegistered = own!.addresses.length > 0;
+    return { object, warnings: isRegistered ? await warningsOf(() => registerAddresses(session, own!.name, [])) : [] };
+  });
+}
+
+/** Whether a role with this name could join. Changes nothing. */
+export async function checkRoleName(service: DomainService, request: NameRequest): Promise<DomainOutcome> {
+  const record = await readAccount(service);
+  const claim = await asCluster(service, record, (session) => planRole(service, session, record, request));
+  return { object: claim.dn, warnings: [] };
+}
+
+/** For a role that is in the domain already, it repairs the account. A server that runs is restarted. */
+export async function joinRole(
+  service: DomainService,
+  role: string,
+  { ou, isDryRun, run }: { readonly ou: string | undefined; readonly isDryRun: boolean; readonly run: RunSliced },
+): Promise<DomainOutcome> {
+  const record = await readAccount(service);
+  const { domain, workgroup } = record;
+  const member = domainMemberOf(service.state(), role);
+  const restart = restartOf(service, member);
+  // The nodes are asked whether they can run a member.
+  const { error: refusal } = await service.dryRun(settingOf(member, domain, workgroup, ""), run);
+  if (refusal !== null) throw MusterError.fromBody(refusal);
+  return asCluster(service, record, async (session) => {
+    const claim = await planRole(service, session, record, { name: member.name, addresses: member.addresses, ou });
+    if (isDryRun) return { object: claim.dn, warnings: [] };
+    await claimAccount(session, claim, newPassword());
+    try {
+      const join = await provisionMember(session, claim, workgroup);
+      await service.command(settingOf(member, domain, workgroup, join), LOG_LIMIT_MS);
+    } catch (error) {
+      // After a time-out the command may still take effect.
+      if (MusterError.from(error).code !== "MUSTER_TIMEOUT") await disableAccount(session, claim.dn).catch(() => {});
+      throw error;
+    }
+    const restarted = await restart();
+    const addresses = member.onlineAddresses.length > 0 ? member.onlineAddresses : member.addresses;
+    const warnings = await warningsOf(() => registerAddresses(session, hostNameOf(claim.name, domain), addresses));
+    return { object: claim.dn, warnings, ...restarted };
+  });
+}
+
+/** Disables the role's account and removes its name from DNS. A server that runs is restarted. */
+export async function leaveRole(service: DomainService, role: string, leaving: Leaving): Promise<DomainOutcome> {
+  await service.read(LOG_LIMIT_MS);
+  const member = domainMemberOf(service.state(), role);
+  if (member.domain === "") throw invalid("role", `'${member.role}' is not in a domain`);
+  const restart = restartOf(service, member);
+  const leave = async (): Promise<DomainOutcome> => {
+    if (leaving.isDryRun) return NOT_ASKED;
+    await service.command(settingOf(member, "", "", ""), LOG_LIMIT_MS);
+    return { ...NOT_ASKED, ...(await restart()) };
+  };
+  const record = domainOf(service.state());
+  if (leaving.isForced || record?.domain !== member.domain) return leave();
+  return asCluster(service, record, async (session) => {
+    const account = await findAccount(session, checkComputerName("ServerName", member.name));
+    const left = await leave();
+    // It may have been deleted, and another machine may have the name by now.
+    if (account === null || !isMarked(account, markOf(service, "Role"))) return left;
+    const object = account["dn"]![0]!;
+    if (leaving.isDryRun) return { object, warnings: [] };
+    const warnings = [
+      ...(await warningsOf(() => disableAccount(session, object))),
+      ...(await warningsOf(() => registerAddresses(session, hostNameOf(member.name, member.domain), []))),
+    ];
+    return { ...left, object, warnings };
+  });
+}
+
+/** As in Windows, new objects of roles go beside that of the cluster. */
+async function planRole(
+  service: DomainService,
+  session: Session,
+  record: DomainRecord,
+  request: NameRequest,
+): Promise<Claim> {
+  const name = checkComputerName("name", request.name);
+  if (name === record.account) throw invalid("name", `${name} is the name of the cluster in the domain`);
+  const container = request.ou ?? parentOf(await ownObject(session, record));
+  const claim = await planClaim(session, { name, mark: markOf(service, "Role"), container });
+  const addresses = request.addresses.map((one) => normalizeAddress(one, "addresses"));
+  if (!claim.isOurs) await refuseForeignName(session, hostNameOf(name, record.domain), addresses);
+  return claim;
+}
+
+function markOf(service: DomainService, kind: "Cluster" | "Role"): string {
+  return `${kind} name account of Muster cluster ${describeCluster(service.state()).id}`;
+}
+
+/** What restarts it, if it runs. @throws MusterError if the cluster would refuse that, as on hold */
+function restartOf(service: DomainService, { resource }: DomainMember): () => Promise<Pick<DomainOutcome, "restart">> {
+  if (describeResource(service.state(), resource.name).state === "Offline") return async () => ({});
+  const command: Command = { verb: "resource.restart", resource: resource.name };
+  const refusal = refusalOf(service.state(), command);
+  if (refusal !== null) throw MusterError.fromBody(refusal);
+  return async () => ({ restart: { resource: resource.name, at: (await service.command(command, LOG_LIMIT_MS)).at } });
+}
+
+function settingOf({ resource }: DomainMember, domain: string, workgroup: string, join: string): Command {
+  const privateProperties = { Domain: domain, DomainWorkgroup: workgroup, [DOMAIN_JOIN]: join };
+  return { verb: "resource.set", resource: resource.name, privateProperties };
+}
+
+/** Accepts USER, WORKGROUP\USER and USER@DOMAIN. */
+function userOf(text: string, domain: string): string {
+  const [, user, suffix = domain] = /^(?:[^\\]+\\)?([^\p{C}\\/@]+)(?:@(.+))?$/u.exec(text) ?? [];
+  if (user === undefined || suffix.toLowerCase() !== domain)
+    throw invalid("user", `a user of the domain ${domain} is required, such as Administrator`);
+  return user;
+}
+
+/** For steps after the change itself, which has taken effect. */
+function warningsOf(step: () => Promise<void>): Promise<string[]> {
+  return step().then(
+    () => [],
+    (error: unknown) => [MusterError.from(error).message],
+  );
+}

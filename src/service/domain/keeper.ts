@@ -1,0 +1,86 @@
+import { describeDomain, domainOf } from "../../core/index.ts";
+import { registerAddresses, registeredAddresses } from "../../domain/secure-dns.ts";
+import type { DomainName, DomainRecord } from "../../model/domain.ts";
+import { MusterError } from "../../model/errors.ts";
+import { finding } from "../../model/findings.ts";
+import type { NodeFinding } from "../../model/findings.ts";
+import { asCluster, changePassword, readAccount } from "./cluster-account.ts";
+import type { DomainService } from "./cluster-account.ts";
+
+const LOOK_MS = 2_000;
+const ROUND_MS = 600_000;
+const RETRY_MS = 20_000;
+/** Name servers delete dynamic records that are not refreshed. */
+const REFRESH_MS = 86_400_000;
+/** As in Windows. */
+const PASSWORD_AGE_MS = 30 * 86_400_000;
+
+/**
+ * On the orderer: keeps the names of the cluster and its roles in DNS, and changes the cluster's password. A failure is
+ * a finding and nothing else: no role depends on this.
+ */
+export class DomainKeeper {
+  readonly #service: DomainService;
+  readonly #isOrderer: () => boolean;
+  #lookAtMs = 0;
+  #roundAtMs = 0;
+  #refreshAtMs = 0;
+  /** What the last round worked on. */
+  #known = "";
+  #isRunning = false;
+  #problem: MusterError | null = null;
+
+  constructor(service: DomainService, isOrderer: () => boolean) {
+    this.#service = service;
+    this.#isOrderer = isOrderer;
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#lookAtMs || this.#isRunning) return;
+    this.#lookAtMs = nowMs + LOOK_MS;
+    if (!this.#isOrderer() || domainOf(this.#service.state()) === null) {
+      [this.#problem, this.#known] = [null, ""];
+      return;
+    }
+    const wanted = JSON.stringify(describeDomain(this.#service.state()));
+    if (wanted === this.#known && nowMs < this.#roundAtMs) return;
+    this.#known = wanted;
+    this.#isRunning = true;
+    void this.#round(nowMs >= this.#refreshAtMs)
+      .then(() => null, MusterError.from)
+      .then((problem) => {
+        this.#problem = problem;
+        this.#roundAtMs = nowMs + (problem === null ? ROUND_MS : RETRY_MS);
+        if (problem === null && nowMs >= this.#refreshAtMs) this.#refreshAtMs = nowMs + REFRESH_MS;
+        this.#isRunning = false;
+      });
+  }
+
+  findings(): NodeFinding[] {
+    return finding("domain", this.#problem?.sentences ?? null, "muster cluster domain");
+  }
+
+  async #round(refreshes: boolean): Promise<void> {
+    const record = await readAccount(this.#service);
+    const failures = await this.#register(record, describeDomain(this.#service.state()).names, refreshes);
+    if (isPasswordDue(record, Date.now())) await changePassword(this.#service);
+    if (failures.length > 0) throw failures[0];
+  }
+
+  /** It logs on even if no name needs it: that checks the account. @returns the errors of single names */
+  #register(record: DomainRecord, names: readonly DomainName[], refreshes: boolean): Promise<unknown[]> {
+    return asCluster(this.#service, record, async (session) => {
+      const failures: unknown[] = [];
+      for (const { name, addresses } of names.filter((one) => one.addresses.length > 0)) {
+        if (!refreshes && String(await registeredAddresses(session, name)) === String([...addresses].sort())) continue;
+        await registerAddresses(session, name, addresses).catch((error: unknown) => failures.push(error));
+      }
+      return failures;
+    });
+  }
+}
+
+/** @param nowMs wall time */
+export function isPasswordDue({ nextPassword, changedAtWallMs }: DomainRecord, nowMs: number): boolean {
+  return nextPassword !== undefined || nowMs - changedAtWallMs >= PASSWORD_AGE_MS;
+}
