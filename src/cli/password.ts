@@ -3,17 +3,24 @@ import { Writable } from "node:stream";
 import { invalid } from "../model/errors.ts";
 import { readSecret } from "./secrets.ts";
 
+const OPTION = "--password-file";
+
 /**
  * A new password: the first line of a file, or typed twice at a terminal.
  *
  * @param file the value of the option; "-" is the standard input
  * @throws MusterError naming that option
  */
-export async function newPassword(
-  file: string | undefined,
-  option = "--password-file",
-  what = "password",
-): Promise<string> {
+export function newPassword(file: string | undefined, option = OPTION, what = "password"): Promise<string> {
+  return readPassword(file, option, `New ${what}: `, true);
+}
+
+/** As {@link newPassword}, but it asks only once. */
+export function existingPassword(file: string | undefined, user: string): Promise<string> {
+  return readPassword(file, OPTION, `Password of ${user}: `, false);
+}
+
+async function readPassword(file: string | undefined, option: string, prompt: string, isNew: boolean): Promise<string> {
   if (file !== undefined) return readSecret(file, option);
   if (!process.stdin.isTTY) throw invalid(option, "without a terminal, give a file, or - for the input");
   const hidden = new Writable({ write: (_bytes, _encoding, done) => done() });
@@ -24,9 +31,9 @@ export async function newPassword(
     return terminal.question("").finally(() => process.stderr.write("\n"));
   };
   try {
-    const password = await ask(`New ${what}: `);
-    if (password === "") throw invalid(what, "it is empty");
-    if ((await ask("Repeat it: ")) !== password) throw invalid(what, "the two differ");
+    const password = await ask(prompt);
+    if (password === "") throw invalid("password", "it is empty");
+    if (isNew && (await ask("Repeat it: ")) !== password) throw invalid("password", "the two differ");
     return password;
   } finally {
     terminal.close();

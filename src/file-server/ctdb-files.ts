@@ -47,7 +47,8 @@ export async function resetConnections(addresses: readonly string[]): Promise<vo
   const script = `for address; do
     filter="dst [$address] and ( sport = :${CTDB_PORT} or dport = :${CTDB_PORT} )"
     ss --tcp --kill "$filter" > /dev/null
-    [ -z "$(ss --tcp --no-header state established "$filter")" ] || { echo "is CONFIG_INET_DIAG_DESTROY set?" >&2; exit 1; }
+    [ -z "$(ss --tcp --no-header state established "$filter")" ] ||
+      { echo "is CONFIG_INET_DIAG_DESTROY set?" >&2; exit 1; }
   done`;
   await runScript("CTDB's connections to a lost node cannot be reset", script, addresses, RESET_LIMIT_MS);
 }

@@ -45,6 +45,11 @@ async function drain(cluster: LabCluster): Promise<void> {
   await untilServing(cluster, 3);
 }
 
+async function startIfStopped(cluster: LabCluster, node: string, through: string): Promise<boolean> {
+  if ((await cluster.view(node)) === null) await cluster.try(node, "node", "start");
+  return (await cluster.view(through))?.nodesUp === SCALE_OUT_LAB.hosts.length;
+}
+
 /** The lost node still reaches Ceph and its client, unless it is off. */
 async function lose(cluster: LabCluster, fault: "power-off" | "cut" | "freeze", isLeader: boolean): Promise<void> {
   const { lab } = cluster;
@@ -74,6 +79,8 @@ async function lose(cluster: LabCluster, fault: "power-off" | "cut" | "freeze", 
   assert.equal(await bystander("s.write(f, b'kept')"), "4");
   if (fault === "power-off") await powerOn(cluster, lost);
   else await lab.heal();
+  // A service that was frozen may exit, and these hosts have no systemd that would start it.
+  if (fault === "freeze") await cluster.until(`${lost} is back`, () => startIfStopped(cluster, lost, next));
   await untilServing(cluster, 3, next);
 }
 

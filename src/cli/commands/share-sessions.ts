@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { invalid } from "../../model/errors.ts";
 import type { SessionFilter, ShareSession } from "../../model/file-servers.ts";
-import { asking, changing, print } from "../common.ts";
+import { asking, changing, print, timeoutMs } from "../common.ts";
 import { connect } from "../connect.ts";
 import { fileServersOf, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
@@ -33,14 +33,14 @@ function filterOf({ client, user, share, file }: SessionOptions): SessionFilter 
 async function sessionsOf(options: SessionOptions, closes: boolean): Promise<Session[]> {
   const client = await connect(options);
   const servers = await fileServersOf(client, options);
-  const [filter, timeoutMs] = [filterOf(options), ANSWER_LIMIT_MS];
+  const filter = filterOf(options);
   const lists = servers
     .filter(({ nodes }) => nodes.length > 0 || options.role !== undefined)
     .map(async ({ role }) => {
       const path = `/v1/file-servers/${encodeURIComponent(role)}/sessions`;
       const sessions = await (closes
-        ? client.send<ShareSession[]>("POST", `${path}/close`, { body: filter, timeoutMs })
-        : client.get<ShareSession[]>(path, { query: { ...filter }, timeoutMs }));
+        ? client.send<ShareSession[]>("POST", `${path}/close`, { body: filter, timeoutMs: ANSWER_LIMIT_MS })
+        : client.get<ShareSession[]>(path, { query: { ...filter }, timeoutMs: ANSWER_LIMIT_MS }));
       return sessions.map((session) => ({ role, ...session }));
     });
   return (await Promise.all(lists)).flat();
@@ -70,6 +70,7 @@ async function listFiles(options: SessionOptions): Promise<void> {
 }
 
 async function close(options: SessionOptions): Promise<void> {
+  timeoutMs(options);
   if (Object.values(filterOf(options)).every((value) => value === undefined))
     throw invalid("--client", "say whom to disconnect: --client, --user, --share or --file");
   const sessions = await sessionsOf(options, options.dryRun !== true);

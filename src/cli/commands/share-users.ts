@@ -6,7 +6,14 @@ import type { FileServerView } from "../../model/file-servers.ts";
 import { ntHash } from "../../security/nt-hash.ts";
 import { asking, print, waiting } from "../common.ts";
 import { connect } from "../connect.ts";
-import { changeFileServer, chooseFileServer, commaList, fileServersOf, withRole } from "../file-server-choice.ts";
+import {
+  changeFileServer,
+  chooseFileServer,
+  commaList,
+  connectToChange,
+  fileServersOf,
+  withRole,
+} from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
 import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
@@ -52,7 +59,7 @@ function report(options: ServerOptions, server: FileServerView | null, name: str
 
 async function add(user: string, options: UserOptions): Promise<void> {
   checkAccountName(user, "user");
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const { role } = await chooseFileServer(client, options);
   const passwordHash = ntHash(await newPassword(options.passwordFile));
   const command = { verb: "share.user-add", role, user, passwordHash, groups: options.groups } as const;
@@ -60,11 +67,11 @@ async function add(user: string, options: UserOptions): Promise<void> {
 }
 
 async function set(user: string, options: UserOptions): Promise<void> {
+  const client = await connectToChange(options);
   const { groups, passwordFile } = options;
   const hasPassword = options.newPassword === true || passwordFile !== undefined;
   if (!hasPassword && groups === undefined)
     throw invalid("user", "give what to change: --new-password, --password-file or --groups");
-  const client = await connect(options);
   const { role } = await chooseFileServer(client, options, (one) => userOf(one, user) !== undefined);
   const passwordHash = hasPassword ? ntHash(await newPassword(passwordFile)) : undefined;
   const command = { verb: "share.user-set", role, user, passwordHash, groups } as const;
@@ -72,7 +79,7 @@ async function set(user: string, options: UserOptions): Promise<void> {
 }
 
 async function remove(user: string, options: ServerOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const { role } = await chooseFileServer(client, options, (one) => userOf(one, user) !== undefined);
   report(options, await changeFileServer(client, { verb: "share.user-remove", role, user }, options), user, "Removed");
 }

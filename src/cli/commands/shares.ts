@@ -6,7 +6,13 @@ import { EVERYONE, SHARE_PROTOCOLS } from "../../model/file-servers.ts";
 import type { FileServerView, ShareProtocol, ShareView } from "../../model/file-servers.ts";
 import { asking, print, waiting } from "../common.ts";
 import { connect } from "../connect.ts";
-import { changeFileServer, chooseFileServer, commaList, fileServersOf } from "../file-server-choice.ts";
+import {
+  changeFileServer,
+  chooseFileServer,
+  commaList,
+  connectToChange,
+  fileServersOf,
+} from "../file-server-choice.ts";
 import { NO_FILE_SERVER, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
 import { same } from "../outcome.ts";
@@ -86,7 +92,7 @@ function report(options: ServerOptions, share: ShareView, verb: string): void {
 async function add(name: string, options: ShareOptions): Promise<void> {
   const protocol = options.protocol?.toLowerCase() as ShareProtocol | undefined;
   if (protocol !== undefined && !SHARE_PROTOCOLS.includes(protocol)) throw invalid("--protocol", "smb or nfs");
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const { role } = await chooseFileServer(client, options);
   const command = {
     verb: "share.add",
@@ -109,17 +115,17 @@ async function add(name: string, options: ShareOptions): Promise<void> {
 }
 
 async function set(name: string, options: ShareOptions): Promise<void> {
+  const client = await connectToChange(options);
   const settings = settingsOf(options);
   if (Object.values(settings).every((value) => value === undefined))
     throw invalid("share", "give what to change: --write, --read, --root-access or --comment");
-  const client = await connect(options);
   const { role } = await chooseFileServer(client, options, (one) => shareOf(one, name) !== undefined);
   const server = await changeFileServer(client, { verb: "share.set", role, share: name, ...settings }, options);
   if (server !== null) report(options, shareOf(server, name)!, "Changed");
 }
 
 async function remove(name: string, options: ServerOptions): Promise<void> {
-  const client = await connect(options);
+  const client = await connectToChange(options);
   const before = await chooseFileServer(client, options, (one) => shareOf(one, name) !== undefined);
   if ((await changeFileServer(client, { verb: "share.remove", role: before.role, share: name }, options)) === null)
     return;
