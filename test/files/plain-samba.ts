@@ -6,7 +6,8 @@ import { PASSWORD } from "./smb.ts";
 
 export const PLAIN_PORT = 4450;
 export const QUIET = "< /dev/null > /dev/null 2>&1";
-export const ADD_USER = `useradd --no-create-home alice || :; printf '${PASSWORD}\\n${PASSWORD}\\n' | smbpasswd -s -a alice`;
+export const ADD_USER = `useradd --no-create-home alice || :
+  printf '${PASSWORD}\\n${PASSWORD}\\n' | smbpasswd -s -a alice`;
 export const share = (path: string): string => `[docs]\npath = ${path}\nread only = no\nforce user = root\n`;
 
 export async function startPlainSamba(host: LabHost, path: string): Promise<void> {

@@ -97,8 +97,9 @@ describe("rights", () => {
     assert.ok(operations.length > 60, `${operations.length} operations`);
     let number = 0;
     for (const { operationId, path, method } of operations) {
-      // A backup holds all secrets, encrypted.
-      const isQuestion = (method === "GET" && operationId !== "clusterBackup") || QUESTIONS.has(operationId);
+      // A backup holds all secrets, encrypted. The sessions of a file server show the names of files.
+      const isQuestion =
+        (method === "GET" && !["clusterBackup", "shareSessions"].includes(operationId)) || QUESTIONS.has(operationId);
       const statusFor = async (token: string, role = "web"): Promise<number> => {
         const url = path
           .replace("{resource}", `${role}-program`)
