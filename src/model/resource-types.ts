@@ -136,6 +136,15 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     clientAddress: "Address",
   },
   {
+    name: ISCSI_TARGET_SERVER,
+    description: "Serves files on its role's disk as iSCSI disks, at its role's address.",
+    // A restart would not fix one virtual disk, and would interrupt the others.
+    properties: { LooksAlivePollInterval: 1_000, EmbeddedFailureAction: 1 },
+    privateProperties: iscsiTargetProperties,
+    protection: "process",
+    reportsProblems: true,
+  },
+  {
     name: "Network Name",
     description: "A name in DNS for the addresses it depends on; registered where the role is.",
     properties: {},
@@ -160,15 +169,6 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     description: "SMB shares on a shared volume that all nodes serve at once, by Samba and CTDB.",
     properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
     privateProperties: shareProperties,
-    protection: "process",
-    reportsProblems: true,
-  },
-  {
-    name: ISCSI_TARGET_SERVER,
-    description: "Serves files on its role's disk as iSCSI disks, at its role's address.",
-    // A restart would not fix one virtual disk, and would interrupt the others.
-    properties: { LooksAlivePollInterval: 1_000, EmbeddedFailureAction: 1 },
-    privateProperties: iscsiTargetProperties,
     protection: "process",
     reportsProblems: true,
   },
