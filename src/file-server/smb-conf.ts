@@ -30,7 +30,8 @@ const DEFAULTS: SambaOptions = {
   // Every user of a share can change every file in it, until the modes or ACLs of a directory say otherwise.
   "force group": SHARE_GROUP,
   "inherit permissions": "yes",
-  "map archive": "no",
+  // Without the execute bit, Samba refuses a client that opens an existing file with full access.
+  "force create mode": "0110",
 };
 
 function fixedOptions({ layout: { run, passwords }, name, addresses, stateDirectory }: SambaSite): SambaOptions {
