@@ -161,7 +161,7 @@ test("reading: status, nodes, groups, resources, why, what-if, types, exit codes
   const all = await launcher.json<ResourceTypeView[]>("resource", "types");
   assert.deepEqual(
     all.map((type) => type.name),
-    builtInResourceTypes.map((type) => type.name).toSorted(),
+    builtInResourceTypes.map((type) => type.name),
   );
   const some = await launcher.json<ClusterEvent[]>("events", "--level", "warning");
   assert.ok(some.every((event) => event.level !== "information"));
