@@ -17,8 +17,6 @@ export interface ScaleOutPlan {
   readonly serving: readonly number[];
   /** Where this node listens for clients. */
   readonly addresses: readonly string[];
-  /** The same of all nodes on which it is online, for DNS. */
-  readonly published: readonly string[];
 }
 
 export interface ScaleOutDuty {

@@ -75,7 +75,6 @@ export function scaleOutDuty(state: ClusterState, self: NodeId): ScaleOutDuty | 
       self: self - 1,
       serving: serving.map((node) => node - 1),
       addresses: clientAddresses(state, self),
-      published: serving.flatMap((node) => clientAddresses(state, node)),
     },
     isLeader: leader?.node === self,
     isFenced: admitted?.every((client) => validClients(state, volume!.name).includes(client)) === true,
