@@ -2,6 +2,8 @@ import { spawnSync } from "node:child_process";
 import { dirname } from "node:path";
 import { objects } from "../src/automation/declaration.ts";
 import type { Collection, Method, ObjectDeclaration, Value } from "../src/automation/declaration.ts";
+import { requestNamed, requests, WORK_LIMIT_MS } from "../src/automation/requests.ts";
+import type { Request } from "../src/automation/requests.ts";
 import { queries } from "../src/client/queries.ts";
 import { CHECKED_STEADY_MS, STEADY_MS } from "../src/client/steady.ts";
 import { PUBLIC_SOCKET } from "../src/host/credentials.ts";
@@ -31,16 +33,18 @@ const OWN_ERRORS: readonly ErrorCode[] = [
 const classes = Object.entries(objects) as [string, ObjectDeclaration][];
 
 /** What a method does, in sentences. */
-function wordsOf({ words, command, fields, settles }: Method, none: string): string {
-  const { declaration, named } = namedCommands.get(command)!;
+function wordsOf(method: Method, none: string): string {
+  const { words, command, fields } = method;
+  const declaration = requestNamed(command);
   const about = fields.map((field) => ` \`${field}\`: ${declaration.fields[field]!.words}.`).join("");
-  const waits =
-    settles === undefined ? "" : ` Waits up to \`timeout\` seconds, and returns ${none} when it still goes on then.`;
-  return `${words ?? named.words ?? declaration.words}.${about}${waits}`;
+  const waiting = ` Waits up to \`timeout\` seconds, and returns ${none} when it still goes on then.`;
+  return `${words ?? declaration.words}.${about}${waits(method) ? waiting : ""}`;
 }
 
+const waits = ({ settles, confirms }: Method): boolean => (settles ?? confirms) !== undefined;
+
 function isOptional({ command }: { readonly command: Method["command"] }, field: string): boolean {
-  return namedCommands.get(command)!.declaration.fields[field]!.isOptional;
+  return requestNamed(command).fields[field]!.isOptional;
 }
 
 // ---- TypeScript ----------------------------------------------------------------
@@ -49,7 +53,9 @@ function isOptional({ command }: { readonly command: Method["command"] }, field:
 export function typescriptModel(): string {
   const text = [
     `import type { AnswerOf } from "../client/queries.ts";`,
-    `import type { FieldsOf } from "../model/commands/index.ts";`,
+    `import type { DomainOutcome } from "../model/domain.ts";`,
+    `import type { ShareSession } from "../model/file-servers.ts";`,
+    `import type { FieldsOf } from "./requests.ts";`,
     `import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";`,
     "",
     `/** ${FROM} */`,
@@ -94,7 +100,7 @@ function typescriptClass(
     ),
     ...Object.entries(methods).flatMap(([own, method]) => [
       `/** ${wordsOf(method, "true")} */`,
-      `${own}(${parameters(method)}): Promise<${method.settles === undefined ? "void" : "boolean"}>;`,
+      `${own}(${parameters(method)}): Promise<${waits(method) ? "boolean" : (method.answers ?? "void")}>;`,
     ]),
     "}",
   ];
@@ -125,14 +131,18 @@ function collectionType({ object, creates, deletes, changes }: Collection): stri
 }
 
 function parameter(of: { readonly command: Method["command"] }, field: string): string {
-  const type = field in KINDS ? `string | ${KINDS[field]}` : `FieldsOf<"${of.command}">["${field}"]`;
+  // The targets and disks of iSCSI are neither nodes nor cluster disks.
+  const type =
+    field in KINDS && !of.command.startsWith("iscsi ")
+      ? `string | ${KINDS[field]}`
+      : `FieldsOf<"${of.command}">["${field}"]`;
   return `${field}${isOptional(of, field) ? "?" : ""}: ${type}`;
 }
 
 function parameters(method: Method): string {
   return [
     ...method.fields.map((field) => parameter(method, field)),
-    ...(method.settles === undefined ? [] : ["timeout?: number"]),
+    ...(waits(method) ? ["timeout?: number"] : []),
   ].join(", ");
 }
 
@@ -140,12 +150,16 @@ function parameters(method: Method): string {
 
 /** @returns packaging/python/muster/tables.py */
 export function pythonTables(): string {
-  const commands = [...namedCommands].flatMap(([name, { declaration, named }]) => {
-    if (declaration.api === null) return [];
-    const [method = "", path = ""] = declaration.api.split(" ");
-    const inPath = pathFields(declaration);
-    return [[name, [method, path.replace(/:(\w+)/g, "{$1}"), inPath, named.sets ?? {}]] as const];
+  const commands = [...namedCommands.keys(), ...Object.keys(requests)].flatMap((name) => {
+    const { api } = requestNamed(name);
+    if (api === null) return [];
+    const [method = "", path = ""] = api.split(" ");
+    const sets = namedCommands.get(name)?.named.sets ?? {};
+    return [[name, [method, path.replace(/:(\w+)/g, "{$1}"), pathFields({ api }), sets]] as const];
   });
+  const direct = Object.entries<Request>(requests).flatMap(([name, { verb, fields, inQuery = [] }]) =>
+    verb === undefined ? [[name, [Object.keys(fields), inQuery]] as const] : [],
+  );
   return [
     `"""What the API is asked for. ${FROM}"""`,
     "",
@@ -163,6 +177,10 @@ export function pythonTables(): string {
     "",
     "# Command: method, path, the fields that stand in the path, and fields that the name sets.",
     ...table("COMMANDS", commands),
+    "",
+    "# Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.",
+    ...table("DIRECT", direct),
+    `WORK_LIMIT_S = ${WORK_LIMIT_MS / 1_000}`,
     "",
     "# Code: what it says, and what to do next.",
     ...table(
@@ -201,13 +219,14 @@ export function pythonModel(): string {
 }
 
 function pythonClass(name: string, declaration: ObjectDeclaration): string[] {
-  const { words, asks, field, failure, values, bags, collections, methods } = declaration;
+  const { words, asks, field, roleField, failure, values, bags, collections, methods } = declaration;
   return [
     `class ${name}(${name === "Cluster" ? "Root" : "Thing"}):`,
     ...documented(`${words}.`, 4),
     "",
     `    _asks = ${python(asks)}`,
     `    _field = ${python(field)}`,
+    ...(roleField === undefined ? [] : [`    _role_field = ${python(roleField)}`]),
     `    _failure = ${python(failure)}`,
     ...Object.entries(values).flatMap(([own, value]) => pythonValue(own, value)),
     ...Object.entries(bags).flatMap(([own, { words: about, reads, changes }]) =>
@@ -274,9 +293,9 @@ function aboutCollection({ words, creates }: Collection): string {
   return creates === undefined ? words : `${words}. CreateItem(${creates.fields.join(", ")}) makes one`;
 }
 
-function pythonCollection({ object, lists, reads, where, creates, deletes, changes }: Collection): string {
+function pythonCollection({ object, lists, reads, where, isPerRole, creates, deletes, changes }: Collection): string {
   const made = creates === undefined ? undefined : [creates.command, creates.fields];
-  const options = Object.entries({ reads, where, creates: made, deletes })
+  const options = Object.entries({ reads, where, is_per_role: isPerRole, creates: made, deletes })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `, ${name}=${python(value)}`);
   const changing = changes === undefined ? "" : `, changes=${change(changes)}`;
@@ -284,15 +303,14 @@ function pythonCollection({ object, lists, reads, where, creates, deletes, chang
 }
 
 function pythonMethod(name: string, method: Method): string[] {
-  const { command, fields, settles } = method;
+  const { command, fields, settles, confirms, answers } = method;
   const given = fields.map((field) => (isOptional(method, field) ? `${field}=None` : field));
-  const own = ["self", ...given, ...(settles === undefined ? [] : ["timeout=60"])];
+  const own = ["self", ...given, ...(waits(method) ? ["timeout=60"] : [])];
   const values = `{${fields.map((field) => `${python(field)}: ${field}`).join(", ")}}`;
-  const call =
-    settles === undefined
-      ? `self._run(${python(command)}, ${values})`
-      : `self._call(${python(command)}, ${values}, timeout, ${python(settles)})`;
-  const line = `        ${settles === undefined ? "" : "return "}${call}`;
+  const call = waits(method)
+    ? `self._${settles ? "call" : "confirm"}(${python(command)}, ${values}, timeout, ${python(settles ?? confirms)})`
+    : `self._run(${python(command)}, ${values})`;
+  const line = `        ${waits(method) || answers !== undefined ? "return " : ""}${call}`;
   return [
     "",
     `    def ${name}(${own.join(", ")}):`,

@@ -22,6 +22,7 @@ import { loadBalancing } from "../src/nlb/api/provider/index.ts";
 import { createNlbApi } from "../src/nlb/api/server.ts";
 import type { NlbFacade } from "../src/nlb/host/facade.ts";
 import { failoverCluster } from "../src/providers/schema/cluster/index.ts";
+import { iscsiTarget } from "../src/providers/schema/iscsi.ts";
 import type { ServiceFacade } from "../src/service/facade.ts";
 import { pythonModel, pythonTables, typescriptModel } from "./automation-model.ts";
 import { controlCodes } from "./cluster-api/control-codes.ts";
@@ -206,7 +207,7 @@ function layersTable(): string {
 }
 
 function classesTable(): string {
-  const rows = [failoverCluster, loadBalancing].flatMap(({ classes }) =>
+  const rows = [failoverCluster, iscsiTarget, loadBalancing].flatMap(({ classes }) =>
     classes
       .filter(({ isAbstract }) => isAbstract !== true)
       .map(({ name, about, methods = [] }) => [code(name), about, methods.map((one) => code(one.name)).join(", ")]),

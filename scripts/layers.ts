@@ -397,7 +397,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "this machine as a node and as a balanced host: creates a cluster, joins one, starts and stops what runs for it",
   },
   automation: {
-    uses: ["model", "platform", "client", "launcher", "host"],
+    uses: ["model", "platform", "security", "client", "launcher", "host"],
     about: "objects for scripts, under Windows' names, on top of the typed client; in JavaScript and in Python",
   },
   lab: { uses: ["model", "platform"], about: "hosts made of namespaces" },

@@ -134,7 +134,8 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
 async function namespaces(): Promise<readonly Namespace[]> {
   const { failoverCluster } = await import("../providers/schema/cluster/index.ts");
   const { interop } = await import("../providers/schema/interop.ts");
-  return [failoverCluster, interop([failoverCluster])];
+  const { iscsiTarget } = await import("../providers/schema/iscsi.ts");
+  return [failoverCluster, iscsiTarget, interop([failoverCluster, iscsiTarget])];
 }
 
 function filesOfConsole(facade: ServiceFacade): ConsoleFiles {

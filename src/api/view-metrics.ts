@@ -1,7 +1,8 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
 import type { DiskView } from "../model/disks.ts";
-import type { ShareView } from "../model/file-servers.ts";
+import type { DomainView } from "../model/domain.ts";
+import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
@@ -25,7 +26,8 @@ export interface ViewFigures {
   readonly disks: readonly DiskView[];
   readonly iscsiTargets: readonly IscsiTargetView[];
   readonly volumes: readonly VolumeView[];
-  readonly shares: readonly ShareView[];
+  readonly fileServers: readonly FileServerView[];
+  readonly domain: DomainView["joined"];
   readonly networks: readonly NetworkView[];
   readonly interfaces: readonly NetworkInterfaceView[];
   readonly quorum: QuorumView;
@@ -43,7 +45,8 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     copyFamily(view, own),
     ...iscsiFamilies(view, own),
     ...volumeFamilies(view, own),
-    shareFamily(view, own),
+    ...fileServerFamilies(view, own),
+    domainFamily(view, own),
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];
@@ -62,7 +65,11 @@ function iscsiFamilies({ iscsiTargets }: ViewFigures, { cluster = "" }: Labels):
   );
   const failed = disks.map(({ labels, states }): Sample => [labels, Number(states.includes("Failed"))]);
   const sizes = disks.map(({ labels, disk }): Sample => [labels, disk.sizeBytes]);
+  const online = iscsiTargets.map(({ role, name: target, state }): Sample => {
+    return [{ cluster, role, target }, Number(state === "Online")];
+  });
   return [
+    family("muster_iscsi_target_online", "gauge", "1 = its server has confirmed that it serves the target.", online),
     family(
       "muster_iscsi_disk_failed",
       "gauge",
@@ -107,11 +114,26 @@ function volumeFamilies({ volumes }: ViewFigures, { cluster = "" }: Labels): str
   ];
 }
 
-function shareFamily({ shares }: ViewFigures, { cluster = "" }: Labels): string {
-  const samples = shares.map(({ role, name: share, protocol, state }): Sample => {
-    return [{ cluster, role, share, protocol }, Number(state === "Online")];
-  });
-  return family("muster_share_online", "gauge", "1 = the file server has confirmed that it serves the share.", samples);
+function fileServerFamilies({ fileServers }: ViewFigures, { cluster = "" }: Labels): string[] {
+  const serving = fileServers.map(({ role, nodes }): Sample => [{ cluster, role }, nodes.length]);
+  const samples = fileServers
+    .flatMap(({ shares }) => shares)
+    .map(({ role, name: share, protocol, state }): Sample => {
+      return [{ cluster, role, share, protocol }, Number(state === "Online")];
+    });
+  return [
+    family("muster_file_server_nodes", "gauge", "On how many nodes the file server is online.", serving),
+    family("muster_share_online", "gauge", "1 = the file server has confirmed that it serves the share.", samples),
+  ];
+}
+
+function domainFamily({ domain }: ViewFigures, { cluster = "" }: Labels): string {
+  return family(
+    "muster_domain_password_changed_timestamp_seconds",
+    "gauge",
+    "When the password of the cluster's account in Active Directory was last changed.",
+    domain === null ? [] : [[{ cluster, domain: domain.domain }, Math.floor(domain.changedAtWallMs / 1_000)]],
+  );
 }
 
 function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {

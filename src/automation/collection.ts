@@ -1,7 +1,7 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import type { NameOfCommand } from "../model/commands/index.ts";
 import { invalid } from "../model/errors.ts";
 import type { Collection } from "./declaration.ts";
+import type { CommandName } from "./requests.ts";
 
 /** What a collection needs of the object that it belongs to. */
 export interface Owner<One> {
@@ -12,7 +12,7 @@ export interface Owner<One> {
   /** An object of the collection; its name may have to be asked for. */
   item(name: () => Promise<string>): One;
   /** Sends a command with a value for its own name. */
-  change(command: NameOfCommand, fields: Readonly<Record<string, unknown>>): Promise<void>;
+  change(command: CommandName, fields: Readonly<Record<string, unknown>>): Promise<unknown>;
 }
 
 type Named = string | object;

@@ -1,7 +1,7 @@
 import type { QueryName } from "../client/queries.ts";
-import type { NameOfCommand } from "../model/commands/index.ts";
 import type { ErrorCode } from "../model/errors.ts";
 import type { ReasonRule } from "../model/reasons.ts";
+import type { CommandName } from "./requests.ts";
 
 /**
  * The object model for scripts, declared once (Windows: Cluster Automation Server): the classes in JavaScript and in
@@ -17,12 +17,13 @@ export type ObjectName =
   | "Disk"
   | "SharedVolume"
   | "FileServer"
+  | "IscsiTarget"
   | "Network"
   | "NetInterface";
 
 /** The command that changes something, and the field of it that has the new value. */
 export interface Change {
-  readonly command: NameOfCommand;
+  readonly command: CommandName;
   readonly field: string;
 }
 
@@ -57,6 +58,8 @@ export interface Collection {
   readonly reads?: string;
   /** Only those that have the name of the object here. */
   readonly where?: string;
+  /** It belongs to a role, and other roles may have objects with the same names. */
+  readonly isPerRole?: true;
   readonly creates?: Creation;
   /** The method of one that deletes it. */
   readonly deletes?: string;
@@ -65,18 +68,25 @@ export interface Collection {
 }
 
 export interface Creation {
-  readonly command: NameOfCommand;
+  readonly command: CommandName;
   readonly fields: readonly string[];
 }
 
 export interface Method {
   /** When the command's own words do not fit. */
   readonly words?: string;
-  readonly command: NameOfCommand;
+  readonly command: CommandName;
   /** In the order in which they are given. */
   readonly fields: readonly string[];
   readonly settles?: Settles;
+  /** It waits until the object's server has applied the change. */
+  readonly confirms?: Confirms;
+  /** It returns the answer of the API, which has this type. */
+  readonly answers?: "readonly ShareSession[]" | "DomainOutcome";
 }
+
+/** The part of an object that must not have failed then: the list that has it, and the field with its name. */
+export type Confirms = readonly [] | readonly [list: string, field: string];
 
 /** What a method waits for, by what the object says of itself. */
 export interface Settles {
@@ -97,6 +107,8 @@ export interface ObjectDeclaration {
   readonly asks: QueryName;
   /** The field of commands for its name; null = commands are about the only one. */
   readonly field: string | null;
+  /** The field of commands for the name of its role. */
+  readonly roleField?: string;
   /** What is thrown when it has failed at the end of what was asked. */
   readonly failure: ErrorCode;
   readonly values: Readonly<Record<string, Value>>;
@@ -110,6 +122,9 @@ const roleSettles = (...until: readonly string[]): Settles => ({ reads: "state",
 const resourceSettles = (...until: readonly string[]): Settles => ({ reads: "state", until, unlessRule: "restart" });
 /** What both a new resource of a role and any new resource can be given. */
 const PROPERTIES_OF_NEW = ["privateProperties", "dependency"];
+const CHAP = ["chapUser", "chapSecret", "mutualUser", "mutualSecret"];
+const SHARE_SETTINGS = ["write", "read", "comment", "rootAccess"];
+const SESSION_FILTER = ["file", "user", "client", "share"];
 
 const Cluster: ObjectDeclaration = {
   words: "A cluster",
@@ -123,6 +138,7 @@ const Cluster: ObjectDeclaration = {
     Version: { words: "The version of Muster on the node that answers", reads: "answeredBy.version" },
     QuorumType: { words: "NodeMajority or NodeAndWitnessMajority", reads: "type", asks: "quorum show" },
     QuorumWitness: { words: "The witness", reads: "witness", asks: "quorum show", isOptional: true },
+    Domain: { words: "Its domain and its account there", reads: "joined", asks: "cluster domain", isOptional: true },
   },
   bags: {
     CommonProperties: {
@@ -160,7 +176,15 @@ const Cluster: ObjectDeclaration = {
     Networks: { words: "The subnets that nodes share", object: "Network", lists: "network list" },
     NetInterfaces: { words: "The adapters of all nodes", object: "NetInterface", lists: "interface list" },
   },
-  methods: {},
+  methods: {
+    JoinDomain: {
+      command: "cluster join-domain",
+      fields: ["domain", "user", "password", "name", "ou"],
+      answers: "DomainOutcome",
+    },
+    LeaveDomain: { command: "cluster leave-domain", fields: ["force"], answers: "DomainOutcome" },
+    ChangeDomainPassword: { command: "cluster change-domain-password", fields: [], answers: "DomainOutcome" },
+  },
 };
 
 const Node: ObjectDeclaration = {
@@ -221,6 +245,15 @@ const ResourceGroup: ObjectDeclaration = {
       deletes: "Delete",
     },
     Disks: { words: "Its disks", object: "Disk", lists: "disk list", where: "role" },
+    IscsiTargets: {
+      words: "The targets of its iSCSI Target Server",
+      object: "IscsiTarget",
+      lists: "iscsi list",
+      where: "role",
+      isPerRole: true,
+      creates: { command: "iscsi target add", fields: ["target", "initiators", "iqn", ...CHAP] },
+      deletes: "Delete",
+    },
     PreferredOwnerNodes: {
       words: "The nodes it prefers, best first",
       object: "Node",
@@ -242,6 +275,8 @@ const ResourceGroup: ObjectDeclaration = {
       settles: { ...roleSettles("Online", "PartialOnline", "Offline"), at: "ownerNode" },
     },
     Delete: { command: "role delete", fields: ["force"] },
+    JoinDomain: { command: "role join-domain", fields: ["ou"], answers: "DomainOutcome" },
+    LeaveDomain: { command: "role leave-domain", fields: ["force"], answers: "DomainOutcome" },
   },
 };
 
@@ -380,6 +415,7 @@ const FileServer: ObjectDeclaration = {
   words: "A file server",
   asks: "share list",
   field: null,
+  roleField: "role",
   failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its NetBIOS name", reads: "name" },
@@ -391,7 +427,51 @@ const FileServer: ObjectDeclaration = {
   },
   bags: {},
   collections: {},
-  methods: {},
+  methods: {
+    AddShare: {
+      command: "share add",
+      fields: ["share", ...SHARE_SETTINGS, "protocol", "path"],
+      confirms: ["shares", "share"],
+    },
+    SetShare: { command: "share set", fields: ["share", ...SHARE_SETTINGS], confirms: ["shares", "share"] },
+    RemoveShare: { command: "share remove", fields: ["share"], confirms: [] },
+    AddUser: { command: "share user add", fields: ["user", "password", "groups"], confirms: [] },
+    SetUser: { command: "share user set", fields: ["user", "password", "groups"], confirms: [] },
+    RemoveUser: { command: "share user remove", fields: ["user"], confirms: [] },
+    GetSessions: { command: "share clients", fields: SESSION_FILTER, answers: "readonly ShareSession[]" },
+    CloseSessions: { command: "share close", fields: SESSION_FILTER, answers: "readonly ShareSession[]" },
+  },
+};
+
+const IscsiTarget: ObjectDeclaration = {
+  words: "A target of an iSCSI Target Server",
+  asks: "iscsi list",
+  field: "target",
+  roleField: "group",
+  failure: "MUSTER_NOT_AS_ASKED",
+  values: {
+    Name: { words: "Its name in its role", reads: "name" },
+    TargetIqn: { words: "Its iSCSI name", reads: "iqn" },
+    State: { words: "Online, Pending, Failed or Offline", reads: "state" },
+    Problem: { words: "Why it is Failed", reads: "problem", isOptional: true },
+    Portals: { words: "Where it listens, as ADDRESS:PORT", reads: "portals" },
+    Initiators: { words: "The iSCSI names that may log in", reads: "initiators" },
+    ChapUser: { words: "The name that initiators log in with", reads: "chapUser", isOptional: true },
+    MutualUser: { words: "The name that it answers with", reads: "mutualUser", isOptional: true },
+    VirtualDisks: { words: "Its virtual disks, each with its LUN, WWID and state", reads: "disks" },
+    Group: { words: "Its role", reads: "role", object: "ResourceGroup" },
+    Resource: { words: "Its server", reads: "resource", object: "Resource" },
+  },
+  bags: {},
+  collections: {},
+  methods: {
+    ChangeInitiators: { command: "iscsi target set", fields: ["addInitiators", "removeInitiators"], confirms: [] },
+    SetChap: { words: "Require CHAP, or turn it off", command: "iscsi target set", fields: CHAP, confirms: [] },
+    AddDisk: { command: "iscsi disk add", fields: ["disk", "size", "thin", "lun"], confirms: ["disks", "disk"] },
+    GrowDisk: { command: "iscsi disk grow", fields: ["disk", "size"], confirms: ["disks", "disk"] },
+    RemoveDisk: { command: "iscsi disk remove", fields: ["disk"], confirms: [] },
+    Delete: { command: "iscsi target remove", fields: [] },
+  },
 };
 
 const Network: ObjectDeclaration = {
@@ -444,6 +524,7 @@ export const objects: Readonly<Record<ObjectName, ObjectDeclaration>> = {
   Disk,
   SharedVolume,
   FileServer,
+  IscsiTarget,
   Network,
   NetInterface,
 };

@@ -1,5 +1,7 @@
 import type { AnswerOf } from "../client/queries.ts";
-import type { FieldsOf } from "../model/commands/index.ts";
+import type { DomainOutcome } from "../model/domain.ts";
+import type { ShareSession } from "../model/file-servers.ts";
+import type { FieldsOf } from "./requests.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
 
 /** Made by `npm run docs` from src/automation/declaration.ts; do not edit. */
@@ -20,6 +22,8 @@ export interface Cluster extends Everything {
   readonly QuorumType: Promise<AnswerOf<"quorum show">["type"]>;
   /** The witness; null = there is none. */
   readonly QuorumWitness: Promise<AnswerOf<"quorum show">["witness"]>;
+  /** Its domain and its account there; null = there is none. */
+  readonly Domain: Promise<AnswerOf<"cluster domain">["joined"]>;
   /** Properties of the cluster. */
   readonly CommonProperties: Promise<Properties>;
   /** All nodes. */
@@ -74,6 +78,22 @@ export interface Cluster extends Everything {
   readonly Networks: Collection<Network> & Indexed<Network>;
   /** The adapters of all nodes. */
   readonly NetInterfaces: Collection<NetInterface> & Indexed<NetInterface>;
+  /**
+   * Give the cluster a computer account in Active Directory, or repair that account. `domain`: its name in DNS. `user`:
+   * who may create or use the account. `password`: it is not stored. `name`: of the account; default: that of the
+   * cluster. `ou`: the container for a new computer object.
+   */
+  JoinDomain(
+    domain: FieldsOf<"cluster join-domain">["domain"],
+    user: FieldsOf<"cluster join-domain">["user"],
+    password: FieldsOf<"cluster join-domain">["password"],
+    name?: FieldsOf<"cluster join-domain">["name"],
+    ou?: FieldsOf<"cluster join-domain">["ou"],
+  ): Promise<DomainOutcome>;
+  /** Remove the cluster's name from DNS and forget its computer account. `force`: do not contact the domain. */
+  LeaveDomain(force?: FieldsOf<"cluster leave-domain">["force"]): Promise<DomainOutcome>;
+  /** Change the password of the cluster's computer account now. */
+  ChangeDomainPassword(): Promise<DomainOutcome>;
 }
 
 /** A node. */
@@ -144,6 +164,22 @@ export interface ResourceGroup {
     Indexed<Resource>;
   /** Its disks. */
   readonly Disks: Collection<Disk> & Indexed<Disk>;
+  /** The targets of its iSCSI Target Server. */
+  readonly IscsiTargets: Collection<IscsiTarget> &
+    Creates<
+      IscsiTarget,
+      [
+        target: FieldsOf<"iscsi target add">["target"],
+        initiators?: FieldsOf<"iscsi target add">["initiators"],
+        iqn?: FieldsOf<"iscsi target add">["iqn"],
+        chapUser?: FieldsOf<"iscsi target add">["chapUser"],
+        chapSecret?: FieldsOf<"iscsi target add">["chapSecret"],
+        mutualUser?: FieldsOf<"iscsi target add">["mutualUser"],
+        mutualSecret?: FieldsOf<"iscsi target add">["mutualSecret"],
+      ]
+    > &
+    Deletes &
+    Indexed<IscsiTarget>;
   /** The nodes it prefers, best first. */
   readonly PreferredOwnerNodes: Collection<Node> & Changes<Node> & Indexed<Node>;
   /**
@@ -160,6 +196,13 @@ export interface ResourceGroup {
   Move(node?: string | Node, timeout?: number): Promise<boolean>;
   /** Delete a role and its resources. `force`: also when it is online. */
   Delete(force?: FieldsOf<"role delete">["force"]): Promise<void>;
+  /**
+   * Give its file server a computer account in the cluster's domain, and restart the server. `ou`: the container for a
+   * new computer object.
+   */
+  JoinDomain(ou?: FieldsOf<"role join-domain">["ou"]): Promise<DomainOutcome>;
+  /** Disable the computer account of its file server, and restart the server. `force`: do not contact the domain. */
+  LeaveDomain(force?: FieldsOf<"role leave-domain">["force"]): Promise<DomainOutcome>;
 }
 
 /** A resource: a part of a role. */
@@ -317,6 +360,167 @@ export interface FileServer {
   readonly Group: Promise<ResourceGroup>;
   /** Its resource. */
   readonly Resource: Promise<Resource>;
+  /**
+   * Share a directory of a file server. `share`: the share. `write`: who may change files. SMB: users, @groups or
+   * everyone. NFS: addresses or subnets. `read`: who may only read. `comment`: shown to clients that list the shares.
+   * `rootAccess`: NFS: root on a client is root on the share. `protocol`: default: smb. `path`: on the role's disk or
+   * volume; default: a directory with the share's name. Waits up to `timeout` seconds, and returns true when it still
+   * goes on then.
+   */
+  AddShare(
+    share: FieldsOf<"share add">["share"],
+    write?: FieldsOf<"share add">["write"],
+    read?: FieldsOf<"share add">["read"],
+    comment?: FieldsOf<"share add">["comment"],
+    rootAccess?: FieldsOf<"share add">["rootAccess"],
+    protocol?: FieldsOf<"share add">["protocol"],
+    path?: FieldsOf<"share add">["path"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Change who may use a share. `share`: the share. `write`: who may change files. SMB: users, @groups or everyone.
+   * NFS: addresses or subnets. `read`: who may only read. `comment`: shown to clients that list the shares.
+   * `rootAccess`: NFS: root on a client is root on the share. Waits up to `timeout` seconds, and returns true when it
+   * still goes on then.
+   */
+  SetShare(
+    share: FieldsOf<"share set">["share"],
+    write?: FieldsOf<"share set">["write"],
+    read?: FieldsOf<"share set">["read"],
+    comment?: FieldsOf<"share set">["comment"],
+    rootAccess?: FieldsOf<"share set">["rootAccess"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Stop sharing a directory. Its files are kept. `share`: the share. Waits up to `timeout` seconds, and returns true
+   * when it still goes on then.
+   */
+  RemoveShare(share: FieldsOf<"share remove">["share"], timeout?: number): Promise<boolean>;
+  /**
+   * Add a local user to a file server. `user`: the user. `password`: only its NT hash is sent. `groups`: the user's
+   * groups; a new one is created. Waits up to `timeout` seconds, and returns true when it still goes on then.
+   */
+  AddUser(
+    user: FieldsOf<"share user add">["user"],
+    password: FieldsOf<"share user add">["password"],
+    groups?: FieldsOf<"share user add">["groups"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Change the password or the groups of a file server's local user. `user`: the user. `password`: only its NT hash is
+   * sent. `groups`: the user's groups; a new one is created. Waits up to `timeout` seconds, and returns true when it
+   * still goes on then.
+   */
+  SetUser(
+    user: FieldsOf<"share user set">["user"],
+    password?: FieldsOf<"share user set">["password"],
+    groups?: FieldsOf<"share user set">["groups"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Remove a local user from a file server and its shares. The user's files are kept. `user`: the user. Waits up to
+   * `timeout` seconds, and returns true when it still goes on then.
+   */
+  RemoveUser(user: FieldsOf<"share user remove">["user"], timeout?: number): Promise<boolean>;
+  /**
+   * The connected SMB clients, each with its open files. `file`: only clients that have this file open; the end of its
+   * path is enough. `user`: only this user. `client`: only the client with this address. `share`: only this share.
+   */
+  GetSessions(
+    file?: FieldsOf<"share clients">["file"],
+    user?: FieldsOf<"share clients">["user"],
+    client?: FieldsOf<"share clients">["client"],
+    share?: FieldsOf<"share clients">["share"],
+  ): Promise<readonly ShareSession[]>;
+  /**
+   * Disconnect the SMB clients that match, and return them. That closes all their files in the share. `file`: only
+   * clients that have this file open; the end of its path is enough. `user`: only this user. `client`: only the client
+   * with this address. `share`: only this share.
+   */
+  CloseSessions(
+    file?: FieldsOf<"share close">["file"],
+    user?: FieldsOf<"share close">["user"],
+    client?: FieldsOf<"share close">["client"],
+    share?: FieldsOf<"share close">["share"],
+  ): Promise<readonly ShareSession[]>;
+}
+
+/** A target of an iSCSI Target Server. */
+export interface IscsiTarget {
+  /** The cluster it belongs to. */
+  readonly Cluster: Cluster;
+  /** Its name in its role. */
+  readonly Name: Promise<AnswerOf<"iscsi list">[number]["name"]>;
+  /** Its iSCSI name. */
+  readonly TargetIqn: Promise<AnswerOf<"iscsi list">[number]["iqn"]>;
+  /** Online, Pending, Failed or Offline. */
+  readonly State: Promise<AnswerOf<"iscsi list">[number]["state"]>;
+  /** Why it is Failed; null = there is none. */
+  readonly Problem: Promise<AnswerOf<"iscsi list">[number]["problem"]>;
+  /** Where it listens, as ADDRESS:PORT. */
+  readonly Portals: Promise<AnswerOf<"iscsi list">[number]["portals"]>;
+  /** The iSCSI names that may log in. */
+  readonly Initiators: Promise<AnswerOf<"iscsi list">[number]["initiators"]>;
+  /** The name that initiators log in with; null = there is none. */
+  readonly ChapUser: Promise<AnswerOf<"iscsi list">[number]["chapUser"]>;
+  /** The name that it answers with; null = there is none. */
+  readonly MutualUser: Promise<AnswerOf<"iscsi list">[number]["mutualUser"]>;
+  /** Its virtual disks, each with its LUN, WWID and state. */
+  readonly VirtualDisks: Promise<AnswerOf<"iscsi list">[number]["disks"]>;
+  /** Its role. */
+  readonly Group: Promise<ResourceGroup>;
+  /** Its server. */
+  readonly Resource: Promise<Resource>;
+  /**
+   * Change who may log in to an iSCSI target. `addInitiators`: initiators that may log in from now on.
+   * `removeInitiators`: initiators that lose their sessions and reservations. Waits up to `timeout` seconds, and
+   * returns true when it still goes on then.
+   */
+  ChangeInitiators(
+    addInitiators?: FieldsOf<"iscsi target set">["addInitiators"],
+    removeInitiators?: FieldsOf<"iscsi target set">["removeInitiators"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Require CHAP, or turn it off. `chapUser`: initiators log in with this name and chapSecret; empty = no CHAP.
+   * `chapSecret`: 12 to 255 characters. `mutualUser`: the target answers with this name and mutualSecret; empty = no.
+   * `mutualSecret`: 12 to 255 characters. Waits up to `timeout` seconds, and returns true when it still goes on then.
+   */
+  SetChap(
+    chapUser?: FieldsOf<"iscsi target set">["chapUser"],
+    chapSecret?: FieldsOf<"iscsi target set">["chapSecret"],
+    mutualUser?: FieldsOf<"iscsi target set">["mutualUser"],
+    mutualSecret?: FieldsOf<"iscsi target set">["mutualSecret"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Add a virtual disk to an iSCSI target. It is a file on the role's disk. `disk`: the virtual disk. `size`: such as
+   * 20G. `thin`: allocate its space only when it is written. `lun`: default: the lowest that is free. Waits up to
+   * `timeout` seconds, and returns true when it still goes on then.
+   */
+  AddDisk(
+    disk: FieldsOf<"iscsi disk add">["disk"],
+    size: FieldsOf<"iscsi disk add">["size"],
+    thin?: FieldsOf<"iscsi disk add">["thin"],
+    lun?: FieldsOf<"iscsi disk add">["lun"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Enlarge a virtual disk. `disk`: the virtual disk. `size`: such as 20G. Waits up to `timeout` seconds, and returns
+   * true when it still goes on then.
+   */
+  GrowDisk(
+    disk: FieldsOf<"iscsi disk grow">["disk"],
+    size: FieldsOf<"iscsi disk grow">["size"],
+    timeout?: number,
+  ): Promise<boolean>;
+  /**
+   * Remove a virtual disk from its target. Its file is kept. `disk`: the virtual disk. Waits up to `timeout` seconds,
+   * and returns true when it still goes on then.
+   */
+  RemoveDisk(disk: FieldsOf<"iscsi disk remove">["disk"], timeout?: number): Promise<boolean>;
+  /** Remove an iSCSI target that has no virtual disks. */
+  Delete(): Promise<void>;
 }
 
 /** A network: a subnet that nodes share. */

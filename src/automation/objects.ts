@@ -1,16 +1,17 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
 import { mayBeShortLived } from "../client/steady.ts";
-import type { NameOfCommand } from "../model/commands/index.ts";
-import { namedCommands } from "../model/commands/words.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { quoteWord } from "../model/quote.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Items, same } from "./collection.ts";
 import { objects } from "./declaration.ts";
-import type { Bag, Collection, Method, ObjectDeclaration, ObjectName, Settles, Value } from "./declaration.ts";
+import type { Bag, Collection, Confirms, Method, ObjectDeclaration } from "./declaration.ts";
+import type { ObjectName, Settles, Value } from "./declaration.ts";
 import { Properties } from "./properties.ts";
+import { requestNamed, runRequest } from "./requests.ts";
+import type { CommandName } from "./requests.ts";
 import type { Everything } from "./types.ts";
 
 /** Objects for scripts, made from their declaration on top of the typed client. */
@@ -26,6 +27,8 @@ interface Place {
   readonly cluster: object;
   readonly declaration: ObjectDeclaration;
   name: () => Promise<string>;
+  /** The name of its role, if its own is unique only there. */
+  readonly role?: (() => Promise<string>) | undefined;
 }
 
 const places = new WeakMap<object, Place>();
@@ -42,18 +45,17 @@ export function createCluster(client: ClusterClient): object {
       return client.ask(question, about);
     },
     Run: async (command, fields) => {
-      if (!namedCommands.has(command)) throw invalid(command, "there is no such command");
-      await client.run(command, fields);
+      await runRequest(client, command, fields);
     },
     Changes: (filter = {}) => client.changes(filter),
   };
   return Object.preventExtensions(Object.assign(cluster, everything));
 }
 
-function createObject({ client, cluster }: Place, kind: ObjectName, name: () => Promise<string>): object {
+function createObject({ client, cluster }: Place, kind: ObjectName, name: Place["name"], role?: Place["role"]): object {
   const object = Object.create(prototypes.get(kind)!) as object;
   let known: Promise<string> | null = null;
-  places.set(object, { client, cluster, declaration: objects[kind], name: () => (known ??= name()) });
+  places.set(object, { client, cluster, declaration: objects[kind], name: () => (known ??= name()), role });
   // An assignment such as `role.Priority = 1` would change nothing in the cluster, so it throws.
   return Object.preventExtensions(object);
 }
@@ -92,11 +94,14 @@ function prototypeOf(kind: string, { values, bags, collections, methods, asks }:
 
 // ---- reading -----------------------------------------------------------------
 
-async function describe({ client, declaration, name }: Place): Promise<Fields> {
+async function describe({ client, declaration, name, role }: Place): Promise<Fields> {
   const own = await name();
   const answer = (await client.ask(declaration.asks, own)) as unknown as Fields | readonly Fields[];
   if (!Array.isArray(answer)) return answer as Fields;
-  const found = (answer as readonly Fields[]).find((one) => same(String(one["name"]), own));
+  const within = await role?.();
+  const found = (answer as readonly Fields[]).find(
+    (one) => same(String(one["name"]), own) && (within === undefined || same(String(one["role"]), within)),
+  );
   if (found === undefined) throw invalid(own, "there is no such object any more");
   return found;
 }
@@ -115,7 +120,10 @@ async function readValue(place: Place, { reads, asks, object }: Value, own: stri
 function readBag(place: Place, { reads, changes }: Bag): Promise<Properties> {
   return Properties.read({
     read: async () => at(await describe(place), reads) as PropertyBag,
-    write: changes === null ? null : (changed) => send(place, changes.command, { [changes.field]: changed }),
+    write:
+      changes === null
+        ? null
+        : async (changed) => void (await send(place, changes.command, { [changes.field]: changed })),
   });
 }
 
@@ -124,8 +132,9 @@ function collectionOf(place: Place, declaration: Collection): Items<object> {
     client: place.client,
     name: place.name,
     record: () => describe(place),
-    item: (name: () => Promise<string>) => createObject(place, declaration.object, name),
-    change: (command: NameOfCommand, fields: Fields) => send(place, command, fields),
+    item: (name: () => Promise<string>) =>
+      createObject(place, declaration.object, name, declaration.isPerRole && place.name),
+    change: (command: CommandName, fields: Fields) => send(place, command, fields),
   };
   return new Items(declaration, owner, async (item) => String(await named(item)));
 }
@@ -152,26 +161,37 @@ async function named(value: unknown): Promise<unknown> {
   return place === undefined ? value : place.name();
 }
 
-async function send({ client, declaration, name }: Place, command: NameOfCommand, fields: Fields): Promise<void> {
-  const own = declaration.field === null || declaration.field in fields ? {} : { [declaration.field]: await name() };
+/** The fields that say which object a command is about. */
+async function ownFields(place: Place, command: CommandName, fields: Fields): Promise<Fields> {
+  const { field, roleField } = place.declaration;
+  const isNamed = field !== null && !(field in fields) && field in requestNamed(command).fields;
+  return {
+    ...(isNamed && { [field]: await place.name() }),
+    ...(roleField !== undefined && { [roleField]: (await describe(place))["role"] }),
+  };
+}
+
+async function send(place: Place, command: CommandName, fields: Fields): Promise<unknown> {
+  const own = await ownFields(place, command, fields);
   const values = await Promise.all(
     Object.entries(fields).map(async ([field, value]) => [field, await named(value)] as const),
   );
   const given = Object.fromEntries(values.filter(([, value]) => value !== undefined));
-  await client.run(command, { ...own, ...given } as never);
+  return runRequest(place.client, command, { ...own, ...given });
 }
 
-/** @returns whether it still goes on when the time has passed; nothing for what is done at once */
-async function call(place: Place, method: Method, given: readonly unknown[]): Promise<boolean | void> {
-  const { command, fields, settles } = method;
+/** @returns whether it still goes on when the time has passed; otherwise its answer, if it has one */
+async function call(place: Place, method: Method, given: readonly unknown[]): Promise<unknown> {
+  const { command, fields, settles, confirms, answers } = method;
   const values = Object.fromEntries(fields.map((field, position) => [field, given[position]]));
-  const most = fields.length + (settles === undefined ? 0 : 1);
+  const most = fields.length + ((settles ?? confirms) === undefined ? 0 : 1);
   if (given.length > most) throw invalid(command, `it takes at most ${most} arguments`);
   const waitS = given[fields.length] ?? WAIT_DEFAULT_S;
   if (typeof waitS !== "number" || Number.isNaN(waitS)) throw invalid("timeout", "a number of seconds is required");
-  await send(place, command, values);
-  if (settles === undefined) return;
+  const answer = await send(place, command, values);
   const untilMs = monotonicMs() + waitS * 1_000;
+  if (confirms !== undefined) return confirm(place, confirms, values, untilMs);
+  if (settles === undefined) return answers === undefined ? undefined : answer;
   for (;;) {
     const now = await describe(place);
     if (hasSettled(now, settles) && (await isSteady(place, now))) {
@@ -182,6 +202,26 @@ async function call(place: Place, method: Method, given: readonly unknown[]): Pr
     if (monotonicMs() >= untilMs) return true;
     await sleepMs(ASK_EVERY_MS);
   }
+}
+
+/** @returns whether the server has still not applied the change @throws MusterError if it cannot apply it */
+async function confirm(place: Place, [list, field]: Confirms, values: Fields, untilMs: number): Promise<boolean> {
+  let now = await describe(place);
+  for (; isUnconfirmed(now); now = await describe(place)) {
+    if (monotonicMs() >= untilMs) return true;
+    await sleepMs(ASK_EVERY_MS);
+  }
+  const parts = list === undefined ? [] : (now[list] as readonly Fields[]);
+  const changed = [now, ...parts.filter(({ name }) => same(String(name), String(values[field!])))];
+  const failed = changed.find(({ state }) => state === "Failed");
+  if (failed === undefined) return false;
+  const what = `The change is stored, but '${failed["name"]}' has failed: ${failed["problem"] ?? failed["reason"]}`;
+  throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${quoteWord(String(now["role"]))}` });
+}
+
+/** A server that is offline applies the change at its start. */
+function isUnconfirmed({ state, isCurrent, nodes }: Fields): boolean {
+  return state === "Pending" || (isCurrent === false && (nodes as readonly string[]).length > 0);
 }
 
 function hasSettled(now: Fields, { reads, until, unless, unlessRule }: Settles): boolean {

@@ -1,7 +1,7 @@
 import type { AnswerOf, QueryName } from "../client/queries.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
-import type { FieldsOf, NameOfCommand } from "../model/commands/index.ts";
 import type { Properties } from "./properties.ts";
+import type { CommandName, FieldsOf } from "./requests.ts";
 
 /** What the generated classes of `model.ts` are made of. */
 
@@ -38,7 +38,7 @@ export type Indexed<One> = Readonly<Record<string, One>>;
 export interface Everything {
   /** @param about the name of what the question is about; none for a list */
   Ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
-  Run<Name extends NameOfCommand>(command: Name, fields: FieldsOf<Name>): Promise<void>;
+  Run<Name extends CommandName>(command: Name, fields: FieldsOf<Name>): Promise<void>;
   /** Changes of objects as they happen, without an end. */
   Changes(filter?: ChangeFilter): AsyncGenerator<ClusterChange>;
 }

@@ -1,9 +1,9 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
+import type { ConnectOptions } from "../host/endpoints.ts";
 import { readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
-import type { ConnectOptions } from "./connect.ts";
 import { data, duration, json, list, table, talk } from "./output.ts";
 
 /** What commands have in common: how they find the cluster, print and wait. */

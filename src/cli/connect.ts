@@ -6,6 +6,8 @@ import { otherNodes, ownDirectory } from "../host/credentials.ts";
 import { findEndpoints, parseAddress } from "../host/endpoints.ts";
 import type { ConnectOptions } from "../host/endpoints.ts";
 import { MusterError } from "../model/errors.ts";
+import { timeoutMs } from "./common.ts";
+import type { ChangeOptions } from "./common.ts";
 import { talk } from "./output.ts";
 
 export type { ConnectOptions } from "../host/endpoints.ts";
@@ -104,10 +106,10 @@ export async function connectBeside(options: ConnectOptions, node: string): Prom
   return client;
 }
 
-function probe(endpoints: readonly Endpoint[], timeoutMs: number): readonly Promise<Probed>[] {
+function probe(endpoints: readonly Endpoint[], limitMs: number): readonly Promise<Probed>[] {
   return endpoints.map(async (endpoint) => {
     const client = new Client(endpoint);
-    return { client, view: await client.get<ClusterAnswer>("/v1/cluster", { timeoutMs }) };
+    return { client, view: await client.get<ClusterAnswer>("/v1/cluster", { timeoutMs: limitMs }) };
   });
 }
 
@@ -153,4 +155,10 @@ export async function askNodeItself(options: ConnectOptions, node: string): Prom
   } catch (error) {
     return error instanceof MusterError && error.code === "MUSTER_NO_QUORUM" ? String(error.details["reason"]) : null;
   }
+}
+
+/** A wrong --timeout is reported before the cluster is asked anything. */
+export function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
+  timeoutMs(options);
+  return connect(options);
 }

@@ -6,7 +6,6 @@ import { invalid, MusterError } from "../model/errors.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import { printPlan, timeoutMs, until } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
-import { connect } from "./connect.ts";
 import { same } from "./outcome.ts";
 import { talk } from "./output.ts";
 
@@ -26,12 +25,6 @@ export function withRole(command: Program): Program {
 /** "a,b" as a list; "" and "none" are the empty one. */
 export function commaList(text: string): string[] {
   return text === "none" ? [] : text.split(",").flatMap((item) => item.trim() || []);
-}
-
-/** A wrong --timeout is reported before the cluster is asked anything. */
-export function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
-  timeoutMs(options);
-  return connect(options);
 }
 
 /** All file servers, or the one of --role. */

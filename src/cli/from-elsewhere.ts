@@ -37,6 +37,7 @@ const OF_PRIMARY = "resource create RESOURCE --role ROLE --type TYPE --primary";
 const PRIMARY = "One instance is the primary, and has this resource. Agents of OCF are not promoted.";
 const UPDATING = "Updating without downtime comes with a later release. Until then, for each node:";
 const BY_HAND = "Updating by itself comes with a later release.";
+const WHOLE_LIST = "Each option replaces its whole list.";
 const OF_TASK = "resource create RESOURCE --role ROLE --type 'Scheduled Task'";
 
 export const elsewhere: readonly Elsewhere[] = [
@@ -188,6 +189,32 @@ Unregister-ClusteredScheduledTask | resource delete RESOURCE
 `,
   ),
   table(
+    "SMB and NFS shares (PowerShell)",
+    `
+Block-SmbShareAccess | - | There are no deny entries. Leave the user out of --write and --read.
+Close-SmbOpenFile | share close --file PATH | It disconnects that client from the share.
+Close-SmbSession | share close --client ADDRESS
+Get-NfsShare | share list
+Get-NfsSharePermission | share list
+Get-SmbOpenFile | share files
+Get-SmbSession | share clients
+Get-SmbShare | share list
+Get-SmbShareAccess | share list
+Grant-NfsSharePermission | share set NAME --write SUBNETS --read SUBNETS | ${WHOLE_LIST}
+Grant-SmbShareAccess | share set NAME --write USERS --read USERS | ${WHOLE_LIST}
+New-LocalUser | share user add NAME | The user exists only in one file server.
+New-NfsShare | share add NAME --protocol nfs --write SUBNETS
+New-SmbShare | share add NAME --write USERS --read USERS | It is not continuously available.
+Remove-NfsShare | share remove NAME
+Remove-SmbShare | share remove NAME
+Revoke-NfsSharePermission | share set NAME --write SUBNETS --read SUBNETS | ${WHOLE_LIST}
+Revoke-SmbShareAccess | share set NAME --write USERS --read USERS | ${WHOLE_LIST}
+Set-NfsShare | share set NAME --root-access
+Set-SmbServerConfiguration | resource set RESOURCE SambaOptions=OPTIONS
+Set-SmbShare | share set NAME --comment TEXT
+`,
+  ),
+  table(
     "iSCSI Target Server (PowerShell)",
     `
 Add-IscsiVirtualDiskTargetMapping | iscsi disk add NAME --target TARGET --size SIZE | A disk is in exactly one target.
@@ -197,6 +224,7 @@ New-IscsiServerTarget | iscsi target add NAME --initiators IQNS
 New-IscsiVirtualDisk | iscsi disk add NAME --target TARGET --size SIZE | It is a raw file on the role's disk.
 Remove-IscsiServerTarget | iscsi target remove NAME
 Remove-IscsiVirtualDisk | iscsi disk remove NAME
+Remove-IscsiVirtualDiskTargetMapping | iscsi disk remove NAME | Its file is kept.
 Resize-IscsiVirtualDisk | iscsi disk grow NAME --size SIZE | It cannot shrink.
 Set-IscsiServerTarget | iscsi target set NAME --add-initiators IQNS --chap-user USER
 `,

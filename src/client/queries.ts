@@ -2,6 +2,7 @@ import type { AlertView } from "../model/alerts.ts";
 import type { ResourceTypeAnswer } from "../model/calls.ts";
 import type { ClusterDocument } from "../model/cluster-document.ts";
 import type { DiskView } from "../model/disks.ts";
+import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
@@ -55,6 +56,7 @@ const query = <Answer>(path: string, words: string): Query<Answer> => ({ path, w
 export const queries = {
   "cluster show": query<ClusterAnswer>("/cluster", "The cluster, and what is not healthy"),
   "cluster export": query<ClusterDocument>("/document", "The configuration as a document: what differs from defaults"),
+  "cluster domain": query<DomainView>("/domain", "The cluster's domain, and the names that it registers there"),
   "node list": query<readonly NodeAnswer[]>("/nodes", "All nodes"),
   "node show": query<NodeAnswer>("/nodes/:node", "One node, with the process ids of its service and monitors"),
   "node why": query<NodeExplanation>("/nodes/:node/why", "Why a node is as it is, and what would change it"),

@@ -203,6 +203,10 @@ export function readIscsiSettings(values: PropertyBag): IscsiSettings {
   const pairs = listOf(values, "ChapSecrets").map((pair) => /^([^=]+)=(.+)$/s.exec(pair));
   if (pairs.includes(null)) throw invalid("ChapSecrets", "each is written TARGET=SECRET");
   const secrets = new Map(pairs.map((pair) => [pair![1]!, pair![2]!]));
+  // The name is not repeated: it could be the first part of a secret.
+  const owners = targets.flatMap(({ name }) => [name, name + MUTUAL]);
+  if (secrets.size < pairs.length || [...secrets.keys()].some((name) => !owners.includes(name)))
+    throw invalid("ChapSecrets", `each begins with the name of a target, or TARGET${MUTUAL}, and occurs once`);
   const iqns = targets.map(({ iqn }) => iqn);
   const wwids = disks.map(({ serial }) => wwidOf(serial));
   const luns = disks.map(({ target, lun }) => `${lun} of ${target}`);

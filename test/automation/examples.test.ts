@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { describeGroup } from "../../src/core/index.ts";
+import { addServers } from "../unit/api/servers.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
 /** Every example of docs/automation.md does what stands below it, in both languages. */
@@ -58,6 +59,7 @@ for (let at = 0; at < blocks.length; at += 3)
       .at(-1);
     test(`${title} in ${language}`, async () => {
       const { api, url, facade } = await openOffice();
+      const stopServers = text.includes("FileServers") ? await addServers(facade) : null;
       // Who waits for changes shall see some.
       const changing = setInterval(() => {
         if (!text.includes("Changes(")) return;
@@ -68,6 +70,7 @@ for (let at = 0; at < blocks.length; at += 3)
         assert.equal(plain(await runners[language](text, url)), plain(blocks[at + 2]!.text));
       } finally {
         clearInterval(changing);
+        stopServers?.();
         await api.close();
       }
     });

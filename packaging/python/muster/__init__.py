@@ -10,10 +10,12 @@ help(muster.ResourceGroup) lists what a role can do. Examples stand in
 """
 
 from .errors import MusterError
-from .model import Cluster, NetInterface, Network, Node, Resource, ResourceGroup, ResourceType
+from .model import Cluster, FileServer, IscsiTarget, NetInterface, Network, Node, Resource, ResourceGroup, ResourceType
 
 __all__ = [
     "Cluster",
+    "FileServer",
+    "IscsiTarget",
     "MusterError",
     "NetInterface",
     "Network",

@@ -12,7 +12,8 @@ import time
 import urllib.parse
 
 from .errors import MusterError, error
-from .tables import COMMANDS, DIRECTORY, PUBLIC_SOCKET, QUESTIONS
+from .nt_hash import nt_hash
+from .tables import COMMANDS, DIRECT, DIRECTORY, PUBLIC_SOCKET, QUESTIONS, WORK_LIMIT_S
 
 TIMEOUT_S = 30
 PROBE_TIMEOUT_S = 3
@@ -63,11 +64,27 @@ class Connection:
             raise error("MUSTER_INVALID_ARGUMENT", field=missing[0], problem="it is missing")
         path = path.format(**{name: _quote(fields[name]) for name in in_path})
         body = {name: value for name, value in {**sets, **fields}.items() if name not in in_path}
+        if command in DIRECT:
+            return self._run_direct(command, method, path, body)
+        if command.startswith("share user ") and "password" in body:
+            password = body.pop("password")
+            if not isinstance(password, str) or password == "":
+                raise error("MUSTER_INVALID_ARGUMENT", field="password", problem="a text that is not empty is required")
+            body["passwordHash"] = nt_hash(password)
         if method != "DELETE":
             return self.call(method, path, body)
         for name in body.keys() - {"force"}:
             raise error("MUSTER_INVALID_ARGUMENT", field=name, problem="the command has no such field")
         return self.call(method, path + ("?force=true" if body.get("force") else ""))
+
+    def _run_direct(self, command, method, path, body):
+        known, in_query = DIRECT[command]
+        for name in body.keys() - set(known):
+            raise error("MUSTER_INVALID_ARGUMENT", field=name, problem="the command has no such field")
+        given = {name: body.pop(name) for name in in_query if name in body}
+        query = {name: json.dumps(value) if isinstance(value, bool) else value for name, value in given.items()}
+        path += f"?{urllib.parse.urlencode(query)}" if query else ""
+        return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S)
 
     def call(self, method, path, body=None, timeout=TIMEOUT_S):
         """Any route of the API below /v1: what it answers, as Python has it."""

@@ -45,6 +45,11 @@ class Cluster(Root):
         return self._read("witness", "quorum show")
 
     @property
+    def Domain(self):
+        """Its domain and its account there; None = there is none."""
+        return self._read("joined", "cluster domain")
+
+    @property
     def CommonProperties(self):
         """Properties of the cluster."""
         return self._bag("properties", ("cluster set", "properties"))
@@ -111,6 +116,25 @@ class Cluster(Root):
     def NetInterfaces(self):
         """The adapters of all nodes."""
         return Collection(self, NetInterface, "interface list")
+
+    def JoinDomain(self, domain, user, password, name=None, ou=None):
+        """Give the cluster a computer account in Active Directory, or repair that account.
+        `domain`: its name in DNS. `user`: who may create or use the account. `password`: it is
+        not stored. `name`: of the account; default: that of the cluster. `ou`: the container for
+        a new computer object."""
+        return self._run(
+            "cluster join-domain",
+            {"domain": domain, "user": user, "password": password, "name": name, "ou": ou},
+        )
+
+    def LeaveDomain(self, force=None):
+        """Remove the cluster's name from DNS and forget its computer account. `force`: do not
+        contact the domain."""
+        return self._run("cluster leave-domain", {"force": force})
+
+    def ChangeDomainPassword(self):
+        """Change the password of the cluster's computer account now."""
+        return self._run("cluster change-domain-password", {})
 
 
 class Node(Thing):
@@ -240,6 +264,20 @@ class ResourceGroup(Thing):
         return Collection(self, Disk, "disk list", where="role")
 
     @property
+    def IscsiTargets(self):
+        """The targets of its iSCSI Target Server. CreateItem(target, initiators, iqn, chapUser,
+        chapSecret, mutualUser, mutualSecret) makes one."""
+        return Collection(
+            self,
+            IscsiTarget,
+            "iscsi list",
+            where="role",
+            is_per_role=True,
+            creates=["iscsi target add", ["target", "initiators", "iqn", "chapUser", "chapSecret", "mutualUser", "mutualSecret"]],
+            deletes="Delete",
+        )
+
+    @property
     def PreferredOwnerNodes(self):
         """The nodes it prefers, best first."""
         return Collection(
@@ -283,6 +321,16 @@ class ResourceGroup(Thing):
     def Delete(self, force=None):
         """Delete a role and its resources. `force`: also when it is online."""
         self._run("role delete", {"force": force})
+
+    def JoinDomain(self, ou=None):
+        """Give its file server a computer account in the cluster's domain, and restart the
+        server. `ou`: the container for a new computer object."""
+        return self._run("role join-domain", {"ou": ou})
+
+    def LeaveDomain(self, force=None):
+        """Disable the computer account of its file server, and restart the server. `force`: do
+        not contact the domain."""
+        return self._run("role leave-domain", {"force": force})
 
 
 class Resource(Thing):
@@ -596,6 +644,7 @@ class FileServer(Thing):
 
     _asks = "share list"
     _field = None
+    _role_field = "role"
     _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
@@ -627,6 +676,203 @@ class FileServer(Thing):
     def Resource(self):
         """Its resource."""
         return self._one(Resource, "resource")
+
+    def AddShare(self, share, write=None, read=None, comment=None, rootAccess=None, protocol=None, path=None, timeout=60):
+        """Share a directory of a file server. `share`: the share. `write`: who may change files.
+        SMB: users, @groups or everyone. NFS: addresses or subnets. `read`: who may only read.
+        `comment`: shown to clients that list the shares. `rootAccess`: NFS: root on a client is
+        root on the share. `protocol`: default: smb. `path`: on the role's disk or volume;
+        default: a directory with the share's name. Waits up to `timeout` seconds, and returns
+        True when it still goes on then."""
+        return self._confirm(
+            "share add",
+            {"share": share, "write": write, "read": read, "comment": comment, "rootAccess": rootAccess, "protocol": protocol, "path": path},
+            timeout,
+            ["shares", "share"],
+        )
+
+    def SetShare(self, share, write=None, read=None, comment=None, rootAccess=None, timeout=60):
+        """Change who may use a share. `share`: the share. `write`: who may change files. SMB:
+        users, @groups or everyone. NFS: addresses or subnets. `read`: who may only read.
+        `comment`: shown to clients that list the shares. `rootAccess`: NFS: root on a client is
+        root on the share. Waits up to `timeout` seconds, and returns True when it still goes on
+        then."""
+        return self._confirm(
+            "share set",
+            {"share": share, "write": write, "read": read, "comment": comment, "rootAccess": rootAccess},
+            timeout,
+            ["shares", "share"],
+        )
+
+    def RemoveShare(self, share, timeout=60):
+        """Stop sharing a directory. Its files are kept. `share`: the share. Waits up to
+        `timeout` seconds, and returns True when it still goes on then."""
+        return self._confirm("share remove", {"share": share}, timeout, [])
+
+    def AddUser(self, user, password, groups=None, timeout=60):
+        """Add a local user to a file server. `user`: the user. `password`: only its NT hash is
+        sent. `groups`: the user's groups; a new one is created. Waits up to `timeout` seconds,
+        and returns True when it still goes on then."""
+        return self._confirm(
+            "share user add",
+            {"user": user, "password": password, "groups": groups},
+            timeout,
+            [],
+        )
+
+    def SetUser(self, user, password=None, groups=None, timeout=60):
+        """Change the password or the groups of a file server's local user. `user`: the user.
+        `password`: only its NT hash is sent. `groups`: the user's groups; a new one is created.
+        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        return self._confirm(
+            "share user set",
+            {"user": user, "password": password, "groups": groups},
+            timeout,
+            [],
+        )
+
+    def RemoveUser(self, user, timeout=60):
+        """Remove a local user from a file server and its shares. The user's files are kept.
+        `user`: the user. Waits up to `timeout` seconds, and returns True when it still goes on
+        then."""
+        return self._confirm("share user remove", {"user": user}, timeout, [])
+
+    def GetSessions(self, file=None, user=None, client=None, share=None):
+        """The connected SMB clients, each with its open files. `file`: only clients that have
+        this file open; the end of its path is enough. `user`: only this user. `client`: only the
+        client with this address. `share`: only this share."""
+        return self._run(
+            "share clients",
+            {"file": file, "user": user, "client": client, "share": share},
+        )
+
+    def CloseSessions(self, file=None, user=None, client=None, share=None):
+        """Disconnect the SMB clients that match, and return them. That closes all their files in
+        the share. `file`: only clients that have this file open; the end of its path is enough.
+        `user`: only this user. `client`: only the client with this address. `share`: only this
+        share."""
+        return self._run(
+            "share close",
+            {"file": file, "user": user, "client": client, "share": share},
+        )
+
+
+class IscsiTarget(Thing):
+    """A target of an iSCSI Target Server."""
+
+    _asks = "iscsi list"
+    _field = "target"
+    _role_field = "group"
+    _failure = "MUSTER_NOT_AS_ASKED"
+
+    @property
+    def Name(self):
+        """Its name in its role."""
+        return self._read("name")
+
+    @property
+    def TargetIqn(self):
+        """Its iSCSI name."""
+        return self._read("iqn")
+
+    @property
+    def State(self):
+        """Online, Pending, Failed or Offline."""
+        return self._read("state")
+
+    @property
+    def Problem(self):
+        """Why it is Failed; None = there is none."""
+        return self._read("problem")
+
+    @property
+    def Portals(self):
+        """Where it listens, as ADDRESS:PORT."""
+        return self._read("portals")
+
+    @property
+    def Initiators(self):
+        """The iSCSI names that may log in."""
+        return self._read("initiators")
+
+    @property
+    def ChapUser(self):
+        """The name that initiators log in with; None = there is none."""
+        return self._read("chapUser")
+
+    @property
+    def MutualUser(self):
+        """The name that it answers with; None = there is none."""
+        return self._read("mutualUser")
+
+    @property
+    def VirtualDisks(self):
+        """Its virtual disks, each with its LUN, WWID and state."""
+        return self._read("disks")
+
+    @property
+    def Group(self):
+        """Its role."""
+        return self._one(ResourceGroup, "role")
+
+    @property
+    def Resource(self):
+        """Its server."""
+        return self._one(Resource, "resource")
+
+    def ChangeInitiators(self, addInitiators=None, removeInitiators=None, timeout=60):
+        """Change who may log in to an iSCSI target. `addInitiators`: initiators that may log in
+        from now on. `removeInitiators`: initiators that lose their sessions and reservations.
+        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        return self._confirm(
+            "iscsi target set",
+            {"addInitiators": addInitiators, "removeInitiators": removeInitiators},
+            timeout,
+            [],
+        )
+
+    def SetChap(self, chapUser=None, chapSecret=None, mutualUser=None, mutualSecret=None, timeout=60):
+        """Require CHAP, or turn it off. `chapUser`: initiators log in with this name and
+        chapSecret; empty = no CHAP. `chapSecret`: 12 to 255 characters. `mutualUser`: the target
+        answers with this name and mutualSecret; empty = no. `mutualSecret`: 12 to 255
+        characters. Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        return self._confirm(
+            "iscsi target set",
+            {"chapUser": chapUser, "chapSecret": chapSecret, "mutualUser": mutualUser, "mutualSecret": mutualSecret},
+            timeout,
+            [],
+        )
+
+    def AddDisk(self, disk, size, thin=None, lun=None, timeout=60):
+        """Add a virtual disk to an iSCSI target. It is a file on the role's disk. `disk`: the
+        virtual disk. `size`: such as 20G. `thin`: allocate its space only when it is written.
+        `lun`: default: the lowest that is free. Waits up to `timeout` seconds, and returns True
+        when it still goes on then."""
+        return self._confirm(
+            "iscsi disk add",
+            {"disk": disk, "size": size, "thin": thin, "lun": lun},
+            timeout,
+            ["disks", "disk"],
+        )
+
+    def GrowDisk(self, disk, size, timeout=60):
+        """Enlarge a virtual disk. `disk`: the virtual disk. `size`: such as 20G. Waits up to
+        `timeout` seconds, and returns True when it still goes on then."""
+        return self._confirm(
+            "iscsi disk grow",
+            {"disk": disk, "size": size},
+            timeout,
+            ["disks", "disk"],
+        )
+
+    def RemoveDisk(self, disk, timeout=60):
+        """Remove a virtual disk from its target. Its file is kept. `disk`: the virtual disk.
+        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        return self._confirm("iscsi disk remove", {"disk": disk}, timeout, [])
+
+    def Delete(self):
+        """Remove an iSCSI target that has no virtual disks."""
+        self._run("iscsi target remove", {})
 
 
 class Network(Thing):

@@ -26,12 +26,15 @@ class Thing(_Closed):
 
     _asks = ""
     _field = None
+    _role_field = None
     _failure = ""
 
-    def __init__(self, connection, name, cluster=None):
+    def __init__(self, connection, name, cluster=None, role=None):
         self._connection = connection
         self._name = name
         self._cluster = cluster or self
+        # The name of its role, if its own is unique only there.
+        self._role = role
 
     @property
     def Cluster(self):
@@ -42,7 +45,8 @@ class Thing(_Closed):
         return f"<{type(self).__name__} {self._name or self._connection.address}>"
 
     def __eq__(self, other):
-        return type(self) is type(other) and _same(self._name, other._name) and self._cluster is other._cluster
+        is_alike = type(self) is type(other) and self._cluster is other._cluster
+        return is_alike and _same(self._name, other._name) and _same(self._role, other._role)
 
     def __hash__(self):
         return hash((type(self), self._name.lower()))
@@ -52,7 +56,7 @@ class Thing(_Closed):
         if not isinstance(answer, list):
             return answer
         for one in answer:
-            if _same(one["name"], self._name):
+            if _same(one["name"], self._name) and (self._role is None or _same(one["role"], self._role)):
                 return one
         raise error("MUSTER_INVALID_ARGUMENT", field=self._name, problem="there is no such object any more")
 
@@ -73,9 +77,31 @@ class Thing(_Closed):
             self._name = value
 
     def _run(self, command, fields):
-        own = {} if self._field is None or self._field in fields else {self._field: self._name}
+        # These name a virtual disk, which is unique in its role, and no target.
+        is_named = self._field is not None and command not in ("iscsi disk grow", "iscsi disk remove")
+        own = {self._field: self._name} if is_named and self._field not in fields else {}
+        if self._role_field is not None:
+            own[self._role_field] = self._read("role")
         given = {name: _plain(value) for name, value in fields.items() if value is not None}
-        self._connection.run(command, {**own, **given})
+        return self._connection.run(command, {**own, **given})
+
+    def _confirm(self, command, fields, timeout, part):
+        """Waits until the server has applied the change. part: the list and the field of what it is about."""
+        self._run(command, fields)
+        until = time.monotonic() + timeout
+        now = self._describe()
+        # A server that is offline applies the change at its start.
+        while now.get("state") == "Pending" or (now.get("isCurrent") is False and now["nodes"]):
+            if time.monotonic() >= until:
+                return True
+            time.sleep(ASK_EVERY_S)
+            now = self._describe()
+        parts = [one for one in now[part[0]] if _same(one["name"], fields[part[1]])] if part else []
+        for one in [now, *parts]:
+            if one.get("state") == "Failed":
+                what = f"The change is stored, but '{one['name']}' has failed: {one.get('problem') or one['reason']}"
+                raise error("MUSTER_NOT_AS_ASKED", what=what, command=f"muster why {shlex.quote(now['role'])}")
+        return False
 
     def _call(self, command, fields, timeout, settles):
         self._run(command, fields)
@@ -145,12 +171,15 @@ class Root(Thing):
 class Collection(collections.abc.Sequence):
     """Objects by name or by place, from 0 on: those that there were when it was first used, until Refresh."""
 
-    def __init__(self, owner, kind, lists, reads=None, where=None, creates=None, deletes=None, changes=None):
+    def __init__(
+        self, owner, kind, lists, reads=None, where=None, is_per_role=False, creates=None, deletes=None, changes=None
+    ):
         self._owner = owner
         self._kind = kind
         self._lists = lists
         self._reads = reads
         self._where = where
+        self._is_per_role = is_per_role
         self._creates = creates
         self._deletes = deletes
         self._changes = changes
@@ -176,7 +205,7 @@ class Collection(collections.abc.Sequence):
             raise error("MUSTER_INVALID_ARGUMENT", field="CreateItem", problem=f"it takes {', '.join(names)}")
         self._owner._run(command, {**dict(zip(names, values)), **fields})
         self.Refresh()
-        return self[(values or [fields.get("name")])[0]]
+        return self[(values or [fields.get(names[0])])[0]]
 
     def DeleteItem(self, which):
         """Deletes an object."""
@@ -222,7 +251,8 @@ class Collection(collections.abc.Sequence):
         return f"<{self._kind.__name__}: {', '.join(self._read())}>"
 
     def _make(self, name):
-        return self._kind(self._owner._connection, name, self._owner._cluster)
+        role = self._owner._name if self._is_per_role else None
+        return self._kind(self._owner._connection, name, self._owner._cluster, role)
 
     def _read(self):
         if self._names is None:

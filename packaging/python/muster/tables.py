@@ -10,6 +10,7 @@ CHECKED_STEADY_MS = 500
 QUESTIONS = {
     "cluster show": "/cluster",
     "cluster export": "/document",
+    "cluster domain": "/domain",
     "node list": "/nodes",
     "node show": "/nodes/{}",
     "node why": "/nodes/{}/why",
@@ -113,7 +114,38 @@ COMMANDS = {
     "alert add": ["POST", "/alerts", [], {}],
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
+    "share add": ["POST", "/file-servers/{role}/shares", ["role"], {}],
+    "share set": ["PATCH", "/file-servers/{role}/shares/{share}", ["role", "share"], {}],
+    "share remove": ["DELETE", "/file-servers/{role}/shares/{share}", ["role", "share"], {}],
+    "share user add": ["POST", "/file-servers/{role}/users", ["role"], {}],
+    "share user set": ["PATCH", "/file-servers/{role}/users/{user}", ["role", "user"], {}],
+    "share user remove": ["DELETE", "/file-servers/{role}/users/{user}", ["role", "user"], {}],
+    "share clients": ["GET", "/file-servers/{role}/sessions", ["role"], {}],
+    "share close": ["POST", "/file-servers/{role}/sessions/close", ["role"], {}],
+    "iscsi target add": ["POST", "/groups/{group}/iscsi-targets", ["group"], {}],
+    "iscsi target set": ["PATCH", "/groups/{group}/iscsi-targets/{target}", ["group", "target"], {}],
+    "iscsi target remove": ["DELETE", "/groups/{group}/iscsi-targets/{target}", ["group", "target"], {}],
+    "iscsi disk add": ["POST", "/groups/{group}/iscsi-disks", ["group"], {}],
+    "iscsi disk grow": ["PATCH", "/groups/{group}/iscsi-disks/{disk}", ["group", "disk"], {}],
+    "iscsi disk remove": ["DELETE", "/groups/{group}/iscsi-disks/{disk}", ["group", "disk"], {}],
+    "cluster join-domain": ["POST", "/domain/join", [], {}],
+    "cluster leave-domain": ["POST", "/domain/leave", [], {}],
+    "cluster change-domain-password": ["POST", "/domain/change-password", [], {}],
+    "role join-domain": ["POST", "/groups/{group}/join-domain", ["group"], {}],
+    "role leave-domain": ["POST", "/groups/{group}/leave-domain", ["group"], {}],
 }
+
+# Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
+DIRECT = {
+    "share clients": [["role", "client", "user", "share", "file"], ["client", "user", "share", "file"]],
+    "share close": [["role", "client", "user", "share", "file"], []],
+    "cluster join-domain": [["domain", "user", "password", "name", "ou"], []],
+    "cluster leave-domain": [["force"], ["force"]],
+    "cluster change-domain-password": [[], []],
+    "role join-domain": [["group", "ou"], []],
+    "role leave-domain": [["group", "force"], ["force"]],
+}
+WORK_LIMIT_S = 300
 
 # Code: what it says, and what to do next.
 ERRORS = {

@@ -1,33 +1,11 @@
 import * as Type from "typebox";
-import { describeDomain } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { orNull, text } from "../../http/schemas.ts";
-import { AccessPoint } from "../../model/domain.ts";
 import { changePassword } from "../../service/domain/cluster-account.ts";
 import { checkRoleName, joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";
-import { beforeReading } from "./answers.ts";
-
-const DomainSchema = Type.Object({
-  accessPoint: Type.String({ enum: Object.keys(AccessPoint) }),
-  joined: orNull(
-    Type.Object({
-      domain: Type.String(),
-      workgroup: text("The short name of the domain."),
-      account: text("The name of the cluster's computer account."),
-      changedAtWallMs: Type.Number({ description: "When its password was last changed." }),
-    }),
-  ),
-  names: Type.Array(
-    Type.Object({
-      name: Type.String(),
-      role: orNull(text("null = it is the name of the cluster.")),
-      addresses: Type.Array(Type.String()),
-    }),
-  ),
-});
 
 const line = (description: string) => Type.String({ pattern: "^[^\\x00-\\x1f]+$", maxLength: 512, description });
 const flag = Type.Optional(Type.Union([Type.Literal("true"), Type.Literal("false")]));
@@ -59,21 +37,6 @@ const leavingOf = ({ dryRun, force }: { dryRun?: string; force?: string }) => ({
 
 /** Active Directory. These are not commands of the log: the node that is asked works in the domain first. */
 export function domainRoutes(server: ApiServer, facade: ServiceFacade): void {
-  server.get(
-    "/domain",
-    {
-      schema: {
-        operationId: "clusterDomain",
-        tags: ["domain"],
-        summary: "The cluster's domain, and the names that it registers there",
-        response: { 200: DomainSchema, ...failures },
-      },
-    },
-    async () => {
-      await beforeReading(facade, {});
-      return mutable(describeDomain(facade.state()));
-    },
-  );
   const body = Type.Object({
     domain: line("Its name in DNS."),
     user: line("A user who may create the computer object, or has full control of a prestaged one."),

@@ -1,6 +1,7 @@
 import * as Type from "typebox";
 import {
   describeDisks,
+  describeDomain,
   describeFileServers,
   describeHealth,
   clusterHold,
@@ -103,7 +104,8 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       disks: describeDisks(state),
       iscsiTargets: describeIscsiTargets(state),
       volumes: describeVolumes(state),
-      shares: describeFileServers(state).flatMap(({ shares }) => shares),
+      fileServers: describeFileServers(state),
+      domain: describeDomain(state).joined,
       readiness: describeReadiness(state),
       isOnHold: clusterHold(state) !== null,
       outagesOf: (role) => facade.history.events.figures.outagesOf(role),

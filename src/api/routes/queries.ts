@@ -10,6 +10,7 @@ import {
   describeAlerts,
   describeCluster,
   describeDisks,
+  describeDomain,
   describeFileServers,
   describeIscsiTargets,
   describeVolumes,
@@ -53,6 +54,7 @@ import { ClusterAnswerSchema } from "../schemas/cluster.ts";
 import { NameSchema, ReadQuerySchema } from "../schemas/common.ts";
 import { DiskSchema } from "../schemas/disks.ts";
 import { ClusterDocumentSchema } from "../schemas/document.ts";
+import { DomainSchema } from "../schemas/domain.ts";
 import { ExplanationSchema, NodeExplanationSchema, ResourceExplanationSchema } from "../schemas/explanations.ts";
 import { FileServerSchema } from "../schemas/file-servers.ts";
 import { GroupSetSchema } from "../schemas/group-sets.ts";
@@ -93,6 +95,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     schema: ref(ClusterDocumentSchema),
     answer: (facade) => withUnits(facade.state(), describeDocument(facade.state())),
   },
+  "cluster domain": { schema: DomainSchema, answer: (facade) => describeDomain(facade.state()) },
   "node list": {
     schema: Type.Array(ref(NodeAnswerSchema)),
     answer: async (facade) =>

@@ -36,7 +36,7 @@ export function clusterDomainCommands(cluster: Program): void {
   asking(cluster.command("domain"))
     .description("the Active Directory domain of the cluster, and its names there")
     .action(async (options: CommonOptions) => {
-      const view = await (await connect(options)).get<DomainView>("/v1/domain");
+      const view = await (await connect(options)).ask("cluster domain");
       print(options, view, () => domainText(view));
     });
   changing(cluster.command("join-domain").argument("<domain>", "its name in DNS"))
@@ -92,7 +92,7 @@ export async function planDomainJoin(
   { domain, ou }: { readonly domain: boolean; readonly ou?: string },
 ): Promise<(() => Promise<void>) | null> {
   const { name, address, part } = role;
-  const joined = domain && part?.type === FILE_SERVER ? (await client.get<DomainView>("/v1/domain")).joined : null;
+  const joined = domain && part?.type === FILE_SERVER ? (await client.ask("cluster domain")).joined : null;
   if (joined === null && ou !== undefined)
     throw invalid("--ou", "it is for a file server of a cluster that is in a domain");
   if (joined === null || part === null) return null;

@@ -5,15 +5,8 @@ import { checkAccountName } from "../../model/file-servers.ts";
 import type { FileServerView } from "../../model/file-servers.ts";
 import { ntHash } from "../../security/nt-hash.ts";
 import { asking, print, waiting } from "../common.ts";
-import { connect } from "../connect.ts";
-import {
-  changeFileServer,
-  chooseFileServer,
-  commaList,
-  connectToChange,
-  fileServersOf,
-  withRole,
-} from "../file-server-choice.ts";
+import { connect, connectToChange } from "../connect.ts";
+import { changeFileServer, chooseFileServer, commaList, fileServersOf, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
 import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";

@@ -5,14 +5,8 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { EVERYONE, SHARE_PROTOCOLS } from "../../model/file-servers.ts";
 import type { FileServerView, ShareProtocol, ShareView } from "../../model/file-servers.ts";
 import { asking, print, waiting } from "../common.ts";
-import { connect } from "../connect.ts";
-import {
-  changeFileServer,
-  chooseFileServer,
-  commaList,
-  connectToChange,
-  fileServersOf,
-} from "../file-server-choice.ts";
+import { connect, connectToChange } from "../connect.ts";
+import { changeFileServer, chooseFileServer, commaList, fileServersOf } from "../file-server-choice.ts";
 import { NO_FILE_SERVER, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
 import { same } from "../outcome.ts";

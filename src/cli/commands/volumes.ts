@@ -8,7 +8,7 @@ import type { VolumeView } from "../../model/volumes.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { asking, changing, print, printPlan, timeoutMs, waiting } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
-import { connect } from "../connect.ts";
+import { connect, connectToChange } from "../connect.ts";
 import { list, table, talk } from "../output.ts";
 import { placesBefore, settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
@@ -134,12 +134,6 @@ async function reportMounts(client: ClusterClient, name: string, options: Change
     });
   if (options.json === true || options.output === "name") print(options, volume, () => name);
   talk(`Volume '${name}' is at ${volume.path}, with ${volume.coordinator} as its coordinator. ${volume.reason}`);
-}
-
-/** A wrong --timeout is reported before the cluster is asked anything. */
-function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
-  timeoutMs(options);
-  return connect(options);
 }
 
 async function add(

@@ -36,14 +36,27 @@ export function auditedAs(state: ClusterState, command: Command, isRefused = fal
       : command.verb === "cluster.rotateKeys"
         ? "muster cluster rotate-keys"
         : shownLine(state, command, isRefused);
-  return { what: auditText(what ?? command.verb), role: roleNameOf(state, command) };
+  return { what: auditText(what ?? verbWithNames(command)), role: roleNameOf(state, command) };
+}
+
+/** The commands for shares and iSCSI have no declared command line. Only fields that are names are shown. */
+function verbWithNames(command: Command): string {
+  const fields = /^(share|iscsi)\./.test(command.verb) ? ["role", "group", "share", "user", "target", "disk"] : [];
+  const names = Object.entries(command).filter(([field, value]) => fields.includes(field) && value !== undefined);
+  return [command.verb, ...names.map(([field, value]) => `${field}=${quoteWord(String(value))}`)].join(" ");
 }
 
 function roleNameOf(state: ClusterState, command: Command): string | null {
   if (command.verb === "group.create") return command.name;
   try {
     const named =
-      "group" in command ? command.group : "resource" in command ? findResource(state, command.resource).group : null;
+      "role" in command
+        ? command.role
+        : "group" in command
+          ? command.group
+          : "resource" in command
+            ? findResource(state, command.resource).group
+            : null;
     return typeof named === "string" ? findGroup(state, roleOf(findGroup(state, named))).name : null;
   } catch {
     return null;

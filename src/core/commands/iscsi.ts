@@ -90,8 +90,11 @@ function setTarget(editing: Editing, command: CommandOf<"iscsi.target-set">): Is
   const absent = removed.find((one) => !target.initiators.includes(one));
   if (absent !== undefined)
     throw invalid("removeInitiators", `${absent} is not an initiator of this target. See: muster iscsi target list`);
+  const added = initiatorsOf(command.addInitiators, "addInitiators");
+  const both = added.find((one) => removed.includes(one));
+  if (both !== undefined) throw invalid("addInitiators", `${both} cannot be added and removed at once`);
   const kept = target.initiators.filter((one) => !removed.includes(one));
-  const initiators = [...new Set([...kept, ...initiatorsOf(command.addInitiators, "addInitiators")])];
+  const initiators = [...new Set([...kept, ...added])];
   return withChap(editing.settings, { ...target, initiators }, command);
 }
 
@@ -113,7 +116,11 @@ function withChap(settings: IscsiSettings, target: IscsiTarget, command: Chap): 
   const chapUser = userOf("chap", target.name, command.chapUser);
   const mutualUser = userOf("mutual", target.name + MUTUAL, command.mutualUser ?? (chapUser === null ? "" : undefined));
   if (mutualUser !== null && chapUser === null) throw invalid("mutualUser", "mutual CHAP needs a CHAP user too");
-  const secretVersion = target.secretVersion + Number((command.chapSecret ?? command.mutualSecret) !== undefined);
+  // Equal secrets are equal when encrypted, so this also finds one that an earlier command has set.
+  const hasSecret = (command.chapSecret ?? command.mutualSecret) !== undefined;
+  if (hasSecret && mutualUser !== null && secrets.get(target.name) === secrets.get(target.name + MUTUAL))
+    throw invalid("mutualSecret", "it must differ from the secret of the initiators");
+  const secretVersion = target.secretVersion + Number(hasSecret);
   const changed = { ...target, chapUser, mutualUser, secretVersion };
   return { ...settings, secrets, targets: settings.targets.map((one) => (one.name === target.name ? changed : one)) };
 }

@@ -56,7 +56,7 @@ export function command<const One extends Declaration>(declaration: One): One {
 }
 
 /** The fields that stand in the path of a command of the API, in order. */
-export function pathFields({ api }: Declaration): string[] {
+export function pathFields({ api }: { readonly api: string | null }): string[] {
   return [...(api ?? "").matchAll(/:(\w+)/g)].map((match) => match[1]!);
 }
 

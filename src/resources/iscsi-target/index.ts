@@ -19,6 +19,8 @@ import type { Problems, Site } from "./server.ts";
 
 const RETRY_MS = 10_000;
 const WORK_LIMIT_MS = 10_000;
+/** The kernel cuts the path of a virtual disk at 255 bytes, and would create and serve that other file. */
+const MOUNT_POINT_BYTES_MAX = 200;
 
 interface Running {
   readonly owner: string;
@@ -26,6 +28,8 @@ interface Running {
   server: Server | null;
   /** The start, a change or a save that is under way. It can wait for a hung disk, so no check waits for it. */
   work: Promise<unknown> | null;
+  /** false = its objects in the kernel are being removed. A save that has waited for the disk must not record that. */
+  isWhole: boolean;
   /** The values that were last applied. */
   applied: string;
   retryAtMs: number;
@@ -49,6 +53,7 @@ export const iscsiTargetServer = defineResourceType<Running>({
     owner: `muster${createHash("sha256").update(`${clusterId} ${resource.id}`).digest("hex").slice(0, 12)}`,
     server: null,
     work: null,
+    isWhole: false,
     applied: "",
     retryAtMs: Infinity,
     troubles: { settings: null, reservations: null },
@@ -69,7 +74,7 @@ export const iscsiTargetServer = defineResourceType<Running>({
     running.server = null;
     if (server === null || !(await isIdle(running))) return;
     await remove("close", running.owner);
-    const saved = server.saveReservations().catch((error: Error) => context.log(notSaved(error)));
+    const saved = server.saveReservations(() => running.isWhole).catch((error: Error) => context.log(notSaved(error)));
     void begin(running, saved);
   },
 
@@ -77,6 +82,7 @@ export const iscsiTargetServer = defineResourceType<Running>({
     running.server = null;
     // What is still under way may create more, so the removal must be repeated after it.
     const isLast = await isIdle(running);
+    running.isWhole = false;
     try {
       await remove("server", running.owner);
     } catch (error) {
@@ -111,6 +117,7 @@ async function start(context: ResourceContext, running: Running): Promise<void> 
   // The problem of a disk is on the role's disk, and so on every node. That of a target may be this node's.
   const failed = [...(await apply(context, running, server))].find(([subject]) => "iqn" in subject);
   if (failed !== undefined) throw new Error(describe(failed));
+  running.isWhole = true;
   running.server = server;
 }
 
@@ -121,7 +128,8 @@ async function follow(context: ResourceContext, running: Running, server: Server
   // What is left of a target that another program has removed is not worth saving.
   const lost = await server.whyNotServing();
   if (lost !== null) throw new Error(lost);
-  noteTrouble(context, running, "reservations", await server.saveReservations().then(() => null, notSaved));
+  const saved = server.saveReservations(() => running.isWhole);
+  noteTrouble(context, running, "reservations", await saved.then(() => null, notSaved));
 }
 
 async function apply(context: ResourceContext, running: Running, server: Server): Promise<Problems> {
@@ -161,6 +169,8 @@ function siteOf({ providers, values }: ResourceContext, owner: string): Site {
   if (mountPoint === null || !mountsOf("self").some(({ path }) => path === mountPoint))
     throw new Error("it must depend on exactly one cluster disk, which is mounted. See: muster disk list");
   if (mountPoint.includes(",")) throw new Error(`the kernel cannot use ${mountPoint}, which contains a comma`);
+  if (Buffer.byteLength(mountPoint) > MOUNT_POINT_BYTES_MAX)
+    throw new Error(`the mount point of its disk can have at most ${MOUNT_POINT_BYTES_MAX} bytes`);
   const addresses = online.flatMap((resource) => clientAddressOf(resource) ?? []);
   if (addresses.length === 0) throw new Error("it depends on no address. See: muster resource depend --help");
   const portals = addresses.map((address) => portalOf(address, Number(values["Port"])));

@@ -58,8 +58,11 @@ export class Reservations {
         await writeAttribute(`${this.#store}/pr/res_aptpl_metadata`, restoreLine(one, iqn, lun));
   }
 
-  /** Only while all initiators of the target have the LUN: otherwise the kernel lists only some registrations. */
-  async save(): Promise<void> {
+  /**
+   * @param isMapped whether all initiators of the target still have the LUN: otherwise the kernel lists only some
+   *   registrations
+   */
+  async save(isMapped: () => boolean): Promise<void> {
     // Read first: after a change in between, the kernel's file counts as newer.
     const { version } = await this.#readKernelFile();
     const read = (name: string): Promise<string> => readAttribute(`${this.#store}/pr/${name}`);
@@ -71,6 +74,7 @@ export class Reservations {
     const registrations = readListings(list, holder, type);
     const text = JSON.stringify({ seen: version, registrations });
     if (registrations === null || text === this.#saved || list !== (await read("res_pr_registered_i_pts"))) return;
+    if (!isMapped()) return;
     await writeFile(`${this.#copyFile}.new`, text, { flush: true });
     await rename(`${this.#copyFile}.new`, this.#copyFile);
     await syncPath(dirname(this.#copyFile));
@@ -88,6 +92,13 @@ export class Reservations {
     const text = await readFile(this.#kernelFile, "utf8");
     return { text, version: `${mtimeMs} ${text}` };
   }
+}
+
+/** A failure with one disk does not cost the others their reservations. @throws the first error, at the end */
+export async function saveAll(all: readonly Reservations[], isMapped: () => boolean): Promise<void> {
+  const errors: unknown[] = [];
+  for (const one of all) await one.save(isMapped).catch((error: unknown) => errors.push(error));
+  if (errors.length > 0) throw errors[0];
 }
 
 function ifMissing(error: NodeJS.ErrnoException): null {

@@ -5,7 +5,7 @@ import { diskFile, MUTUAL } from "../../model/iscsi.ts";
 import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/iscsi.ts";
 import { groupPath, readAttribute, remove, storePath, STORES, writeAttribute } from "./configfs.ts";
 import { provideFile, sizeOfFile } from "./disk-files.ts";
-import { Reservations } from "./reservations.ts";
+import { Reservations, saveAll } from "./reservations.ts";
 
 /** Makes the kernel's target match the settings of one server. Its methods must not run at the same time. */
 
@@ -59,8 +59,10 @@ export class Server {
     return problems;
   }
 
-  async saveReservations(): Promise<void> {
-    for (const { isMapped, reservations } of this.#stores.values()) if (isMapped) await reservations.save();
+  /** @param isWhole false once the removal of the server has begun */
+  saveReservations(isWhole: () => boolean): Promise<void> {
+    const mapped = [...this.#stores.values()].flatMap(({ isMapped, reservations }) => (isMapped ? [reservations] : []));
+    return saveAll(mapped, isWhole);
   }
 
   /** What another program has removed or disabled, as a clause; null = nothing. */

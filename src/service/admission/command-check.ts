@@ -1,6 +1,7 @@
 import {
   changeOfFileServer,
   describeDisks,
+  describeIscsiTargets,
   describeNodes,
   describeResources,
   describeResourceTypes,
@@ -15,14 +16,15 @@ import { checkTarget } from "../../model/alerts.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
 import { PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { checkChapSecret } from "../../model/iscsi.ts";
+import { isFileServer } from "../../model/file-servers.ts";
+import { checkChapSecret, ISCSI_TARGET_SERVER, readIscsiSettings, wwidOf } from "../../model/iscsi.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
 import { resolveReferences } from "../../model/references.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
-import { HIDDEN } from "../../model/secrets.ts";
+import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
 import { builtInTypes } from "../../resources/index.ts";
@@ -258,6 +260,30 @@ function checkValues(
   type.validate(resolveReferences(type.name, values), surroundings);
   refuseSameValue(state, type.name, values, self);
   refuseSameAddress(state, type.name, before, values, self);
+  if (type.name === ISCSI_TARGET_SERVER) refuseSameIdentity(state, values, self);
+  if (isFileServer(type.name)) checkPasswords(values);
+}
+
+/** A server ignores what is not a hash, so the user could not log in. The error repeats no part of the value. */
+function checkPasswords(values: PropertyBag): void {
+  for (const pair of (values["Passwords"] ?? []) as readonly string[]) {
+    const [, hash = ""] = /^[^=]+=(.*)$/s.exec(pair) ?? [];
+    if (hash !== HIDDEN && !isSealed(hash) && !/^[\da-f]{32}$/i.test(hash.replace(SECRET_MARK, "")))
+      throw invalid("Passwords", "each is USER=HASH, with an NT hash. To set a password: muster share user set --help");
+  }
+}
+
+/** A role that was copied in an exported file. Multipath would take two disks with one WWID for paths to one disk. */
+function refuseSameIdentity(state: ClusterState, values: PropertyBag, self: string | null): void {
+  const { targets, disks } = readIscsiSettings(values);
+  const own = self === null ? null : state.tables.resources.get(self)?.name;
+  for (const other of describeIscsiTargets(state).filter(({ resource }) => resource !== own)) {
+    if (targets.some(({ iqn }) => iqn === other.iqn))
+      throw invalid("Targets", `role '${other.role}' has a target with the IQN ${other.iqn} already`);
+    const twin = disks.find(({ serial }) => other.disks.some(({ wwid }) => wwid === wwidOf(serial)));
+    if (twin !== undefined)
+      throw invalid("VirtualDisks", `'${twin.name}' has the serial number of a disk of role '${other.role}'`);
+  }
 }
 
 /** The core refuses it where nodes are machines. Where they share one, old logs may hold it: so here. */

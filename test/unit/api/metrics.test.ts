@@ -6,6 +6,7 @@ import { createApi } from "../../../src/api/server.ts";
 import type { LeaseView } from "../../../src/model/views.ts";
 import { samplesOf } from "./exposition.ts";
 import { FacadeOfCore } from "./facade.ts";
+import { addServers, confirmChanges, DOMAIN_RECORD } from "./servers.ts";
 
 const TOKEN = "a-token";
 const OWN = '{cluster="shop",node="n1"}';
@@ -128,6 +129,32 @@ describe("metrics of the cluster", () => {
 
   test("names of all kinds stay whole", () => {
     assert.match(clusterMetricsText(figures({ cluster: 'a "b" \\ c\nd' })), /cluster="a \\"b\\" \\\\ c\\nd"/);
+  });
+
+  test("shares, iSCSI targets and the domain", async (context) => {
+    const facade = new FacadeOfCore();
+    const api = await createApi(facade, { token: TOKEN });
+    context.after(() => api.close());
+    (await addServers(facade))();
+    const read = async (): Promise<(number | undefined)[]> => {
+      const { body } = await api.inject({ url: "/metrics", headers: { authorization: `Bearer ${TOKEN}` } });
+      return [
+        'file_server_nodes{cluster="test",role="files"}',
+        'share_online{cluster="test",role="files",share="docs",protocol="smb"}',
+        'iscsi_target_online{cluster="test",role="san",target="db"}',
+        'iscsi_disk_failed{cluster="test",role="san",target="db",disk="huge"}',
+        'domain_password_changed_timestamp_seconds{cluster="test",domain="ad.example.org"}',
+      ].map((name) => samplesOf(body).get(`muster_${name}`));
+    };
+    await facade.command({ verb: "share.add", role: "files", share: "docs" });
+    await facade.command({ verb: "iscsi.target-add", group: "san", target: "db" });
+    await facade.command({ verb: "iscsi.disk-add", group: "san", target: "db", disk: "huge", size: "2G" });
+    assert.deepEqual(await read(), [1, 0, 0, 0, undefined]);
+    await confirmChanges(facade);
+    await facade.command(DOMAIN_RECORD);
+    assert.deepEqual(await read(), [1, 1, 1, 1, 1_800_000_000]);
+    for (const group of ["files", "san"]) await facade.command({ verb: "group.offline", group });
+    assert.deepEqual(await read(), [0, 0, 0, 0, 1_800_000_000]);
   });
 
   test("shared volumes: the state on each node, and the space while it is known", async (context) => {

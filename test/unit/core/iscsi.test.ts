@@ -91,6 +91,7 @@ test("a wrong command names its field and changes nothing", () => {
     [{ verb: "iscsi.target-add", group, target: "x", initiators: ["../a"] }, /initiators: '..\/a' is not valid/],
     [{ verb: "iscsi.target-set", ...db, addInitiators: many }, /initiators: at most 32/],
     [{ verb: "iscsi.target-set", ...db, removeInitiators: [B] }, /not an initiator/],
+    [{ verb: "iscsi.target-set", ...db, addInitiators: [A], removeInitiators: [A] }, /added and removed at once/],
     [{ verb: "iscsi.target-set", ...db, chapUser: "host" }, /chapSecret: a CHAP user needs a secret/],
     [{ verb: "iscsi.target-set", ...db, chapSecret: "sealed:x" }, /chapUser: a secret needs a user/],
     [{ verb: "iscsi.target-set", ...db, mutualUser: "san", mutualSecret: "sealed:x" }, /needs a CHAP user/],
@@ -113,7 +114,35 @@ test("entries that are written by hand are checked too", () => {
   refused({ Targets: [] }, /'data' is in the target 'db', which does not exist/);
   refused({ Targets: [`${target} chap=host`] }, /needs a secret/);
   refused({ Targets: [`${target} chap=host`], ChapSecrets: ["db=short"] }, /12 to 255/);
+  refused({ ChapSecrets: ["bd=a-secret-for-a-typo"] }, /ChapSecrets: each begins with the name of a target/);
   refused({ VirtualDisks: [disk, disk.replace("data", "twin").replace("lun=0", "lun=1")] }, /WWID .* twice/);
+});
+
+test("the secret of the target differs from that of the initiators, also if it is set later", () => {
+  const driver = cluster();
+  driver.do({ verb: "iscsi.target-set", ...db, chapUser: "host", chapSecret: "sealed:one" });
+  const { outcome } = driver.command({
+    verb: "iscsi.target-set",
+    ...db,
+    mutualUser: "san",
+    mutualSecret: "sealed:one",
+  });
+  assert.match(outcome?.error?.message ?? "", /mutualSecret: it must differ/);
+});
+
+test("another role cannot have a copy of a target or a disk", () => {
+  const driver = cluster();
+  const values = valuesOf(driver);
+  const set = (resource: string, privateProperties: PropertyBag) => () =>
+    checkCommand(driver.state, { verb: "resource.set", resource, privateProperties }, { isGated: true });
+  set("san server", values)();
+  assert.throws(set("other server", values), /role 'san' has a target with the IQN/);
+  assert.throws(set("other server", { ...values, Targets: [`db iqn=${B}`] }), /'data' has the serial number/);
+});
+
+test("the audit log names the role and the target, and no secret", () => {
+  const command: Command = { verb: "iscsi.target-set", ...db, chapUser: "host", chapSecret: "a-long-secret" };
+  assert.equal(core.auditedAs(cluster().state, command).what, "iscsi.target-set group=san target=db");
 });
 
 test("a change is Pending until the server confirms it, and a problem shows at its disk", () => {

@@ -1,4 +1,6 @@
 import type { ClusterAnswer } from "../../../client/queries.ts";
+import { hostNameOf } from "../../../model/domain.ts";
+import type { DomainView } from "../../../model/domain.ts";
 import { clusterProperties } from "../../../model/properties.ts";
 import type { QuorumView } from "../../../model/views.ts";
 import type { CimClass, CimMethod } from "../definition.ts";
@@ -7,7 +9,7 @@ import { fromTable } from "../tables.ts";
 import { ask, command } from "./asking.ts";
 import { volumeMethodsOfCluster } from "./volumes.ts";
 
-type View = ClusterAnswer & { readonly quorum: QuorumView };
+type View = ClusterAnswer & { readonly quorum: QuorumView; readonly domain: DomainView };
 
 const QUORUM = { Node: 1, FileShareWitness: 2, Storage: 3 };
 
@@ -52,9 +54,21 @@ export const cluster: CimClass<View> = {
       read: ({ quorum: { witness } }) =>
         witness === null ? QUORUM.Node : witness.kind === "disk" ? QUORUM.Storage : QUORUM.FileShareWitness,
     },
+    {
+      name: "Fqdn",
+      type: "string",
+      about: "Its name in Active Directory, if it has joined a domain.",
+      read: ({ domain: { joined } }) => joined && hostNameOf(joined.account, joined.domain),
+    },
     ...fromTable<View>(clusterProperties, { DynamicQuorum: { name: "DynamicQuorumEnabled" } }),
   ],
   methods,
-  all: async (read) => [{ ...(await ask(read, "cluster show")), quorum: await ask(read, "quorum show") }],
+  all: async (read) => [
+    {
+      ...(await ask(read, "cluster show")),
+      quorum: await ask(read, "quorum show"),
+      domain: await ask(read, "cluster domain"),
+    },
+  ],
   change: (_view, { properties }) => [command({ verb: "cluster.set", properties })],
 };

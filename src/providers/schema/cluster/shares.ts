@@ -24,6 +24,7 @@ export const fileShare: CimClass<NamedShare> = {
     textProperty("Protocol", "smb or nfs.", ({ protocol }) => protocol),
     textProperty("Path", "Its directory on the node.", ({ path }) => path),
     textProperty("Location", "As a client names it.", ({ location }) => location),
+    textProperty("Reason", "Which nodes serve it, or why none does.", ({ reason }) => reason),
   ],
   methods: [
     {

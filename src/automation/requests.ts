@@ -1,0 +1,141 @@
+import type { ClusterClient } from "../client/cluster-client.ts";
+import { flag, name, optional, text } from "../model/commands/field.ts";
+import type { Fields, ValuesOf } from "../model/commands/field.ts";
+import { commands } from "../model/commands/index.ts";
+import type { Command, FieldsOf as FieldsOfNamed, NameOfCommand, Verb } from "../model/commands/index.ts";
+import { namedCommands } from "../model/commands/words.ts";
+import { invalid } from "../model/errors.ts";
+import { ntHash } from "../security/nt-hash.ts";
+
+/** What scripts can run beside the named commands: the command line has hand-written forms of these. */
+
+export interface Request {
+  /** Method and path, as in the declaration of a command. */
+  readonly api: string | null;
+  readonly words: string;
+  readonly fields: Fields;
+  /** Absent = it is not a command of the log: the node that is asked does the work, which can take minutes. */
+  readonly verb?: Verb;
+  /** Fields that go into the query string. */
+  readonly inQuery?: readonly string[];
+}
+
+export const WORK_LIMIT_MS = 300_000;
+
+const logged = <Of extends Verb>(verb: Of) => ({ ...commands[verb], verb });
+
+const line = (words: string) => text(words, 512);
+const password = line("only its NT hash is sent");
+const { role, user, groups } = commands["share.user-add"].fields;
+const sessions = {
+  role,
+  client: optional(line("only the client with this address")),
+  user: optional(line("only this user")),
+  share: optional(line("only this share")),
+  file: optional(line("only clients that have this file open; the end of its path is enough")),
+};
+const group = name("the role of a file server");
+const ou = optional(line("the container for a new computer object"));
+const force = optional(flag("do not contact the domain"));
+
+export const requests = {
+  "share add": logged("share.add"),
+  "share set": logged("share.set"),
+  "share remove": logged("share.remove"),
+  "share user add": { ...logged("share.user-add"), fields: { role, user, password, groups } },
+  "share user set": { ...logged("share.user-set"), fields: { role, user, password: optional(password), groups } },
+  "share user remove": logged("share.user-remove"),
+  "share clients": {
+    api: "GET /file-servers/:role/sessions",
+    words: "The connected SMB clients, each with its open files",
+    fields: sessions,
+    inQuery: ["client", "user", "share", "file"],
+  },
+  "share close": {
+    api: "POST /file-servers/:role/sessions/close",
+    words: "Disconnect the SMB clients that match, and return them. That closes all their files in the share",
+    fields: sessions,
+  },
+  "iscsi target add": logged("iscsi.target-add"),
+  "iscsi target set": logged("iscsi.target-set"),
+  "iscsi target remove": logged("iscsi.target-remove"),
+  "iscsi disk add": logged("iscsi.disk-add"),
+  "iscsi disk grow": logged("iscsi.disk-grow"),
+  "iscsi disk remove": logged("iscsi.disk-remove"),
+  "cluster join-domain": {
+    api: "POST /domain/join",
+    words: "Give the cluster a computer account in Active Directory, or repair that account",
+    fields: {
+      domain: line("its name in DNS"),
+      user: line("who may create or use the account"),
+      password: line("it is not stored"),
+      name: optional(line("of the account; default: that of the cluster")),
+      ou,
+    },
+  },
+  "cluster leave-domain": {
+    api: "POST /domain/leave",
+    words: "Remove the cluster's name from DNS and forget its computer account",
+    fields: { force },
+    inQuery: ["force"],
+  },
+  "cluster change-domain-password": {
+    api: "POST /domain/change-password",
+    words: "Change the password of the cluster's computer account now",
+    fields: {},
+  },
+  "role join-domain": {
+    api: "POST /groups/:group/join-domain",
+    words: "Give its file server a computer account in the cluster's domain, and restart the server",
+    fields: { group, ou },
+  },
+  "role leave-domain": {
+    api: "POST /groups/:group/leave-domain",
+    words: "Disable the computer account of its file server, and restart the server",
+    fields: { group, force },
+    inQuery: ["force"],
+  },
+} satisfies Readonly<Record<string, Request>>;
+
+type RequestName = keyof typeof requests;
+
+/** Everything that a script can run. */
+export type CommandName = NameOfCommand | RequestName;
+
+export type FieldsOf<Name extends CommandName> = Name extends RequestName
+  ? ValuesOf<(typeof requests)[Name]["fields"]>
+  : FieldsOfNamed<Extract<Name, NameOfCommand>>;
+
+/** @throws MusterError if there is no such command */
+export function requestNamed(command: string): Request {
+  if (Object.hasOwn(requests, command)) return requests[command as RequestName];
+  const found = namedCommands.get(command);
+  if (found === undefined) throw invalid(command, "there is no such command");
+  return { ...found.declaration, words: found.named.words ?? found.declaration.words };
+}
+
+type Values = Readonly<Record<string, unknown>>;
+
+/** @returns the answer of the API @throws MusterError the refusal */
+export async function runRequest(client: ClusterClient, command: CommandName, values: Values): Promise<unknown> {
+  if (namedCommands.has(command)) return client.run(command as NameOfCommand, values as never);
+  const { api, fields, verb, inQuery = [] } = requestNamed(command);
+  const given = Object.entries(values).filter(([, value]) => value !== undefined);
+  for (const [field] of given) if (!Object.hasOwn(fields, field)) throw invalid(field, "the command has no such field");
+  for (const [field, { isOptional }] of Object.entries(fields))
+    if (!isOptional && values[field] === undefined) throw invalid(field, "it is missing");
+  if (verb !== undefined) return client.command({ ...withHash(values), verb } as Command);
+  const [method, route = ""] = api!.split(" ");
+  const path = `/v1${route.replace(/:(\w+)/, (_, field: string) => encodeURIComponent(String(values[field])))}`;
+  const rest = given.filter(([field]) => !route.includes(`:${field}`));
+  const query = Object.fromEntries(rest.flatMap(([key, value]) => (inQuery.includes(key) ? [[key, `${value}`]] : [])));
+  const body = Object.fromEntries(rest.filter(([field]) => !inQuery.includes(field)));
+  const options = { query, timeoutMs: WORK_LIMIT_MS };
+  return method === "GET" ? client.get(path, options) : client.send("POST", path, { ...options, body });
+}
+
+function withHash({ password: clear, ...rest }: Values): Values {
+  if (clear === undefined) return rest;
+  if (typeof clear !== "string" || clear === "") throw invalid("password", "a text that is not empty is required");
+  return { ...rest, passwordHash: ntHash(clear) };
+}

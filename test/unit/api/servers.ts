@@ -1,0 +1,50 @@
+import { applyTemplate } from "../../../src/cli/template.ts";
+import { fileServers } from "../../../src/core/state/file-servers.ts";
+import { iscsiServers } from "../../../src/core/state/iscsi.ts";
+import type { Command } from "../../../src/model/commands/index.ts";
+import { digestOf, readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers.ts";
+import { writeOutcome } from "../../../src/model/iscsi.ts";
+import { newRole } from "../../../src/model/new-role.ts";
+import type { FacadeOfCore } from "./facade.ts";
+
+/** File servers and iSCSI Target Servers that are only played. */
+
+export const DOMAIN_RECORD: Command = {
+  verb: "domain.record",
+  replaces: "",
+  record: { domain: "ad.example.org", workgroup: "AD", account: "TEST", password: "sealed:x", changedAtWallMs: 1.8e12 },
+};
+
+/** The commands for a role of a template, with a new disk of its own. */
+export function serverRole(name: string, template: string, address: string): Command[] {
+  const disk = `${name}-disk`;
+  const given = { name, address, port: null, disks: [{ name: disk, mountPoint: `/srv/${name}` }], force: true };
+  return [
+    { verb: "disk.add", name: disk, id: disk, driver: "scsi" },
+    { verb: "resource.offline", resource: disk },
+    ...newRole({ ...given, ...applyTemplate(template, given) }),
+  ];
+}
+
+/** Starts the file server `files` and the iSCSI Target Server `san`. @returns what ends their confirmations */
+export async function addServers(facade: FacadeOfCore): Promise<() => void> {
+  const roles = [serverRole("files", "file-server", "192.0.2.61"), serverRole("san", "iscsi-target", "192.0.2.62")];
+  for (const command of roles.flat()) await facade.command(command);
+  for (const group of ["files", "san"]) await facade.command({ verb: "group.online", group });
+  const timer = setInterval(() => void confirmChanges(facade), 50);
+  return () => clearInterval(timer);
+}
+
+/** A share with the name `broken` fails, and so does a virtual disk of more than 1G. */
+export async function confirmChanges(facade: FacadeOfCore): Promise<void> {
+  const ofShares = fileServers(facade.state()).map(({ id, privateProperties: values }) => {
+    const broken = readShareConfiguration(values).shares.filter(({ name }) => name === "broken");
+    const problems = new Map(broken.map((share) => [share.id, "link" as const]));
+    return [id, writeConfirmation({ digest: digestOf(values), lastId: 0, problems })] as const;
+  });
+  const ofTargets = iscsiServers(facade.state()).map(({ server, settings }) => {
+    const problems = settings.disks.filter((one) => one.sizeBytes > 2 ** 30).map((one) => [one, "no space"] as const);
+    return [server.id, writeOutcome(server.privateProperties, settings, new Map(problems))] as const;
+  });
+  await facade.command({ verb: "core.record", memos: [...ofShares, ...ofTargets] });
+}
