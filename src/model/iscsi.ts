@@ -118,7 +118,7 @@ export function checkIscsiName(value: unknown, field: string): string {
 /** The kernel compares IQNs in lower case. */
 export function checkIqn(value: unknown, field: string): string {
   const name = typeof value === "string" && /^iqn\./i.test(value) ? value.toLowerCase() : value;
-  const form = /^(iqn\.\d{4}-\d\d\.[a-z\d.:_-]{1,211}|eui\.[\dA-Fa-f]{16})$/;
+  const form = /^(iqn\.\d{4}-\d\d\.[a-z\d][a-z\d.:_-]{0,210}|eui\.[\dA-Fa-f]{16})$/;
   return checkForm(name, form, field, "use an iSCSI name, such as iqn.2026-01.com.example:host1");
 }
 

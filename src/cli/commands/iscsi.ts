@@ -25,7 +25,9 @@ export function iscsiCommands(program: Program): void {
   const disk = iscsi.command("disk").description("virtual disks: files on the role's disk, served as LUNs");
   const about = (noun: Program, verb: string, words: string): Program =>
     waiting(noun.command(verb).argument("<name>").description(words)).option("--role <name>", "if there are several");
-  asking(target.command("list").description("the targets of all roles")).action(listTargets);
+  const listing = (noun: Program, words: string): Program =>
+    asking(noun.command("list").description(words)).option("--role <name>", "only those of this role");
+  listing(target, "the targets of all roles").action(listTargets);
   withChapOptions(about(target, "add", "Add a target to a role that was created with --template iscsi-target"))
     .option("--initiators <names>", "the iSCSI names of those that may log in, with commas")
     .option("--iqn <name>", "its iSCSI name; default: made of the names of the cluster, role and target")
@@ -35,7 +37,7 @@ export function iscsiCommands(program: Program): void {
     .option("--remove-initiators <names>", "they lose their sessions and reservations at once")
     .action(setTarget);
   about(target, "remove", "Remove a target that has no virtual disks").action(removeTarget);
-  asking(disk.command("list").description("the virtual disks of all roles")).action(listDisks);
+  listing(disk, "the virtual disks of all roles").action(listDisks);
   about(disk, "add", "Add a virtual disk to a target. If its file exists, its data is kept")
     .requiredOption("--target <name>", "the target that serves it")
     .requiredOption("--size <size>", "such as 20G")
@@ -79,8 +81,16 @@ function printList(
   print(options, all, text, () => all.map(({ name }) => name));
 }
 
-async function listTargets(options: CommonOptions): Promise<void> {
-  const all = await (await connect(options)).ask("iscsi list");
+async function targetsOf(options: Given): Promise<readonly IscsiTargetView[]> {
+  const client = await connect(options);
+  const all = await client.ask("iscsi list");
+  if (options.role === undefined) return all;
+  const [wanted] = await serverRoles(client, options.role);
+  return all.filter(({ role }) => role === wanted);
+}
+
+async function listTargets(options: Given): Promise<void> {
+  const all = await targetsOf(options);
   const rows = all.map((one) => [
     one.role,
     one.name,
@@ -94,8 +104,8 @@ async function listTargets(options: CommonOptions): Promise<void> {
   printList(options, all, heading, rows, "There are no iSCSI targets. See: muster iscsi target add --help");
 }
 
-async function listDisks(options: CommonOptions): Promise<void> {
-  const targets = await (await connect(options)).ask("iscsi list");
+async function listDisks(options: Given): Promise<void> {
+  const targets = await targetsOf(options);
   const all = targets.flatMap(({ role, name, disks }) => disks.map((disk) => ({ role, target: name, ...disk })));
   const rows = all.map((one) => [
     one.role,
@@ -110,8 +120,8 @@ async function listDisks(options: CommonOptions): Promise<void> {
   printList(options, all, heading, rows, "There are no virtual disks. See: muster iscsi disk add --help");
 }
 
-/** The role of --role; otherwise the only one, or the only one that has what the command is about. */
-async function chooseRole(client: ClusterClient, command: WithoutGroup<IscsiCommand>, given?: string): Promise<string> {
+/** The role of --role, or else all. @throws MusterError if there is none */
+async function serverRoles(client: ClusterClient, given?: string): Promise<string[]> {
   const servers = (await client.ask("resource list")).filter(({ type }) => type === ISCSI_TARGET_SERVER);
   const roles = servers.map(({ group }) => group).filter((role) => given === undefined || same(role, given));
   if (roles.length === 0)
@@ -120,6 +130,12 @@ async function chooseRole(client: ClusterClient, command: WithoutGroup<IscsiComm
       `${given === undefined ? "there is no" : `'${given}' is not an`} ${ISCSI_TARGET_SERVER}. To create one: ` +
         "muster role create san --template iscsi-target --disk DISK --address ADDRESS",
     );
+  return roles;
+}
+
+/** The role of --role; otherwise the only one, or the only one that has what the command is about. */
+async function chooseRole(client: ClusterClient, command: WithoutGroup<IscsiCommand>, given?: string): Promise<string> {
+  const roles = await serverRoles(client, given);
   const having = (await client.ask("iscsi list")).filter(({ name, disks }) =>
     "target" in command ? name === command.target : disks.some((one) => one.name === command.disk),
   );
@@ -180,12 +196,14 @@ async function change(command: WithoutGroup<IscsiCommand>, options: Given, { sai
 
 const namesOf = (text: string | undefined): string[] | undefined => (text === undefined ? undefined : readList(text));
 
-function accessOf({ name, initiators }: IscsiTargetView): string {
-  if (initiators.length > 0) return `These initiators may log in: ${list(initiators)}.`;
+function accessOf({ name, initiators, chapUser }: IscsiTargetView): string {
+  const how = chapUser === null ? "without CHAP" : `as '${chapUser}'`;
+  if (initiators.length > 0) return `These initiators may log in ${how}: ${list(initiators)}.`;
   return `No initiator may log in. To allow one: muster iscsi target set ${name} --add-initiators IQN`;
 }
 
 async function addTarget(name: string, options: ChapOptions & Given<"iqn" | "initiators">): Promise<void> {
+  timeoutMs(options);
   const fields = { iqn: options.iqn, initiators: namesOf(options.initiators), ...(await chapOf(options)) };
   await change({ verb: "iscsi.target-add", target: name, ...fields }, options, {
     said: ({ target }) => `Added target '${name}' as ${target.iqn} on ${list(target.portals)}. ${accessOf(target)}`,
@@ -196,6 +214,8 @@ async function addTarget(name: string, options: ChapOptions & Given<"iqn" | "ini
 async function setTarget(name: string, options: ChapOptions & Given<`${"add" | "remove"}Initiators`>): Promise<void> {
   timeoutMs(options);
   const [addInitiators, removeInitiators] = [options.addInitiators, options.removeInitiators].map(namesOf);
+  if (addInitiators?.length === 0 || removeInitiators?.length === 0)
+    throw invalid(`--${addInitiators?.length === 0 ? "add" : "remove"}-initiators`, "give at least one iSCSI name");
   const fields = { addInitiators, removeInitiators, ...(await chapOf(options)) };
   if (Object.values(fields).every((value) => value === undefined))
     throw invalid("options", "nothing to change was given. See: muster iscsi target set --help");

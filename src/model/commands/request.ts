@@ -23,6 +23,9 @@ export function requestOf(command: Command): CommandRequest {
   );
   if (unknown !== undefined)
     throw invalid(unknown, `the command has no such field. Its fields: ${Object.keys(declaration.fields).join(", ")}`);
+  // The address would be that of another object: /groups/san/iscsi-disks/.. is /groups/san/.
+  const dots = pathFields(declaration).find((name) => values[name] === "." || values[name] === "..");
+  if (dots !== undefined) throw invalid(dots, `'${String(values[dots])}' is not a name`);
   const path = pathFields(declaration).reduce(
     (before, name) => before.replace(`:${name}`, () => encodeURIComponent(String(values[name]))),
     route,

@@ -10,6 +10,8 @@ import { iscsiServers } from "../../../src/core/state/iscsi.ts";
 import { ISCSI_TARGET_SERVER, writeOutcome } from "../../../src/model/iscsi.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { serveLocally } from "../api/local-api.ts";
+import { addServers, serverRole } from "../api/servers.ts";
+import { openInProcess } from "./in-process.ts";
 
 const GIB = 1024 ** 3;
 
@@ -56,4 +58,18 @@ test("the command finds the role, waits for its server, and takes back what does
   await iscsi("disk remove data");
   await iscsi("target remove db");
   assert.deepEqual(describeIscsiTargets(facade.state()), []);
+});
+
+test("input that means nothing is refused, and the lists take --role", async (t) => {
+  const { facade, muster, close } = await openInProcess();
+  const stop = await addServers(facade);
+  t.after(() => (stop(), close()));
+  for (const command of serverRole("other", "iscsi-target", "192.0.2.63")) await facade.command(command);
+  assert.match(await muster("iscsi target add db --role san --initiators iqn.2026-01.org:a"), /without CHAP/);
+  assert.match(await muster("iscsi target set db --remove-initiators ''"), /--remove-initiators: give at least one/);
+  assert.match(await muster("iscsi target add x --role san --iqn iqn.2026-01..."), /iqn: .* is not valid/);
+  assert.match(await muster("iscsi disk remove .. --role san"), /disk: '..' is not a name/);
+  assert.match(await muster("iscsi target list --role SAN"), /^san +db/m);
+  assert.match(await muster("iscsi target list --role other"), /There are no iSCSI targets/);
+  assert.match(await muster("iscsi disk list --role files"), /'files' is not an iSCSI Target Server/);
 });
