@@ -440,7 +440,7 @@ export class ClusterService implements ServiceFacade {
       whatIfSliced(this.state(), complete, (state, command) => {
         check(state, command);
         if (!mayExamine) return;
-        if (/^(alert|node|cluster|quorum)\.|^resource\.(create|set)$/.test(command.verb))
+        if (/^(alert|node|cluster|quorum)\./.test(command.verb))
           this.#check(openCommand(state, this.secrets, command), state);
         proposals.set(command, proposedBy(state, command));
       }),

@@ -109,12 +109,3 @@ test("a resource that no node can run is applied only with --force, as the refus
   const { exitCode, stderr } = await launcher.muster("cluster", "apply", file, "--force");
   assert.equal(exitCode, 0, stderr);
 });
-
-test("a file with a secret of another cluster is refused before the first change", async () => {
-  const file = join(sandbox.directory, "foreign.yaml");
-  const properties = "{ CommandLine: sleep 1000, Environment: [DB_PASSWORD=(set)] }";
-  const role = `foreign: { resources: { foreign: { type: Generic Application, properties: ${properties} } } }`;
-  writeFileSync(file, (await launcher.muster("cluster", "export")).stdout.replace(/^roles:.*\n/m, `$&  ${role}\n`));
-  assert.match((await launcher.muster("cluster", "apply", file)).stderr, /DB_PASSWORD: .* Give its value/);
-  assert.equal((await launcher.muster("role", "show", "foreign")).exitCode, 105);
-});

@@ -73,6 +73,9 @@ test("an export has no secrets, and with them it gives an empty cluster the same
 
   const second = await open();
   t.after(() => second.close());
+  const empty = second.facade.durable();
+  assert.match(await apply(second, exported), /Passwords: alice: .* Give its value/);
+  assert.equal(second.facade.durable(), empty);
   const filled = exported.replaceAll(/([\w.]+)=\(set\)/g, (_, name: "db") => `${name}=${SECRETS[name]}`);
   assert.doesNotMatch(await apply(second, filled), /muster: /);
   assert.deepEqual(configurationOf(second), expected);
