@@ -16,7 +16,7 @@ const OSDS = [0, 1, 2];
 const OSD_BYTES = 4 * 1024 ** 3;
 const DATA = "/run/ceph";
 const START_LIMIT_MS = 180_000;
-const ALL = { mon: "allow *", osd: "allow *" };
+const ALL = { mon: "allow *", osd: "allow *", mds: "allow *" };
 /** The rights of the keys that every host has. Those of `muster` are the ones in docs/ceph.md. */
 const CLIENTS = {
   "client.admin": ALL,
