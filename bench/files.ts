@@ -16,7 +16,8 @@ import { needRoot, readOptions, talk } from "./support/options.ts";
 /** `sudo npm run bench:files` [-- --trials 3] [-- --json]. See docs/benchmarks.md. */
 
 const TRIALS = 3;
-const MIB = 16;
+/** Large enough that the open, which CTDB slows by a few milliseconds, is a small part of a copy. */
+const MIB = 96;
 const PASSES = 11;
 
 /** From the power-off of a node until a file that was open exclusively there is open on another one. */

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Lab } from "../../src/lab/lab.ts";
+import type { DiskFault } from "../../src/lab/record.ts";
 import type { GroupView } from "../../src/model/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";
@@ -92,7 +93,28 @@ async function round(
   workload.checkNoErrors(others, faultMs);
   await workload.check(lab.host(next));
   const role = owner === victim && fault.end !== undefined ? ", with the role" : "";
-  return `${name} ${target} ${victim}${role}: longest pause ${(pauseMs / 1_000).toFixed(1)} s`;
+  const failed = workload.failedTransactions(faultMs).map((one) => `, ${one}`);
+  return `${name} ${target} ${victim}${role}: longest pause ${(pauseMs / 1_000).toFixed(1)} s${failed.join("")}`;
+}
+
+/** The disk fails on all nodes, until its coordinator has given it up. Only errors may reach the programs. */
+async function breakDisk(lab: Lab, workload: Workload, fault: DiskFault): Promise<string> {
+  const through = lab.host("n1");
+  const faultMs = Date.now();
+  await lab.breakDisk(lab.storage!.disks[0]!.name, fault);
+  const hasFailed = async (): Promise<boolean> =>
+    ![undefined, "Online"].includes((await ask<GroupView>(through, `/v1/groups/${VOLUME}%20volume`))?.state);
+  await until("the disk has failed", hasFailed, ASK_MS);
+  await lab.heal();
+  const healedMs = Date.now();
+  await untilActive(through);
+  const pauseS = (Date.now() - healedMs) / 1_000;
+  if (fault === "error") for (const host of lab.hosts) workload.start(host);
+  const activeMs = Date.now();
+  await until("the work goes on", () => HOSTS.every((host) => workload.worksOn(host, activeMs)));
+  if (fault === "hang") workload.checkNoErrors(HOSTS, faultMs);
+  await workload.check(through);
+  return `${fault} of the disk: active again ${pauseS.toFixed(1)} s after its repair`;
 }
 
 /** A run of the role that has written after the next one shows as a name that returns. */
@@ -114,14 +136,15 @@ async function checkImageLock(lab: Lab): Promise<void> {
 }
 
 /** The role has not sent its writes then, so its node must get a new mount before the role runs again. */
-async function killMonitor(lab: Lab): Promise<void> {
-  const host = lab.host(await ownerOfRole(lab, "n1"));
+async function killMonitor(lab: Lab, owner: string): Promise<void> {
+  const host = lab.host(owner);
   const mountNow = (): Promise<string> => sh(host, `grep -v muster-volume /proc/mounts | grep ' ${PATH} ' || :`);
   const before = await mountNow();
   await lab.kill(host.name, /monitor-main/);
   await until("the volume is mounted anew", async () => !["", before].includes(await mountNow()), ASK_MS);
   await untilActive(host);
   await ownerOfRole(lab, "n1");
+  console.log(`killed monitor of ${owner}: the volume is mounted again`);
 }
 
 async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
@@ -135,7 +158,14 @@ async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
   for (const host of lab.hosts) workload.start(host);
   for (let number = 1; number <= rounds; number++)
     console.log(`round ${number}: ${await round(cluster, rig, workload, ROUNDS[(number - 1) % ROUNDS.length]!)}`);
-  await killMonitor(lab);
+  if (lab.storage !== null)
+    for (const fault of ["hang", "error"] as const) console.log(await breakDisk(lab, workload, fault));
+  await killMonitor(lab, await ownerOfRole(lab, "n1"));
+  // Its NFS server is then without its daemons, while the same node discards its mount.
+  const coordinator = await untilActive(lab.host("n1"));
+  if ((await ownerOfRole(lab, "n1")) !== coordinator)
+    await cluster.muster("n1", "role", "move", "app", "--to", coordinator, "--timeout", "2m");
+  await killMonitor(lab, coordinator);
   await cluster.muster("n1", "volume", "maintenance", VOLUME, "--timeout", "2m");
   await cluster.muster("n1", "volume", "resume", VOLUME, "--timeout", "2m");
   await ownerOfRole(lab, "n1");

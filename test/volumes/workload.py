@@ -53,7 +53,7 @@ def insert(name):
         say("row", name)
     except sqlite3.OperationalError as error:
         # The removal of the journal may have been repeated after a failover.
-        say("retry", error)
+        say("retry", error.sqlite_errorname)
     finally:
         database.close()
 

@@ -55,6 +55,11 @@ export class Workload {
     return Math.max(...files.map(({ atMs }, at) => atMs - (files[at - 1]?.atMs ?? sinceMs)));
   }
 
+  /** The transactions of SQLite that have failed since then, with their hosts. */
+  failedTransactions(sinceMs: number): string[] {
+    return this.#since(sinceMs).flatMap(({ host, kind, value }) => (kind === "retry" ? [`${host} ${value}`] : []));
+  }
+
   /** For hosts that had no fault themselves. */
   checkNoErrors(hosts: readonly string[], sinceMs: number): void {
     const errors = this.#since(sinceMs).filter(({ host, kind }) => kind === "error" && hosts.includes(host));
@@ -76,8 +81,7 @@ export class Workload {
 
   get summary(): string {
     const count = (kind: string): number => this.lines.filter((line) => line.kind === kind).length;
-    const errors = this.lines.flatMap(({ host, kind, value }) => (kind === "retry" ? [`${host} ${value}`] : []));
-    return `${count("file")} files, ${count("count")} locks, ${count("row")} rows, errors of SQLite: [${errors}]`;
+    return `${count("file")} files, ${count("count")} locks, ${count("row")} rows`;
   }
 
   #since(ms: number): Line[] {

@@ -2,6 +2,7 @@ import { gateTable } from "../../network/gate-rules.ts";
 import { KernelGate } from "../../network/gate.ts";
 import { Nftables } from "../../network/nftables.ts";
 import { removeStaleAddresses } from "../../resources/shared-address-table.ts";
+import { preparedVolumes, removeMountPoint } from "../../storage/shared/mount-point.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";
 import { forgetMembership } from "./cluster-files.ts";
 
@@ -27,5 +28,7 @@ export async function forgetNode(
         (error instanceof Error ? error.message : String(error)),
     );
   }
+  for (const name of preparedVolumes())
+    await removeMountPoint(name).catch((error: Error) => onProblem(`Volume ${name}: ${error.message}.`));
   forgetMembership(directory, node);
 }

@@ -5,8 +5,7 @@ import { volumePath } from "../../model/volumes.ts";
 import type { MountReport, ServerReport } from "../../model/volumes.ts";
 import type { Site, Topology, VolumeEngine } from "../../storage/shared/contract.ts";
 import { volumeEngines } from "../../storage/shared/engines.ts";
-import { discardMount, mountOfVolume, prepareMountPoint } from "../../storage/shared/mount-point.ts";
-import { quiesceMount, removeMountPoint } from "../../storage/shared/mount-point.ts";
+import { discardMount, mountOfVolume, prepareMountPoint, quiesceMount } from "../../storage/shared/mount-point.ts";
 import { Lane } from "./lane.ts";
 import { MountWatch } from "./mount-watch.ts";
 import { VolumeCoordinator } from "./volume-coordinator.ts";
@@ -97,7 +96,7 @@ export class VolumeKeeper {
     return this.#coordinator.report(this.#watch?.space ?? null);
   }
 
-  /** Leaves nothing of the volume on this node. @param isOrderly its writes are sent first, if that works in time */
+  /** Leaves only the mount point. @param isOrderly its writes are sent first, if that works in time */
   async close(isOrderly: boolean): Promise<void> {
     const { site, log } = this.#options;
     const lanes = [this.#network, this.#mounting, this.#coordinator.lane];
@@ -107,7 +106,7 @@ export class VolumeKeeper {
     await this.#discard().catch((error: Error) => log(error.message));
     await Promise.all(lanes.map((lane) => lane.settled()));
     this.#watch?.close();
-    await removeVolume(site.clusterId, this.#name, [this.#engine]);
+    await disconnectVolume(site.clusterId, this.#name, [this.#engine]);
   }
 
   async #connect(topology: Topology, wanted: string): Promise<void> {
@@ -182,10 +181,13 @@ export class VolumeKeeper {
   }
 }
 
-/** Discards whatever this node has of a volume. @param engines those that it may be on */
-export async function removeVolume(clusterId: string, name: string, engines: readonly VolumeEngine[]): Promise<void> {
+/** Discards this node's mount of a volume, and its network. @param engines those that it may be on */
+export async function disconnectVolume(
+  clusterId: string,
+  name: string,
+  engines: readonly VolumeEngine[],
+): Promise<void> {
   for (const engine of engines) await engine.cutClient({ clusterId }, name);
   await discardMount(name);
   for (const engine of engines) await engine.disconnect({ clusterId }, name);
-  await removeMountPoint(name);
 }

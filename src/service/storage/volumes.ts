@@ -6,8 +6,8 @@ import type { VolumesReport } from "../../model/volumes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { Topology } from "../../storage/shared/contract.ts";
 import { volumeEngines } from "../../storage/shared/engines.ts";
-import { preparedVolumes } from "../../storage/shared/mount-point.ts";
-import { removeVolume, VolumeKeeper } from "./volume-keeper.ts";
+import { mountOfVolume, preparedVolumes, removeMountPoint } from "../../storage/shared/mount-point.ts";
+import { disconnectVolume, VolumeKeeper } from "./volume-keeper.ts";
 
 /** The incarnation that the mounts belong to. */
 export interface VolumesOwner {
@@ -28,6 +28,8 @@ export class Volumes {
   readonly #log: (line: string) => void;
   readonly #keepers = new Map<string, VolumeKeeper>();
   readonly #closing = new Map<string, Promise<void>>();
+  /** The volumes that may have a mount point on this node. */
+  readonly #prepared = new Set<string>();
   #owner: VolumesOwner | null = null;
   #read: { state: ClusterState; revision: number; duties: readonly VolumeDuty[] } | null = null;
   #reported = { text: "", atMs: 0 };
@@ -56,6 +58,11 @@ export class Volumes {
       const duty = duties.find(({ volume }) => keeper.isFor(volume)) ?? null;
       if (duty === null && keeper.isIdle) this.#close(name, false);
       else keeper.tick(duty, topologyOf(state, owner.self, duty), nowMs);
+    }
+    for (const name of this.#prepared) {
+      if (this.#keepers.has(name) || this.#closing.has(name)) continue;
+      this.#prepared.delete(name);
+      this.#follow(name, removeMountPoint(name));
     }
     this.#report(owner, state, nowMs);
   }
@@ -90,9 +97,11 @@ export class Volumes {
     this.#owner = null;
     for (const name of this.#keepers.keys()) this.#close(name, isOrderly);
     for (const name of preparedVolumes()) {
-      if (this.#closing.has(name)) continue;
-      this.#log(`volume ${name}: the mount of an earlier run of the service is discarded`);
-      this.#follow(name, removeVolume(this.#clusterId, name, Object.values(volumeEngines)));
+      const isMounted = mountOfVolume(name) !== null;
+      if (this.#closing.has(name) || (this.#prepared.has(name) && !isMounted)) continue;
+      this.#prepared.add(name);
+      if (isMounted) this.#log(`volume ${name}: the mount of an earlier run of the service is discarded`);
+      this.#follow(name, disconnectVolume(this.#clusterId, name, Object.values(volumeEngines)));
     }
     await Promise.all(this.#closing.values());
   }
@@ -100,6 +109,7 @@ export class Volumes {
   #add(volume: VolumeDuty["volume"]): void {
     const log = (line: string): void => this.#log(`volume ${volume.name}: ${line}`);
     const onProgress = (): void => this.tick(monotonicMs());
+    this.#prepared.add(volume.name);
     this.#keepers.set(volume.name, new VolumeKeeper({ site: { clusterId: this.#clusterId, volume }, log, onProgress }));
   }
 

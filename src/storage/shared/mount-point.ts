@@ -10,7 +10,10 @@ import { runScript, runTool } from "../tools.ts";
 
 /** The directory of a shared volume, for every engine. Nothing here waits for a paused volume without a limit. */
 
-/** An empty read-only file system lies under each volume, so that nothing is written to the machine's own disk. */
+/**
+ * An empty read-only file system lies under each volume, so that nothing is written to the machine's own disk. It stays
+ * while the service is stopped, and is removed only with the volume, or when the machine leaves the cluster.
+ */
 const COVER = "muster-volume";
 const LIMIT_MS = 10_000;
 /** For the users of a volume after SIGTERM. */
@@ -49,9 +52,10 @@ export async function prepareMountPoint(name: string): Promise<void> {
   );
 }
 
-/** The volume must be unmounted. */
+/** @throws Error, as a clause, if the volume is still mounted */
 export async function removeMountPoint(name: string): Promise<void> {
   if (!preparedVolumes().includes(name)) return;
+  if (mountOfVolume(name) !== null) throw new Error(`it is still mounted. Run: umount --force ${volumePath(name)}`);
   await runScript("its directory cannot be removed", 'umount --lazy "$1"', [volumePath(name)], LIMIT_MS);
   rmdirSync(volumePath(name));
 }

@@ -226,6 +226,17 @@ function testAdministration(): void {
     await untilActive("logs");
   });
 
+  test("a program that keeps writing leaves no file in the mount point while the service restarts", async () => {
+    const [, node] = await untilActive("logs");
+    await node.sh(`touch /run/write; while [ -e /run/write ]; do
+      mkdir -p /ClusterStorage/logs/stray || :; sleep 0.1; done > /dev/null 2>&1 &`);
+    node.lose();
+    await node.startService();
+    await untilActive("logs");
+    await node.sh("rm /run/write");
+    await untilActive("data");
+  });
+
   test("a full volume is reported", async () => {
     assert.equal(await a.succeeds("dd if=/dev/zero of=/ClusterStorage/logs/big bs=1M conv=fsync"), false);
     await until("it is reported", () => volumeOf("logs").freePercent === 0);

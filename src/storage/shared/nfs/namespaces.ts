@@ -6,8 +6,8 @@ const KEPT_S = 600;
 /**
  * Shell functions for the network namespace `$1`. Both may be repeated.
  *
- * `cut_off` removes its link. `retire` frees its name, and keeps it under another until a later call. That is a
- * precaution: a host of the lab, with Linux 6.1, has crashed once shortly after a server had stopped.
+ * `cut_off` removes its link. `retire` frees its name, and keeps it under another until a later call, so that the
+ * kernel's NFS sockets and timers never outlive their namespace.
  */
 export const NAMESPACE_FUNCTIONS = `
 cut_off() {
