@@ -19,7 +19,7 @@ const ADDRESS = "10.77.0.61";
 const FILES = 1_000;
 const SERVERS = ["n1", "n2"];
 const MOUNTS = {
-  smb: `mount -i -t cifs -o ip=${ADDRESS},user=alice,pass=${PASSWORD},vers=3.0,echo_interval=5 //${ADDRESS}/docs`,
+  smb: `mount -i -t cifs -o ip=${ADDRESS},username=alice,password=${PASSWORD},vers=3.0,echo_interval=5 //${ADDRESS}/docs`,
   nfs: `mount -i -t nfs4 -o vers=4.2,hard,addr=${ADDRESS},clientaddr=10.77.0.3 ${ADDRESS}:/builds`,
 };
 
