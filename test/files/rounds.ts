@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { formCluster } from "../../src/cli/lab-cluster.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import type { GroupView } from "../../src/model/views.ts";
+import type { GroupView, NodeView } from "../../src/model/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { ASK_MS, ask, sh, until } from "../storage/rounds/commands.ts";
@@ -76,6 +76,15 @@ async function setUp(cluster: LabCluster, client: LabHost): Promise<void> {
     await sh(client, `mkdir -p /mnt/${protocol}; ${mount} /mnt/${protocol}`);
 }
 
+async function restart(cluster: LabCluster, name: string): Promise<void> {
+  await cluster.lab.powerOn(name);
+  // On a busy machine, the service may still be starting when the command exits.
+  await cluster.try(name, "node", "start");
+  const isUp = async (): Promise<boolean> =>
+    (await ask<NodeView>(cluster.host("n3"), `/v1/nodes/${name}`))?.state === "Up";
+  await until(`${name} is up`, isUp, ASK_MS);
+}
+
 async function play(lab: Lab): Promise<void> {
   const [cluster, client] = [new LabCluster(lab), lab.host("n3")];
   await setUp(cluster, client);
@@ -100,7 +109,7 @@ async function play(lab: Lab): Promise<void> {
     // The kernel fails a write with EIO when the server has lost the lock.
     const written = await locker("(os.pwrite(f, b'x', 0), os.fsync(f))");
     checkSafety("two owners", () => assert.equal(written, "(1, None)"));
-    if (fault === "power-off") await lab.powerOn(owner).then(() => cluster.muster(owner, "node", "start"));
+    if (fault === "power-off") await restart(cluster, owner);
   }
   const owner = lab.host(await ownerOf(client));
   for (const share of ["docs", "builds"]) {
