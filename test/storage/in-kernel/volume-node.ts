@@ -17,13 +17,14 @@ export type ToNode = { readonly state: Parameters<typeof restore>[0] } | { reado
 export type FromNode =
   | { readonly report: VolumesReport }
   | { readonly effect: Effect; readonly failure: string | null }
+  | { readonly line: string }
   | { readonly isReady: true };
 
 export const DISKS = "/srv/disks";
 
 export async function runNode(self: number): Promise<void> {
   const send = (message: FromNode): void => void process.send!(message);
-  const volumes = new Volumes("test", (line) => console.log(`node${self}: ${line}`));
+  const volumes = new Volumes("test", (line) => send({ line }));
   let state: ClusterState | null = null;
   await volumes.clear(false);
   volumes.attach({ self, state: () => state, report: (report) => send({ report }) });

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { createInterface } from "node:readline";
 import { describeVolumes, snapshot } from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/inputs.ts";
@@ -14,6 +14,9 @@ import type { FromNode, ToNode } from "./volume-node.ts";
 /** Three nodes in one kernel, each with its own network and mounts. The real core stands in for the log. */
 
 const driver = Driver.started(3, true);
+
+/** By the services of all nodes. */
+export const logged: string[] = [];
 
 const NODE_SCRIPT = `
 mount -t tmpfs run /run; mount -t tmpfs volumes /ClusterStorage; mount -t sysfs sysfs /sys
@@ -43,7 +46,7 @@ export class VolumeNode {
   async startService(): Promise<void> {
     const words = [...this.#enter, process.execPath, process.argv[1]!, String(this.id)];
     const service = spawn("nsenter", words, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
-    await once(service, "message");
+    for await (const [message] of on(service, "message")) if ("isReady" in message) break;
     this.#service = service.on("message", (message: FromNode) => this.#hear(message));
     if (driver.up.has(this.id)) return distribute();
     driver.up.add(this.id);
@@ -105,6 +108,10 @@ export class VolumeNode {
   }
 
   #hear(message: FromNode): void {
+    if ("line" in message) {
+      logged.push(message.line);
+      return console.log(`${this.name}: ${message.line}`);
+    }
     if ("report" in message) driver.step({ kind: "volumes", from: driver.member(this.id), ...message.report });
     else if ("effect" in message) {
       if (message.failure !== null) console.log(`${this.name}: ${message.failure}`);
@@ -132,6 +139,14 @@ function distribute(): void {
 export function command(one: Command): void {
   const { error } = driver.command(one).outcome!;
   if (error !== null) throw new Error(error.message);
+  distribute();
+}
+
+/** The resource fails, and is restarted on its node. */
+export function fail(resource: string): void {
+  command({ verb: "resource.set", resource, properties: { RestartDelay: 0 } });
+  driver.fails(resource);
+  driver.step({ kind: "due" });
   distribute();
 }
 

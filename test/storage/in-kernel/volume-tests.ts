@@ -7,7 +7,7 @@ import { namesOf } from "../../../src/storage/shared/nfs/names.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { sh, until } from "./support.ts";
 import { DISKS } from "./volume-node.ts";
-import { command, nodes, setUp, untilActive, volumeOf } from "./volume-rig.ts";
+import { command, fail, logged, nodes, setUp, untilActive, volumeOf } from "./volume-rig.ts";
 import type { VolumeNode } from "./volume-rig.ts";
 
 const DATA = "/ClusterStorage/data";
@@ -41,6 +41,7 @@ export function testVolumes(): void {
   describe("what holds between nodes", testSemantics);
   describe("faults", testFaults);
   describe("bars", testBars);
+  describe("outages", testOutages);
   describe("administration", testAdministration);
 }
 
@@ -194,6 +195,23 @@ socket.create_connection(('10.0.0.1', 2049), 3, ('${from}', 0))"`);
     await until("it is paused", () => volumeOf("data").nodes.every(({ state }) => state === "Paused"));
     command({ verb: "group.move", group: "data volume", node: other.name });
     await untilActive("data");
+  });
+}
+
+function testOutages(): void {
+  test("after a long outage, a server that restarts on the same node is in use without a back-off", async () => {
+    const [coordinator] = await untilActive("data");
+    await coordinator.sh(`${process.execPath} ${process.argv[1]} silence ${numberOf("/dev/ubdb")}`);
+    const inClient = `ip netns exec ${namesOf("test", "data").clientNamespace}`;
+    const reconnect = "echo 10.0.0.1 | tee /sys/kernel/sunrpc/xprt-switches/*/xprt-*/dstaddr";
+    for (const node of nodes) await node.sh(`${inClient} sh -c '${reconnect}'`);
+    // After a minute, a request holds the transport while it connects.
+    await sleepMs(65_000);
+    const retries = /timer:\(on,[^,]*,(\d+)\)/.exec(await coordinator.sh(`${inClient} ss -Htno state syn-sent`));
+    assert.ok(Number(retries?.[1] ?? 0) <= 1, `TCP backs off: ${retries?.input}`);
+    fail("data volume server");
+    await untilActive("data");
+    assert.doesNotMatch(logged.join("\n"), /cannot be woken/);
   });
 }
 

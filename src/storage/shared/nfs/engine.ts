@@ -17,7 +17,12 @@ const HEADER_BYTES = { ipv4: 50, ipv6: 70 };
 /** Without `lookupcache=positive`, a file that another node has created can stay invisible for half a minute. */
 export const MOUNT_OPTIONS = "vers=4.2,hard,lookupcache=positive";
 
-/** The host name of the mount's UTS namespace is the name of the NFS client. The helper mount.nfs is not needed. */
+/**
+ * The host name of the mount's UTS namespace is the name of the NFS client. The helper mount.nfs is not needed.
+ *
+ * A client that is connecting cannot be woken, and TCP would wait up to 32 s between its attempts. With one
+ * retry, it starts again every 3 s.
+ */
 const MOUNT_SCRIPT = `
 device=$1 namespace=$2 mac=$3 address=$4 name=$5 path=$6
 ip netns add $namespace
@@ -27,19 +32,28 @@ address add $address/8 dev ${LINK}
 link set ${LINK} up
 neighbor add ${SERVER_ADDRESS} lladdr ${SERVER_MAC} dev ${LINK}
 END
-exec nsenter --net=/run/netns/$namespace unshare --uts \\
+nsenter --net=/run/netns/$namespace unshare --uts \\
   sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' $name \\
-  mount -i -c -t nfs4 -o ${MOUNT_OPTIONS},addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"`;
+  mount -i -c -t nfs4 -o ${MOUNT_OPTIONS},addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"
+nsenter --net=/run/netns/$namespace sh -c 'echo 1 > /proc/sys/net/ipv4/tcp_syn_retries'`;
 
 /** The kernel's client keeps its namespace alive, so the link has to go too. */
 const CUT_SCRIPT = `${NAMESPACE_FUNCTIONS}
 cut_off $1
 retire $1`;
 
-/** Setting the address of a transport, as rpcctl(8) does, makes it connect again. Linux has that since 5.14. */
+/**
+ * Setting the address of a transport, as rpcctl(8) does, makes it connect again. Linux has that since 5.14. A write
+ * that finds the transport busy can keep waiting after it is free, so it is interrupted and repeated.
+ */
 const WAKE_SCRIPT = `
 for file in /sys/kernel/sunrpc/xprt-switches/*/xprt-*/dstaddr; do
-  [ ! -e $file ] || echo ${SERVER_ADDRESS} > $file
+  for limit in 1 1 2 4 8; do
+    [ -e $file ] || continue 2
+    timeout --foreground $limit echo ${SERVER_ADDRESS} > $file && continue 2
+  done
+  echo "its transport stays busy" >&2
+  exit 1
 done`;
 
 export const nfsEngine: VolumeEngine = {
