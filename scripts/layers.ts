@@ -261,7 +261,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "keeps this node's copies of replicated disks and its mounts of volumes, and does its part of operations",
   },
   "service/domain": {
-    uses: ["model", "core", "domain", "security"],
+    uses: ["model", "platform", "core", "domain", "security"],
     about: "the accounts of the cluster and its roles in Active Directory, and their names in DNS",
   },
   service: {

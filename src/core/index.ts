@@ -53,7 +53,7 @@ export { alertingNode, alertsNow, findAlert, isAwaited } from "./state/alerts.ts
 export { checkAccess, describeUser, describeUsers, userWith } from "./answers/access.ts";
 export type { Credentials, Wish } from "./answers/access.ts";
 export { auditedAs, describeAudit, isLoginRevoked } from "./answers/audit.ts";
-export { describeDomain, domainMemberOf, domainOf, ownAddresses } from "./answers/domain.ts";
+export { describeDomain, domainMemberOf, domainMembers, domainOf, ownAddresses } from "./answers/domain.ts";
 export type { DomainMember } from "./answers/domain.ts";
 export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.ts";
 export type { KeyDuty } from "./answers/keys.ts";

@@ -31,7 +31,8 @@ export interface AccountWish {
 /** What {@link claimAccount} will do. */
 export interface Claim extends Pick<AccountWish, "name" | "mark"> {
   readonly dn: string;
-  readonly exists: boolean;
+  /** Its userAccountControl when it was checked; null = it does not exist. */
+  readonly flags: number | null;
   /** It has the mark from an earlier claim. */
   readonly isOurs: boolean;
 }
@@ -66,7 +67,7 @@ export async function planClaim(session: Session, { name, mark, container }: Acc
     const dn = parent["dn"]![0]!;
     if (parent["allowedchildclasseseffective"]?.includes("computer") !== true)
       throw lacks("Create Computer objects", dn);
-    return { name, mark, dn: `CN=${name},${dn}`, exists: false, isOurs: false };
+    return { name, mark, dn: `CN=${name},${dn}`, flags: null, isOurs: false };
   }
   const dn = account["dn"]![0]!;
   const flags = Number(account["useraccountcontrol"]?.[0]);
@@ -78,17 +79,21 @@ export async function planClaim(session: Session, { name, mark, container }: Acc
       remedy: `disable that account and give ${session.user} full control of it, or delete it`,
     });
   if (account["allowedattributeseffective"]?.includes("userAccountControl") !== true) throw lacks("Full control", dn);
-  return { name, mark, dn, exists: true, isOurs };
+  return { name, mark, dn, flags, isOurs };
 }
 
 /**
- * Creates or enables the account, in one operation. A creation fails if the name was taken since the plan.
+ * Creates or enables the account. It fails, and changes nothing, if the account was created or enabled since the plan.
  *
- * @throws MusterError MUSTER_DOMAIN_REFUSED
+ * @throws MusterError MUSTER_DOMAIN_REFUSED, MUSTER_DOMAIN_NAME_IN_USE
  */
-export function claimAccount(session: Session, { name, mark, dn, exists }: Claim, password: string): Promise<void> {
+export async function claimAccount(
+  session: Session,
+  { name, mark, dn, flags }: Claim,
+  password: string,
+): Promise<void> {
   const host = hostNameOf(name, session.domain);
-  if (!exists)
+  if (flags === null)
     return writeEntry(session, "add", dn, [
       line("objectClass", "computer"),
       line("sAMAccountName", `${name}$`),
@@ -97,12 +102,17 @@ export function claimAccount(session: Session, { name, mark, dn, exists }: Claim
       line("dNSHostName", host),
       line("unicodePwd", passwordValue(password)),
     ]);
-  return writeEntry(session, "modify", dn, [
-    change("replace", "userAccountControl", String(WORKSTATION)),
+  await writeEntry(session, "modify", dn, [
+    change("delete", "userAccountControl", String(flags)),
+    change("add", "userAccountControl", String(WORKSTATION)),
     change("replace", "description", mark),
     change("replace", "dNSHostName", host),
     change("replace", "unicodePwd", passwordValue(password)),
-  ]);
+  ]).catch((error: unknown) => {
+    if (!MusterError.from(error).message.includes("LDAP_NO_SUCH_ATTRIBUTE")) throw error;
+    const holder = `${dn} was changed while it was being claimed`;
+    throw new MusterError("MUSTER_DOMAIN_NAME_IN_USE", { name, holder, remedy: "disable that account" });
+  });
 }
 
 /** A disabled account keeps its identity, and can be claimed again. @throws MusterError MUSTER_DOMAIN_REFUSED */

@@ -1,3 +1,4 @@
+import { HOST_TTL_S } from "../model/domain.ts";
 import { MusterError } from "../model/errors.ts";
 import { DnsServer } from "../network/dns-query.ts";
 import { addressType, DNS_PORT } from "../network/dns-text.ts";
@@ -8,8 +9,6 @@ import type { Session } from "./session.ts";
  * to the account that created it, even after its records are deleted, so only the cluster's account registers names.
  */
 
-/** Windows' HostRecordTTL. */
-const TTL_S = 1_200;
 const QUERY_LIMIT_MS = 10_000;
 
 /** What the controller answers, sorted. @throws MusterError MUSTER_DNS_UNREACHABLE */
@@ -36,14 +35,19 @@ export async function refuseForeignName(session: Session, name: string, addresse
  * @param addresses normalized; none = the records are removed
  * @throws MusterError MUSTER_DOMAIN_REFUSED, MUSTER_DNS_UNREACHABLE
  */
-export async function registerAddresses(session: Session, name: string, addresses: readonly string[]): Promise<void> {
+export async function registerAddresses(
+  session: Session,
+  name: string,
+  addresses: readonly string[],
+  ttlS = HOST_TTL_S,
+): Promise<void> {
   const script = [
     `server ${session.controller.name}`,
     `realm ${session.domain.toUpperCase()}`,
     `zone ${session.domain}.`,
     `update delete ${name}. A`,
     `update delete ${name}. AAAA`,
-    ...addresses.map((address) => `update add ${name}. ${TTL_S} ${addressType(address)} ${address}`),
+    ...addresses.map((address) => `update add ${name}. ${ttlS} ${addressType(address)} ${address}`),
     "send\n",
   ];
   const { problem } = await session.run("nsupdate", ["-g", "-t", "10"], script.join("\n"));

@@ -2,6 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { CTDB_PORT } from "../model/scale-out.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
+import { monotonicMs } from "../platform/clock.ts";
 import { runTool } from "../storage/tools.ts";
 import type { ToolResult } from "../storage/tools.ts";
 import { LEADER_FILE, NODES_FILE, readPlan } from "./ctdb-files.ts";
@@ -12,6 +13,10 @@ import type { SambaOptions } from "./smb-conf.ts";
 
 export const CTDB_LIMIT_MS = 10_000;
 const ASK_EVERY_MS = 250;
+const ALLOW_PORT = `Allow TCP port ${CTDB_PORT} between the nodes`;
+const PEER_LIMIT_S = 5;
+/** Long before TCP gives up a connection, after about 15 minutes. CTDB would then recover without fencing. */
+const APART_LIMIT_MS = 60_000;
 
 export const CLUSTERED_SAMBA: SambaOptions = {
   clustering: "yes",
@@ -60,6 +65,8 @@ export class Ctdb {
   readonly #layout: Layout;
   #daemon: Daemon | null = null;
   #nodes = "";
+  /** Since when it has not reached the holder of the lock; null = it does. */
+  #apart: { readonly leader: number; readonly sinceMs: number } | null = null;
 
   constructor(context: ResourceContext, layout: Layout) {
     this.#context = context;
@@ -81,10 +88,27 @@ export class Ctdb {
     await this.#daemon.untilReady(() => this.#whyNotJoined(), ASK_EVERY_MS);
   }
 
-  /** A clause; null = it answers. */
+  /** Why this instance must not go on serving, as a clause; null = it may. */
   async problem(): Promise<string | null> {
+    if (this.#apart !== null && monotonicMs() - this.#apart.sinceMs > APART_LIMIT_MS)
+      return `CTDB has not reached its leader for ${APART_LIMIT_MS / 1_000} s. ${ALLOW_PORT}`;
     const { code, errors } = await this.#ask("pnn");
     return code === 0 ? null : `ctdbd does not answer (${errors})`;
+  }
+
+  /** CTDB itself does not notice a silent node. @returns a clause; null = it reaches all nodes that serve */
+  async whyApart(): Promise<string | null> {
+    const peers = readPlan()?.serving ?? [];
+    const answers = await Promise.all(
+      peers.map((node) => this.#ask("-t", String(PEER_LIMIT_S), "-n", String(node), "ping")),
+    );
+    // A node may have left meanwhile.
+    const plan = readPlan();
+    const silent = peers.filter((node, at) => answers[at]!.code !== 0 && plan?.serving.includes(node));
+    const leader = silent.find((node) => node === plan?.leader);
+    if (leader !== this.#apart?.leader) this.#apart = leader === undefined ? null : { leader, sinceMs: monotonicMs() };
+    if (silent.length === 0) return null;
+    return `CTDB does not reach ${silent.map((node) => plan!.nodes[node]).join(", ")}, so clients wait. ${ALLOW_PORT}`;
   }
 
   /** Has CTDB read the list of nodes again if it has changed. @returns why that has failed, as a clause */
@@ -113,8 +137,10 @@ export class Ctdb {
     const isSet = (node: number, flag: string): boolean =>
       rows.find((row) => row[1] === String(node))?.[rows[0]!.indexOf(flag)] !== "0";
     if (isSet(plan.self, "Disconnected")) return "ctdbd is starting";
+    // A node may be added while this one starts.
+    await this.followNodes();
     const apart = plan.serving.find((node) => isSet(node, "Disconnected"));
-    if (apart !== undefined) return `CTDB does not reach ${plan.nodes[apart]}. Allow TCP port ${CTDB_PORT}`;
+    if (apart !== undefined) return `CTDB does not reach ${plan.nodes[apart]}. ${ALLOW_PORT}`;
     return isSet(plan.self, "Unhealthy") || isSet(plan.self, "Inactive") ? "CTDB is recovering its databases" : null;
   }
 }

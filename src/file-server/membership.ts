@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { kerberosConfiguration } from "../domain/session.ts";
 import { checkDomainName, checkWorkgroup, DOMAIN_JOIN } from "../model/domain.ts";
 import { quoteWord } from "../model/quote.ts";
@@ -7,11 +7,10 @@ import { reasonOf } from "../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { runTool, TOOL_PATH } from "../storage/tools.ts";
+import { runScript, runTool, TOOL_PATH } from "../storage/tools.ts";
 import { Daemon } from "./daemon.ts";
 import { hasLibrary } from "./libraries.ts";
 import { inNamespace } from "./namespace.ts";
-import { runSambaTool } from "./sessions.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -26,6 +25,19 @@ const STOP_LIMIT_MS = 3_000;
 const READABLE = 0o644;
 /** Samba's words for an account that is gone, is disabled or has another password. */
 const REFUSED = /ACCESS_DENIED|NO_TRUST_SAM_ACCOUNT|LOGON_FAILURE|TRUSTED_RELATIONSHIP|ACCOUNT_DISABLED/;
+
+const ONCE_LIMIT_MS = 3 * WBINFO_LIMIT_MS;
+/**
+ * A first password is "taken" and then "changed". This runs the command of a step if the note shows that it is due, and
+ * notes it. The instances of a Scale-Out File Server share the note, and so need the lock. It is a script because a
+ * paused volume would block the monitor.
+ */
+const ONCE_SCRIPT = `note=$1 digest=$2 step=$3; shift 3; umask 077; mkdir -p "\${note%/*}"
+exec 9> "$note.lock"; flock --verbose --wait ${(1.5 * WBINFO_LIMIT_MS) / 1_000} 9
+[ ! -e "$note" ] || now=$(cat "$note")
+case $step,$now in taken,"$digest "*) exit;; taken,* | "changed,$digest taken") ;; *) exit; esac
+timeout --verbose --signal KILL ${WBINFO_LIMIT_MS / 1_000} "$@"
+printf %s "$digest $step" > "$note.next"; sync "$note.next"; mv "$note.next" "$note"; sync "\${note%/*}"`;
 
 /** @throws MusterError naming the property */
 export function checkMembership({ Domain, DomainWorkgroup }: PrivateValues): void {
@@ -43,7 +55,7 @@ export async function whyNoMembership({ Domain }: PrivateValues, { probe }: Exam
     : "a domain member needs winbind. On Debian: apt install winbind libnss-winbind";
 }
 
-/** The winbindd of one start. The account's password is only in Samba's private directory, and moves with it. */
+/** The winbindd of one start. The account's password is in Samba's private directory, or in CTDB. */
 export class Membership {
   /** For the server's smb.conf. */
   readonly options: SambaOptions;
@@ -53,6 +65,7 @@ export class Membership {
   readonly #join: string;
   #winbindd: Daemon | null = null;
   #checkAtMs = 0;
+  #hasFirstPassword: boolean;
 
   /** null = the server is in no domain. */
   static of(context: ResourceContext, site: SambaSite): Membership | null {
@@ -64,6 +77,7 @@ export class Membership {
     this.#site = site;
     this.#domain = String(context.values["Domain"]);
     this.#join = String(context.values[DOMAIN_JOIN]);
+    this.#hasFirstPassword = this.#join !== "";
     const workgroup = String(context.values["DomainWorkgroup"]);
     this.options = {
       "server role": "member server",
@@ -82,7 +96,7 @@ export class Membership {
   async start(): Promise<void> {
     const { layout } = this.#site;
     writeWhole(`${layout.etc}/krb5.conf`, kerberosConfiguration(this.#domain, null), READABLE);
-    if (this.#join !== "" && this.#step === null) await this.#takeFirstPassword();
+    if (this.#hasFirstPassword) await this.#takeFirstPassword();
     const words = ["winbindd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
     this.#winbindd = new Daemon(this.#context, "winbindd", inNamespace(layout, words));
     await this.#winbindd.untilReady(async () =>
@@ -117,38 +131,32 @@ export class Membership {
       return REFUSED.test(failure)
         ? `the domain ${this.#domain} refuses its account. Run: muster role join-domain ${role}`
         : `no controller of the domain ${this.#domain} answers, so its users need a Kerberos ticket to log on`;
-    if (this.#step !== "taken" || this.#winbindd === null) return null;
+    if (!this.#hasFirstPassword || this.#winbindd === null) return null;
     // The first password is also in the cluster's database and its backups.
-    const unchanged = await this.#wbinfo("--change-secret");
-    if (unchanged !== null) return `the first password of its domain account cannot be changed (${unchanged})`;
-    if (this.#winbindd !== null && !this.#context.signal.aborted) this.#note("changed");
+    const what = "the first password of its domain account cannot be changed";
+    await this.#once(what, "changed", ["wbinfo", "--change-secret"]);
+    this.#hasFirstPassword = false;
     return null;
   }
 
+  /** To take it twice would restore an outdated password. */
   async #takeFirstPassword(): Promise<void> {
     const { layout } = this.#site;
     const file = `${layout.run}/domain-join`;
     writeWhole(file, Buffer.from(`\ufeff${this.#join}\0`, "utf16le"));
+    const words = ["net", "--configfile", layout.smbConf, "offlinejoin", "requestodj", `loadfile=${file}`, "--no-pass"];
     try {
-      await runSambaTool(layout, "net", ["offlinejoin", "requestodj", `loadfile=${file}`, "--no-pass"]);
+      await this.#once("its domain account cannot be set up", "taken", words);
     } finally {
-      rmSync(file);
+      rmSync(file, { force: true });
     }
-    this.#note("taken");
   }
 
-  /** What has been done with this first password; null = nothing. To take it twice would restore an outdated one. */
-  get #step(): string | null {
-    const [digest, step = null] = existsSync(this.#noteFile) ? readFileSync(this.#noteFile, "utf8").split(" ") : [];
-    return digest === this.#digest ? step : null;
-  }
-
-  #note(step: "taken" | "changed"): void {
-    writeWhole(this.#noteFile, `${this.#digest} ${step}`);
-  }
-
-  get #noteFile(): string {
-    return `${this.#site.stateDirectory}/private/domain-join`;
+  /** @param what for the error @throws Error if the command fails */
+  async #once(what: string, step: "taken" | "changed", command: readonly string[]): Promise<void> {
+    const { layout, joinNote } = this.#site;
+    const words = [joinNote, this.#digest, step, ...inNamespace(layout, command).flat()];
+    await runScript(what, ONCE_SCRIPT, words, ONCE_LIMIT_MS);
   }
 
   get #digest(): string {

@@ -14,6 +14,8 @@ export interface SambaSite {
   readonly addresses: readonly string[];
   /** Holds the identity of the server. */
   readonly stateDirectory: string;
+  /** A file that every node which runs the server sees: what was done with the first password of its domain account. */
+  readonly joinNote: string;
 }
 
 const AUTHENTICATED_USERS = "S-1-5-11";

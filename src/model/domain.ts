@@ -34,7 +34,13 @@ export interface DomainName {
   readonly role: string | null;
   /** Those that are online; none = the records stay as they are. */
   readonly addresses: readonly string[];
+  readonly ttlS: number;
 }
+
+/** Windows' HostRecordTTL. */
+export const HOST_TTL_S = 1_200;
+/** The addresses of a Scale-Out File Server change with every drain. */
+export const SCALE_OUT_TTL_S = 60;
 
 export interface DomainView {
   readonly accessPoint: keyof typeof AccessPoint;

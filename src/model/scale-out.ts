@@ -8,11 +8,13 @@ export interface ScaleOutPlan {
   readonly problem: string | null;
   /**
    * CTDB's address of each node, at the position of its id minus one; null = there is no such node. CTDB numbers the
-   * nodes by their position, so the place of an evicted node stays empty.
+   * nodes by their position, and refuses a list that has become shorter, so it always has all places.
    */
   readonly nodes: readonly (string | null)[];
   /** The position of this node. */
   readonly self: number;
+  /** The position of the node that gets the cluster lock; null = no instance runs. */
+  readonly leader: number | null;
   /** The positions of the nodes on which it is online. A new instance serves only when it is connected to them all. */
   readonly serving: readonly number[];
   /** Where this node listens for clients. */
@@ -21,10 +23,11 @@ export interface ScaleOutPlan {
 
 export interface ScaleOutDuty {
   readonly plan: ScaleOutPlan;
-  /** This node may hold CTDB's cluster lock. */
-  readonly isLeader: boolean;
-  /** The volume has barred every lost node. Before that, CTDB must not give their open files to other clients. */
-  readonly isFenced: boolean;
-  /** CTDB's addresses of the nodes that are out of the view. */
-  readonly lost: readonly string[];
+  /** This node's right to CTDB's cluster lock. "keep" = it stays as it is. */
+  readonly lock: "grant" | "keep" | "revoke";
+  /**
+   * CTDB's addresses of the nodes that are out of the view. null = the volume has not barred them all yet, so CTDB must
+   * not give their open files to other clients.
+   */
+  readonly lost: readonly string[] | null;
 }

@@ -59,7 +59,8 @@ export const fileServer = defineResourceType<FileServer>({
     await mkdir(stateDirectory, { recursive: true });
     await chmod(stateDirectory, 0o700);
     prepareNamespace(layout);
-    const samba = new Samba(context, { layout, name, addresses, stateDirectory });
+    const joinNote = `${stateDirectory}/private/domain-join`;
+    const samba = new Samba(context, { layout, name, addresses, stateDirectory, joinNote });
     const nfs = { owner: name, address: addresses[0]!, recoveryRoot: `${stateDirectory}/nfs` };
     const ganesha = new Ganesha(context, layout, nfs);
     const warnings = new Warnings(context);

@@ -2,12 +2,13 @@ import { readPlan } from "../file-server/ctdb-files.ts";
 import { CLUSTERED_SAMBA, Ctdb, CTDB_LIMIT_MS } from "../file-server/ctdb.ts";
 import { layoutOf } from "../file-server/layout.ts";
 import type { Layout } from "../file-server/layout.ts";
+import { whyNoMembership } from "../file-server/membership.ts";
 import { prepareNamespace, removeNamespace } from "../file-server/namespace.ts";
 import { PROBE_LIMIT_MS } from "../file-server/probes.ts";
 import { Samba, whyNoSamba } from "../file-server/samba.ts";
 import { ShareKeeper } from "../file-server/share-keeper.ts";
 import { Warnings } from "../file-server/warnings.ts";
-import { SCALE_OUT_FILE_SERVER } from "../model/file-servers.ts";
+import { SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import { isOnVolume } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
@@ -36,10 +37,10 @@ export const scaleOutFileServer = defineResourceType<Instance>({
 
   validate: (values, { isGated }) => validateShares(values, isGated),
 
-  async whyNotHere(_values, place) {
+  async whyNotHere(values, place) {
     const noCtdb = await place.probe.whyNoProgram("ctdbd", "/", TOOL_PATH);
     if (noCtdb !== null) return "there is no program 'ctdbd'. On Debian: apt install samba samba-vfs-modules ctdb";
-    return whyNoSamba(place, "fileid");
+    return (await whyNoSamba(place, "fileid")) ?? whyNoMembership(values, place);
   },
 
   isAliveLimitMs: () => PROBE_LIMIT_MS + 2 * CTDB_LIMIT_MS + 2_000,
@@ -59,7 +60,8 @@ export const scaleOutFileServer = defineResourceType<Instance>({
     const name = text(context.values, "ServerName");
     await ctdb.start(plan, `/var/lib/ctdb/muster-${context.clusterId}-${name.toLowerCase()}`);
     context.progress("CTDB has recovered its databases");
-    const site = { layout, name, addresses: plan.addresses, stateDirectory: layout.run };
+    const joinNote = `${roots()[0]}/${STATE_FOLDER}/domain-join-${name.toLowerCase()}`;
+    const site = { layout, name, addresses: plan.addresses, stateDirectory: layout.run, joinNote };
     const samba = new Samba(context, site, CLUSTERED_SAMBA);
     const shares = new ShareKeeper(context, { roots, samba, ganesha: null, warnings });
     instance.running = { samba, shares };
@@ -75,7 +77,10 @@ export const scaleOutFileServer = defineResourceType<Instance>({
   async isAlive(_context, { running, ctdb, warnings }) {
     if (running === null) return { reason: "it was not started" };
     running.shares.check();
-    warnings.set("nodes", await ctdb.followNodes());
+    running.samba.membership?.check(warnings);
+    const [unlisted, apart] = await Promise.all([ctdb.followNodes(), ctdb.whyApart()]);
+    warnings.set("nodes", unlisted);
+    warnings.set("peers", apart);
     const reason = (await ctdb.problem()) ?? (await running.samba.problem());
     return reason === null || { reason };
   },

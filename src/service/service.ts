@@ -1,4 +1,5 @@
 import { describeReadiness, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
+import { domainMembers } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -15,7 +16,7 @@ import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
-import { withinMs } from "../platform/clock.ts";
+import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
@@ -33,6 +34,7 @@ import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { readKey } from "./directory/key-files.ts";
 import { NodeKeys } from "./directory/node-keys.ts";
+import { releaseDeleted } from "./domain/joining.ts";
 import { DomainKeeper } from "./domain/keeper.ts";
 import { embeddedEngines } from "./engines/engines.ts";
 import type { EngineSource } from "./engines/engines.ts";
@@ -391,7 +393,18 @@ export class ClusterService implements ServiceFacade {
   command(given: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome> {
     // Keys have no secrets, no types, and nothing that only a node can check.
     if (given.verb === "database.batch") return this.#batches.write(given, timeoutMs);
-    return this.#admit(given, timeoutMs).then((command) => this.#send(command, timeoutMs, requester));
+    const send = given.verb === "group.delete" || given.verb === "resource.delete" ? this.#delete : this.#send;
+    return this.#admit(given, timeoutMs).then((command) => send.call(this, command, timeoutMs, requester));
+  }
+
+  /** A file server that is deleted also leaves its domain. */
+  async #delete(command: Command, timeoutMs: number, requester?: Requester): Promise<CommandOutcome> {
+    const [untilMs, members] = [monotonicMs() + timeoutMs, domainMembers(this.state())];
+    const outcome = await this.#send(command, timeoutMs, requester);
+    const notes = await releaseDeleted(this, members, untilMs - monotonicMs());
+    // Not every client shows the note.
+    for (const note of notes) this.#options.log(note);
+    return notes.length === 0 ? outcome : { ...outcome, note: [outcome.note ?? [], notes].flat().join(" ") };
   }
 
   /** @returns the command as it enters the log @throws MusterError why it must not */

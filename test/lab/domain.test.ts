@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { LAB_DOMAIN } from "../../src/lab/domain.ts";
@@ -171,6 +171,25 @@ const STEPS: readonly Step[] = [
     },
   },
   {
+    name: "a prestaged account that is enabled between the check and the claim is not taken over",
+    async play(scene) {
+      const { site, cluster, domain } = scene;
+      const dn = await domain.addComputer("RACE", `CN=Computers,${BASE}`, false);
+      await domain.grant("CLUS$", FULL_CONTROL, dn);
+      const [waiting, go] = [join(site.shared, "waiting"), join(site.shared, "go")];
+      const script = `touch ${waiting}; until [ -e ${go} ]; do sleep 0.1; done; exec /run/real "$@"`;
+      await replacing(scene, LDBMODIFY, script, async () => {
+        const creating = cluster.refused("n1", ...createWords("race", MORE));
+        await cluster.until("the account has been checked", async () => existsSync(waiting));
+        await domain.tool("user enable 'RACE$'");
+        const before = await domain.computers();
+        writeFileSync(go, "");
+        assert.match((await creating).message, /RACE is in use .* was changed/);
+        assert.equal(await domain.computers(), before);
+      });
+    },
+  },
+  {
     name: "an existing role joins with a prestaged account, and two members share a node",
     async play(scene) {
       const { site, cluster, domain } = scene;
@@ -276,6 +295,17 @@ const STEPS: readonly Step[] = [
       await cluster.muster("n1", "role", "start", "files");
       await checkLogons(scene);
       await untilProblem(scene, /refuses/, false);
+    },
+  },
+  {
+    name: "deleting a role without a controller reports what is left in the domain",
+    async play({ cluster, domain }) {
+      await cluster.muster("n1", "role", "join-domain", "more");
+      await cluster.lab.cut("dc");
+      const { stderr } = await cluster.try("n1", "role", "delete", "more", "--force");
+      await cluster.lab.heal();
+      assert.match(stderr, /account MORE and the DNS name more.lab.test may be left .* No controller .* delete MORE/);
+      assert.equal(await domain.attribute("MORE$", "userAccountControl"), "4096");
     },
   },
   {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ShareSession } from "../../src/model/file-servers.ts";
+import { CHANGES, createInDomain } from "../files/scale-out-changes.ts";
 import { addressOf, createScaleOut, leaderOf, powerOn, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
 import { connectAs, PASSWORD } from "../files/smb.ts";
 import type { SmbClient } from "../files/smb.ts";
@@ -93,4 +94,11 @@ test("a Scale-Out File Server never grants one file twice, and keeps durable han
     for (const fault of ["power-off", "cut", "freeze"] as const)
       for (const isLeader of [true, false]) await lose(cluster, fault, isLeader);
     await torture(lab);
+  }));
+
+test("a Scale-Out File Server in a domain", (context) =>
+  withLab({ ...SCALE_OUT_LAB, hasDomain: true }, async (lab) => {
+    const cluster = new LabCluster(lab);
+    await createInDomain(cluster);
+    for (const [name, play] of Object.entries(CHANGES)) await context.test(name, () => play(cluster));
   }));

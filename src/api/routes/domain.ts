@@ -25,6 +25,7 @@ const DomainSchema = Type.Object({
       name: Type.String(),
       role: orNull(text("null = it is the name of the cluster.")),
       addresses: Type.Array(Type.String()),
+      ttlS: Type.Number({ description: "The time to live of its records, in seconds." }),
     }),
   ),
 });

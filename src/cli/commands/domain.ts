@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DomainOutcome, DomainView } from "../../model/domain.ts";
 import { invalid } from "../../model/errors.ts";
-import { FILE_SERVER } from "../../model/file-servers.ts";
+import { isFileServer } from "../../model/file-servers.ts";
 import { newRole } from "../../model/new-role.ts";
 import type { NewRole } from "../../model/new-role.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -92,7 +92,7 @@ export async function planDomainJoin(
   { domain, ou }: { readonly domain: boolean; readonly ou?: string },
 ): Promise<(() => Promise<void>) | null> {
   const { name, address, part } = role;
-  const joined = domain && part?.type === FILE_SERVER ? (await client.get<DomainView>("/v1/domain")).joined : null;
+  const joined = domain && isFileServer(part?.type ?? "") ? (await client.get<DomainView>("/v1/domain")).joined : null;
   if (joined === null && ou !== undefined)
     throw invalid("--ou", "it is for a file server of a cluster that is in a domain");
   if (joined === null || part === null) return null;

@@ -1,4 +1,5 @@
 import { SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
+import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
@@ -39,7 +40,11 @@ export function whyNoScaleOut(state: ClusterState, server: ResourceRecord): stri
   );
 }
 
-function clientAddresses({ tables: { networkInterfaces, networks, nodes } }: ClusterState, node: NodeId): string[] {
+/** Where the instance on a node listens. */
+export function clientAddresses(
+  { tables: { networkInterfaces, networks, nodes } }: ClusterState,
+  node: NodeId,
+): string[] {
   const found = networkInterfaces.keys().flatMap((key) => {
     const { node: own, network, addresses, isLocal } = networkInterfaces.get(key)!;
     const role = numberPropertyOf(networkProperties, networks.get(network)?.properties ?? {}, "Role");
@@ -68,16 +73,18 @@ export function scaleOutDuty(state: ClusterState, self: NodeId): ScaleOutDuty | 
   const addressOf = (node: NodeId): string | null => tables.nodes.get(String(node))?.addresses?.[0] ?? null;
   const volume = volumeNamed(state, volumesOf(state, resources[0]!)[0]!);
   const admitted = volume && runningServer(state, volume)?.report?.admitted;
+  const isFenced = admitted?.every((client) => validClients(state, volume!.name).includes(client)) === true;
   return {
     plan: {
       problem: whyNoScaleOut(state, resources[0]!),
-      nodes: Array.from({ length: Math.max(...ids) }, (_, at) => addressOf(at + 1)),
+      nodes: Array.from({ length: NODES_MAX }, (_, at) => addressOf(at + 1)),
       self: self - 1,
+      leader: leader === undefined ? null : leader.node - 1,
       serving: serving.map((node) => node - 1),
       addresses: clientAddresses(state, self),
     },
-    isLeader: leader?.node === self,
-    isFenced: admitted?.every((client) => validClients(state, volume!.name).includes(client)) === true,
-    lost: ids.flatMap((node) => (isLiving(node) ? [] : (addressOf(node) ?? []))),
+    // A leader keeps its lock while a lost node is being barred, but a new one must wait for that.
+    lock: leader?.node !== self ? "revoke" : isFenced ? "grant" : "keep",
+    lost: isFenced ? ids.flatMap((node) => (isLiving(node) ? [] : (addressOf(node) ?? []))) : null,
   };
 }

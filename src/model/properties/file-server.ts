@@ -32,11 +32,11 @@ export const shareProperties = propertyTable([
     default: [],
     description: "More global options of Samba, as NAME=VALUE: 'server smb encrypt=required'.",
   },
+  ...domainMemberProperties,
 ]);
 
 export const fileServerProperties = propertyTable([
   ...shareProperties,
-  ...domainMemberProperties,
   {
     name: "StateDirectory",
     type: "string",

@@ -1,5 +1,5 @@
 import { describeCluster, describeResource, domainMemberOf, domainOf, ownAddresses } from "../../core/index.ts";
-import { describeDomain, refusalOf } from "../../core/index.ts";
+import { describeDomain, domainMembers, refusalOf } from "../../core/index.ts";
 import type { DomainMember } from "../../core/index.ts";
 import { claimAccount, disableAccount, findAccount, isMarked, newPassword } from "../../domain/accounts.ts";
 import { planClaim, provisionMember } from "../../domain/accounts.ts";
@@ -15,6 +15,7 @@ import type { DomainOutcome, DomainRecord, JoinRequest, NameRequest } from "../.
 import { invalid, MusterError } from "../../model/errors.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { RunSliced } from "../../model/sliced.ts";
+import { withinMs } from "../../platform/clock.ts";
 import { asCluster, LOG_LIMIT_MS, ownObject, readAccount, recordAccount } from "./cluster-account.ts";
 import type { DomainService } from "./cluster-account.ts";
 
@@ -102,6 +103,13 @@ export async function joinRole(
   const record = await readAccount(service);
   const { domain, workgroup } = record;
   const member = domainMemberOf(service.state(), role);
+  const twin = domainMembers(service.state()).find(
+    (one) =>
+      one.resource.id !== member.resource.id &&
+      one.domain === domain &&
+      one.name.toUpperCase() === member.name.toUpperCase(),
+  );
+  if (twin !== undefined) throw invalid("ServerName", `role '${twin.role}' is in the domain as ${twin.name}`);
   const restart = restartOf(service, member);
   // The nodes are asked whether they can run a member.
   const { error: refusal } = await service.dryRun(settingOf(member, domain, workgroup, ""), run);
@@ -118,10 +126,11 @@ export async function joinRole(
       if (MusterError.from(error).code !== "MUSTER_TIMEOUT") await disableAccount(session, claim.dn).catch(() => {});
       throw error;
     }
-    const restarted = await restart();
     const addresses = member.onlineAddresses.length > 0 ? member.onlineAddresses : member.addresses;
-    const warnings = await warningsOf(() => registerAddresses(session, hostNameOf(claim.name, domain), addresses));
-    return { object: claim.dn, warnings, ...restarted };
+    const warnings = await warningsOf(() =>
+      registerAddresses(session, hostNameOf(claim.name, domain), addresses, member.ttlS),
+    );
+    return { object: claim.dn, warnings, ...(await restart()) };
   });
 }
 
@@ -139,18 +148,60 @@ export async function leaveRole(service: DomainService, role: string, leaving: L
   const record = domainOf(service.state());
   if (leaving.isForced || record?.domain !== member.domain) return leave();
   return asCluster(service, record, async (session) => {
-    const account = await findAccount(session, checkComputerName("ServerName", member.name));
+    const object = await objectOf(service, session, member);
     const left = await leave();
-    // It may have been deleted, and another machine may have the name by now.
-    if (account === null || !isMarked(account, markOf(service, "Role"))) return left;
-    const object = account["dn"]![0]!;
-    if (leaving.isDryRun) return { object, warnings: [] };
-    const warnings = [
-      ...(await warningsOf(() => disableAccount(session, object))),
-      ...(await warningsOf(() => registerAddresses(session, hostNameOf(member.name, member.domain), []))),
-    ];
-    return { ...left, object, warnings };
+    if (object === null) return left;
+    return { ...left, object, warnings: leaving.isDryRun ? [] : await release(session, object, member) };
   });
+}
+
+/**
+ * Does in the domain what {@link leaveRole} does, for the members that a command has deleted.
+ *
+ * @param before the members before that command
+ * @returns sentences that say what became of their accounts
+ */
+export function releaseDeleted(
+  service: DomainService,
+  before: readonly DomainMember[],
+  limitMs: number,
+): Promise<string[]> {
+  const state = service.state();
+  const record = domainOf(state);
+  const deleted = before.filter(({ resource, domain }) => domain !== "" && !state.tables.resources.has(resource.id));
+  return Promise.all(
+    deleted.map(async (member) => {
+      const [account, host] = [member.name.toUpperCase(), hostNameOf(member.name, member.domain)];
+      const left = (why: readonly string[]): string =>
+        `The computer account ${account} and the DNS name ${host} may be left in the domain. ${why.join(" ")} ` +
+        `Have a domain administrator delete them, for example with: samba-tool computer delete ${account}`;
+      if (record?.domain !== member.domain) return left(["The cluster is not in that domain."]);
+      const work = asCluster(service, record, async (session) => {
+        const object = await objectOf(service, session, member);
+        if (object === null)
+          return `The domain has no account ${account} of this cluster, so the DNS name ${host} was not touched.`;
+        const warnings = await release(session, object, member);
+        return warnings.length > 0
+          ? left(warnings)
+          : `The computer account ${account} was disabled, and ${host} was removed from DNS.`;
+      }).catch((error: unknown) => left([MusterError.from(error).message]));
+      return withinMs(work, limitMs, left(["No controller has answered in time."]));
+    }),
+  );
+}
+
+/** null = it has been deleted, and another machine may have the name by now. */
+async function objectOf(service: DomainService, session: Session, { name }: DomainMember): Promise<string | null> {
+  const account = await findAccount(session, checkComputerName("ServerName", name));
+  return account !== null && isMarked(account, markOf(service, "Role")) ? account["dn"]![0]! : null;
+}
+
+/** @returns warnings */
+async function release(session: Session, object: string, { name, domain }: DomainMember): Promise<string[]> {
+  return [
+    ...(await warningsOf(() => disableAccount(session, object))),
+    ...(await warningsOf(() => registerAddresses(session, hostNameOf(name, domain), []))),
+  ];
 }
 
 /** As in Windows, new objects of roles go beside that of the cluster. */

@@ -1,6 +1,6 @@
 import { describeDomain, domainOf } from "../../core/index.ts";
 import { registerAddresses, registeredAddresses } from "../../domain/secure-dns.ts";
-import type { DomainName, DomainRecord } from "../../model/domain.ts";
+import type { DomainRecord } from "../../model/domain.ts";
 import { MusterError } from "../../model/errors.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
@@ -62,18 +62,20 @@ export class DomainKeeper {
 
   async #round(refreshes: boolean): Promise<void> {
     const record = await readAccount(this.#service);
-    const failures = await this.#register(record, describeDomain(this.#service.state()).names, refreshes);
+    const failures = await this.#register(record, refreshes);
     if (isPasswordDue(record, Date.now())) await changePassword(this.#service);
     if (failures.length > 0) throw failures[0];
   }
 
   /** It logs on even if no name needs it: that checks the account. @returns the errors of single names */
-  #register(record: DomainRecord, names: readonly DomainName[], refreshes: boolean): Promise<unknown[]> {
+  #register(record: DomainRecord, refreshes: boolean): Promise<unknown[]> {
     return asCluster(this.#service, record, async (session) => {
       const failures: unknown[] = [];
-      for (const { name, addresses } of names.filter((one) => one.addresses.length > 0)) {
+      // After the logon, which takes a while: a name that was removed meanwhile must not come back.
+      const { names } = describeDomain(this.#service.state());
+      for (const { name, addresses, ttlS } of names.filter((one) => one.addresses.length > 0)) {
         if (!refreshes && String(await registeredAddresses(session, name)) === String([...addresses].sort())) continue;
-        await registerAddresses(session, name, addresses).catch((error: unknown) => failures.push(error));
+        await registerAddresses(session, name, addresses, ttlS).catch((error: unknown) => failures.push(error));
       }
       return failures;
     });

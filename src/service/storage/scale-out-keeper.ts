@@ -50,11 +50,10 @@ export class ScaleOutKeeper {
 
   async #carryOut(duty: ScaleOutDuty | null): Promise<void> {
     if (duty === null) return removePlan();
-    const { plan, isLeader, isFenced, lost } = duty;
+    const { plan, lock, lost } = duty;
     writePlan(plan);
-    // A leader keeps its lock while a lost node is being barred, but a new one must wait for that.
-    if (!isLeader || isFenced) grantLock(isLeader);
-    if (!isFenced || String(lost) === this.#reset) return;
+    if (lock !== "keep") grantLock(lock === "grant");
+    if (lost === null || String(lost) === this.#reset) return;
     await resetConnections(lost);
     this.#reset = String(lost);
   }

@@ -29,7 +29,7 @@ test("AdminAccessPoint follows the cluster's name in DNS and its account", () =>
   driver.do(record("", JOINED));
   assert.equal(accessPoint(), AccessPoint.ActiveDirectoryAndDns);
   assert.deepEqual(describeDomain(driver.state).names, [
-    { name: "clus.lab.test", role: null, addresses: ["127.0.0.60"] },
+    { name: "clus.lab.test", role: null, addresses: ["127.0.0.60"], ttlS: 1_200 },
   ]);
   const privateProperties = { Name: "clus", DnsZone: "lab.test", TsigKeyFile: "/etc/key" };
   driver.do({ ...resource, name: "name", type: "Network Name", privateProperties });

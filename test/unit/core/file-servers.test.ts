@@ -111,20 +111,28 @@ function scaleOut(): Driver {
 test("CTDB gets a new leader when the old one is lost, and may recover only after the volume has barred it", () => {
   const driver = scaleOut();
   const duties = () => [...driver.up].map((node) => core.scaleOutDuty(driver.state, node)!);
-  const leader = duties().find(({ isLeader }) => isLeader)!.plan.self + 1;
-  driver.down(leader);
+  const locks = () =>
+    duties()
+      .map(({ lock }) => lock)
+      .sort();
+  assert.deepEqual(locks(), ["grant", "revoke", "revoke"]);
+  driver.down(duties().find(({ lock }) => lock === "grant")!.plan.self + 1);
   driver.settle();
-  assert.deepEqual(
-    duties().map(({ isFenced }) => isFenced),
-    [false, false],
-  );
   driver.wait(60_000);
+  assert.deepEqual(locks(), ["keep", "revoke"], "the new leader has no lock to keep");
+  assert.ok(duties().every(({ lost }) => lost === null));
   follow(driver);
-  assert.deepEqual(
-    duties().map(({ isFenced }) => isFenced),
-    [true, true],
-  );
-  assert.equal(duties().filter(({ isLeader }) => isLeader).length, 1);
+  assert.deepEqual(locks(), ["grant", "revoke"]);
+  assert.ok(duties().every(({ lost }) => lost !== null));
+});
+
+test("CTDB's leader keeps its lock while another node is being barred", () => {
+  const driver = scaleOut();
+  const leader = core.scaleOutDuty(driver.state, 1)!.plan.leader! + 1;
+  driver.down((leader % 3) + 1);
+  driver.settle();
+  const { lock, lost } = core.scaleOutDuty(driver.state, leader)!;
+  assert.deepEqual([lock, lost], ["keep", null]);
 });
 
 test("a second Scale-Out File Server is refused, and so is one on a volume that NFS carries", () => {
@@ -136,4 +144,13 @@ test("a second Scale-Out File Server is refused, and so is one on a volume that 
     for (const command of commands.slice(0, -1)) driver.do(command);
     driver.refused(commands.at(-1)!, "MUSTER_INVALID_ARGUMENT");
   }
+});
+
+test("CTDB's list of nodes does not become shorter when the last node is evicted", () => {
+  const driver = scaleOut();
+  const length = () => core.scaleOutDuty(driver.state, 1)!.plan.nodes.length;
+  const before = length();
+  driver.down(3);
+  driver.do({ verb: "node.evict", node: "3", force: true });
+  assert.equal(length(), before);
 });
