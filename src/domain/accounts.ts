@@ -102,9 +102,11 @@ export async function claimAccount(
       line("dNSHostName", host),
       line("unicodePwd", passwordValue(password)),
     ]);
+  // Deleting a value that is no longer there fails. It must be added back unchanged: Samba skips the deletion if the
+  // account already has the added value, so one operation that also enabled it would take over an enabled account.
   await writeEntry(session, "modify", dn, [
     change("delete", "userAccountControl", String(flags)),
-    change("add", "userAccountControl", String(WORKSTATION)),
+    change("add", "userAccountControl", String(flags)),
     change("replace", "description", mark),
     change("replace", "dNSHostName", host),
     change("replace", "unicodePwd", passwordValue(password)),
@@ -113,6 +115,8 @@ export async function claimAccount(
     const holder = `${dn} was changed while it was being claimed`;
     throw new MusterError("MUSTER_DOMAIN_NAME_IN_USE", { name, holder, remedy: "disable that account" });
   });
+  if (flags !== WORKSTATION)
+    await writeEntry(session, "modify", dn, [change("replace", "userAccountControl", String(WORKSTATION))]);
 }
 
 /** A disabled account keeps its identity, and can be claimed again. @throws MusterError MUSTER_DOMAIN_REFUSED */

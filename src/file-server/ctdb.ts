@@ -15,6 +15,8 @@ export const CTDB_LIMIT_MS = 10_000;
 const ASK_EVERY_MS = 250;
 const ALLOW_PORT = `Allow TCP port ${CTDB_PORT} between the nodes`;
 const PEER_LIMIT_S = 5;
+/** A node that is lost is out of the view sooner, and its port is not to blame. */
+const APART_WARNING_MS = 20_000;
 /** Long before TCP gives up a connection, after about 15 minutes. CTDB would then recover without fencing. */
 const APART_LIMIT_MS = 60_000;
 
@@ -33,11 +35,19 @@ const TUNABLES = "KeepaliveLimit=1000000\nEnableBans=0\nRerecoveryTimeout=1\nMon
 /**
  * CTDB's protocol for a lock program: print 0 and stay while the lock is held, or print 1. A second program on the
  * holder's node must be refused too. Its command line must be the same on all nodes, or ctdbd exits.
+ *
+ * A leader that loses the lock stays the leader, and no recovery succeeds any more. So the program makes it resign.
  */
 const LOCK_SCRIPT = `exec 9> "$0.held"
 if [ ! -e ${LEADER_FILE} ] || ! flock --nonblock 9; then printf 1; exit 0; fi
 printf 0
 while [ -e ${LEADER_FILE} ] && kill -0 $PPID; do sleep 1 9>&- > /dev/null; done
+kill -0 $PPID || exit 0
+{
+  ctdb setleaderrole off
+  while [ "$(ctdb leader)" = "$(ctdb pnn)" ] && kill -0 $PPID; do sleep 1; done
+  ctdb setleaderrole on
+} 9>&- > /dev/null &
 `;
 
 /** @param persistent the directory of the databases that hold the server's identity */
@@ -65,8 +75,8 @@ export class Ctdb {
   readonly #layout: Layout;
   #daemon: Daemon | null = null;
   #nodes = "";
-  /** Since when it has not reached the holder of the lock; null = it does. */
-  #apart: { readonly leader: number; readonly sinceMs: number } | null = null;
+  /** Since when each node that serves has not answered, by its position. */
+  #silent = new Map<number, number>();
 
   constructor(context: ResourceContext, layout: Layout) {
     this.#context = context;
@@ -88,27 +98,32 @@ export class Ctdb {
     await this.#daemon.untilReady(() => this.#whyNotJoined(), ASK_EVERY_MS);
   }
 
-  /** Why this instance must not go on serving, as a clause; null = it may. */
+  /** A clause; null = it answers. */
   async problem(): Promise<string | null> {
-    if (this.#apart !== null && monotonicMs() - this.#apart.sinceMs > APART_LIMIT_MS)
-      return `CTDB has not reached its leader for ${APART_LIMIT_MS / 1_000} s. ${ALLOW_PORT}`;
     const { code, errors } = await this.#ask("pnn");
     return code === 0 ? null : `ctdbd does not answer (${errors})`;
   }
 
-  /** CTDB itself does not notice a silent node. @returns a clause; null = it reaches all nodes that serve */
-  async whyApart(): Promise<string | null> {
-    const peers = readPlan()?.serving ?? [];
-    const answers = await Promise.all(
-      peers.map((node) => this.#ask("-t", String(PEER_LIMIT_S), "-n", String(node), "ping")),
-    );
-    // A node may have left meanwhile.
+  /** CTDB itself does not notice a silent node. @returns whether all other nodes that serve have answered */
+  async pingPeers(): Promise<boolean> {
+    const [plan, nowMs] = [readPlan(), monotonicMs()];
+    const peers = plan?.serving.filter((node) => node !== plan.self) ?? [];
+    const answers = await Promise.all(peers.map((node) => this.#ask("-t", `${PEER_LIMIT_S}`, "-n", `${node}`, "ping")));
+    const silent = peers.filter((_node, at) => answers[at]!.code !== 0);
+    this.#silent = new Map(silent.map((node) => [node, this.#silent.get(node) ?? nowMs]));
+    return silent.length === 0;
+  }
+
+  /** What {@link pingPeers} has found; null = nothing to report. @returns `isFinal` if this instance must stop serving */
+  whyApart(): { readonly reason: string; readonly isFinal: boolean } | null {
     const plan = readPlan();
-    const silent = peers.filter((node, at) => answers[at]!.code !== 0 && plan?.serving.includes(node));
-    const leader = silent.find((node) => node === plan?.leader);
-    if (leader !== this.#apart?.leader) this.#apart = leader === undefined ? null : { leader, sinceMs: monotonicMs() };
-    if (silent.length === 0) return null;
-    return `CTDB does not reach ${silent.map((node) => plan!.nodes[node]).join(", ")}, so clients wait. ${ALLOW_PORT}`;
+    const silentMs = (node: number): number => monotonicMs() - (this.#silent.get(node) ?? Infinity);
+    const apart = plan?.serving.filter((node) => silentMs(node) > APART_WARNING_MS) ?? [];
+    if (plan === null || apart.length === 0) return null;
+    return {
+      reason: `CTDB does not reach ${apart.map((node) => plan.nodes[node]).join(", ")}, so clients wait. ${ALLOW_PORT}`,
+      isFinal: apart.some((node) => node === plan.leader && silentMs(node) > APART_LIMIT_MS),
+    };
   }
 
   /** Has CTDB read the list of nodes again if it has changed. @returns why that has failed, as a clause */

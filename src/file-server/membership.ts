@@ -126,7 +126,7 @@ export class Membership {
   /** `net ads testjoin` would report success even with an outdated password. */
   async #problem(): Promise<string | null> {
     const failure = await this.#wbinfo("--check-secret");
-    const role = quoteWord(this.#context.groupName);
+    const role = quoteWord(this.#context.groupName.replace(/#\d+$/, ""));
     if (failure !== null)
       return REFUSED.test(failure)
         ? `the domain ${this.#domain} refuses its account. Run: muster role join-domain ${role}`

@@ -77,11 +77,14 @@ export const scaleOutFileServer = defineResourceType<Instance>({
   async isAlive(_context, { running, ctdb, warnings }) {
     if (running === null) return { reason: "it was not started" };
     running.shares.check();
-    running.samba.membership?.check(warnings);
-    const [unlisted, apart] = await Promise.all([ctdb.followNodes(), ctdb.whyApart()]);
-    warnings.set("nodes", unlisted);
-    warnings.set("peers", apart);
-    const reason = (await ctdb.problem()) ?? (await running.samba.problem());
+    const [unlisted, reachesAll] = await Promise.all([ctdb.followNodes(), ctdb.pingPeers()]);
+    const apart = ctdb.whyApart();
+    if (apart?.isFinal === true) return apart;
+    warnings.set("nodes", apart?.reason ?? unlisted);
+    // While a node is silent, smbd and winbindd wait on all nodes. That says nothing about them or the controller.
+    if (reachesAll) running.samba.membership?.check(warnings);
+    else warnings.set("domain", null);
+    const reason = (await ctdb.problem()) ?? (reachesAll ? await running.samba.problem() : null);
     return reason === null || { reason };
   },
 

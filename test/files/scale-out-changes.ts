@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { LAB_DOMAIN } from "../../src/lab/domain.ts";
+import { EventCatalogue } from "../../src/model/events.ts";
+import type { ClusterEvent } from "../../src/model/events.ts";
 import { CTDB_PORT } from "../../src/model/scale-out.ts";
 import type { LabCluster } from "../lab/support/cluster.ts";
 import { BASE, CREATE_COMPUTERS, LabDomain } from "../lab/support/domain.ts";
@@ -129,10 +131,28 @@ export const CHANGES: Readonly<Record<string, (cluster: LabCluster) => Promise<v
     await untilProblem(cluster, advice);
     await cluster.until("its smbd has exited", async () => (await sh(host, "pidof smbd || :")) === "");
     await sh(host, "nft delete table inet block");
+    const failures = (
+      await cluster.api(leader).get<ClusterEvent[]>("/v1/events", { query: { level: "warning", limit: "1000" } })
+    ).filter(({ code }) => code === EventCatalogue.ResourceFailed.code);
+    assert.match(failures.map(({ text }) => text).join("\n"), new RegExp(`failed on ${host.name}: ${advice.source}`));
     await checkLogons(cluster, ALL);
     await untilProblem(cluster, advice, false);
     await checkExclusive(cluster, host.name, "through-block");
     assert.equal(await holder("s.write(f, b'kept')"), "4");
+  },
+
+  async "CTDB gets another leader when the lock moves away from an instance that runs"(cluster) {
+    const first = await leaderOf(cluster.lab);
+    const { instances } = await cluster.group("n1", "files");
+    const number = instances.find(({ node }) => node === first)!.name.split("#")[1];
+    // It stays the oldest instance, so the lock goes to another one and returns.
+    await cluster.muster("n1", "resource", "restart", `files server#${number}`);
+    await untilServing(cluster, 3);
+    assert.equal(await leaderOf(cluster.lab), first);
+    const ask = "unshare --mount sh /run/muster-files/r*/enter ctdb";
+    const isLeader = `[ "$(${ask} leader)" = "$(${ask} pnn)" ] && echo yes || :`;
+    await cluster.until(`${first} leads`, async () => (await sh(cluster.host(first), isLeader)) === "yes");
+    await checkLogons(cluster, ALL);
   },
 
   async "it leaves the domain and joins again while it runs"(cluster) {
