@@ -154,3 +154,18 @@ test("CTDB's list of nodes does not become shorter when the last node is evicted
   driver.do({ verb: "node.evict", node: "3", force: true });
   assert.equal(length(), before);
 });
+
+test("the name of a Scale-Out File Server has the addresses of the nodes that serve", () => {
+  const driver = scaleOut();
+  const record = { domain: "lab.test", workgroup: "LAB", account: "CLUS", password: "sealed:a", changedAtWallMs: 0 };
+  driver.do({ verb: "domain.record", replaces: "", record });
+  const privateProperties = { Domain: "lab.test", DomainWorkgroup: "LAB" };
+  driver.do({ verb: "resource.set", resource: "files server", privateProperties });
+  const addresses = () => core.describeDomain(driver.state).names[1]!.addresses;
+  const [first, second] = [1, 2].map((node) => core.scaleOutDuty(driver.state, node)!.plan.addresses);
+  assert.equal(addresses().length, 3);
+  driver.down(3);
+  assert.deepEqual(addresses(), [...first!, ...second!]);
+  driver.do({ verb: "node.pause", node: "2", drain: true });
+  assert.deepEqual(addresses(), first);
+});
