@@ -2,6 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { CTDB_PORT } from "../model/scale-out.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
+import { monotonicMs } from "../platform/clock.ts";
 import { runTool } from "../storage/tools.ts";
 import type { ToolResult } from "../storage/tools.ts";
 import { LEADER_FILE, NODES_FILE, readPlan } from "./ctdb-files.ts";
@@ -12,6 +13,12 @@ import type { SambaOptions } from "./smb-conf.ts";
 
 export const CTDB_LIMIT_MS = 10_000;
 const ASK_EVERY_MS = 250;
+const ALLOW_PORT = `Allow TCP port ${CTDB_PORT} between the nodes`;
+const PEER_LIMIT_S = 5;
+/** A node that is lost is out of the view sooner, and its port is not to blame. */
+const APART_WARNING_MS = 20_000;
+/** Long before TCP gives up a connection, after about 15 minutes. CTDB would then recover without fencing. */
+const APART_LIMIT_MS = 60_000;
 
 export const CLUSTERED_SAMBA: SambaOptions = {
   clustering: "yes",
@@ -28,11 +35,19 @@ const TUNABLES = "KeepaliveLimit=1000000\nEnableBans=0\nRerecoveryTimeout=1\nMon
 /**
  * CTDB's protocol for a lock program: print 0 and stay while the lock is held, or print 1. A second program on the
  * holder's node must be refused too. Its command line must be the same on all nodes, or ctdbd exits.
+ *
+ * A leader that loses the lock stays the leader, and no recovery succeeds any more. So the program makes it resign.
  */
 const LOCK_SCRIPT = `exec 9> "$0.held"
 if [ ! -e ${LEADER_FILE} ] || ! flock --nonblock 9; then printf 1; exit 0; fi
 printf 0
 while [ -e ${LEADER_FILE} ] && kill -0 $PPID; do sleep 1 9>&- > /dev/null; done
+kill -0 $PPID || exit 0
+{
+  ctdb setleaderrole off
+  while [ "$(ctdb leader)" = "$(ctdb pnn)" ] && kill -0 $PPID; do sleep 1; done
+  ctdb setleaderrole on
+} 9>&- > /dev/null &
 `;
 
 /** @param persistent the directory of the databases that hold the server's identity */
@@ -60,6 +75,8 @@ export class Ctdb {
   readonly #layout: Layout;
   #daemon: Daemon | null = null;
   #nodes = "";
+  /** Since when each node that serves has not answered, by its position. */
+  #silent = new Map<number, number>();
 
   constructor(context: ResourceContext, layout: Layout) {
     this.#context = context;
@@ -85,6 +102,28 @@ export class Ctdb {
   async problem(): Promise<string | null> {
     const { code, errors } = await this.#ask("pnn");
     return code === 0 ? null : `ctdbd does not answer (${errors})`;
+  }
+
+  /** CTDB itself does not notice a silent node. @returns whether all other nodes that serve have answered */
+  async pingPeers(): Promise<boolean> {
+    const [plan, nowMs] = [readPlan(), monotonicMs()];
+    const peers = plan?.serving.filter((node) => node !== plan.self) ?? [];
+    const answers = await Promise.all(peers.map((node) => this.#ask("-t", `${PEER_LIMIT_S}`, "-n", `${node}`, "ping")));
+    const silent = peers.filter((_node, at) => answers[at]!.code !== 0);
+    this.#silent = new Map(silent.map((node) => [node, this.#silent.get(node) ?? nowMs]));
+    return silent.length === 0;
+  }
+
+  /** What {@link pingPeers} has found; null = nothing to report. `isFinal` = this instance must stop serving. */
+  whyApart(): { readonly reason: string; readonly isFinal: boolean } | null {
+    const plan = readPlan();
+    const silentMs = (node: number): number => monotonicMs() - (this.#silent.get(node) ?? Infinity);
+    const apart = plan?.serving.filter((node) => silentMs(node) > APART_WARNING_MS) ?? [];
+    if (plan === null || apart.length === 0) return null;
+    return {
+      reason: `CTDB does not reach ${apart.map((node) => plan.nodes[node]).join(", ")}, so clients wait. ${ALLOW_PORT}`,
+      isFinal: apart.some((node) => node === plan.leader && silentMs(node) > APART_LIMIT_MS),
+    };
   }
 
   /** Has CTDB read the list of nodes again if it has changed. @returns why that has failed, as a clause */
@@ -113,8 +152,10 @@ export class Ctdb {
     const isSet = (node: number, flag: string): boolean =>
       rows.find((row) => row[1] === String(node))?.[rows[0]!.indexOf(flag)] !== "0";
     if (isSet(plan.self, "Disconnected")) return "ctdbd is starting";
+    // A node may be added while this one starts.
+    await this.followNodes();
     const apart = plan.serving.find((node) => isSet(node, "Disconnected"));
-    if (apart !== undefined) return `CTDB does not reach ${plan.nodes[apart]}. Allow TCP port ${CTDB_PORT}`;
+    if (apart !== undefined) return `CTDB does not reach ${plan.nodes[apart]}. ${ALLOW_PORT}`;
     return isSet(plan.self, "Unhealthy") || isSet(plan.self, "Inactive") ? "CTDB is recovering its databases" : null;
   }
 }
