@@ -1,10 +1,10 @@
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { SHARE_GROUP_ID } from "../model/file-servers.ts";
 import type { Share, ShareConfiguration } from "../model/file-servers.ts";
 import type { Examining, ResourceContext } from "../monitor/resource-type.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { TOOL_PATH } from "../storage/tools.ts";
+import { isInstalled, runTool, TOOL_PATH } from "../storage/tools.ts";
 import { groupFile, nsswitchFile, passwdFile, passwordFile } from "./accounts.ts";
 import { Daemon } from "./daemon.ts";
 import { hasLibrary } from "./libraries.ts";
@@ -16,6 +16,7 @@ import { readSambaOptions, smbConf } from "./smb-conf.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
 
 const STOP_LIMIT_MS = 10_000;
+const TESTPARM_LIMIT_MS = 5_000;
 const READABLE = 0o644;
 
 /** Why this node cannot run Samba for a role, as a clause; null = it can. @param module of Samba's VFS that it needs */
@@ -30,6 +31,15 @@ export async function whyNoSamba({ probe }: Examining, module?: string): Promise
     : null;
 }
 
+/** smbd would ignore an unknown option, and not start with a wrong value. @returns a clause; null = none is wrong */
+export async function whyWrongOption(pairs: readonly string[]): Promise<string | null> {
+  const options = Object.entries(readSambaOptions(pairs)).map(([name, value]) => `--option=${name}=${value}`);
+  if (options.length === 0 || !isInstalled("testparm")) return null;
+  const { errors } = await runTool("testparm", ["--suppress-prompt", ...options, "/dev/null"], TESTPARM_LIMIT_MS);
+  const wrong = /Error setting option '(.*)/.exec(errors)?.[1]?.replace(/'$/, "");
+  return wrong === undefined ? null : `SambaOptions: Samba does not accept '${wrong}'. See: man smb.conf`;
+}
+
 /** The smbd of one start of a file server. */
 export class Samba {
   /** null = it is in no domain. */
@@ -37,6 +47,8 @@ export class Samba {
   readonly #context: ResourceContext;
   readonly #site: SambaSite;
   readonly #options: readonly SambaOptions[];
+  /** The texts of the files that {@link configure} wrote, by their paths. */
+  readonly #written = new Map<string, string>();
   #smbd: Daemon | null = null;
   #served: ShareConfiguration = { shares: [], users: [], groups: [] };
 
@@ -54,15 +66,20 @@ export class Samba {
   /** Writes the configuration. A running server reloads it, and disconnects the clients that have lost a right. */
   async configure(configuration: ShareConfiguration, passwords: readonly string[]): Promise<void> {
     const { layout } = this.#site;
-    writeWhole(`${layout.etc}/group`, groupFile(configuration), READABLE);
-    writeWhole(`${layout.etc}/passwd`, passwdFile(configuration), READABLE);
-    writeWhole(layout.passwords, passwordFile(configuration, passwords));
-    writeWhole(layout.smbConf, smbConf(this.#site, this.#options, configuration.shares), READABLE);
+    this.#write(`${layout.etc}/group`, groupFile(configuration), READABLE);
+    this.#write(`${layout.etc}/passwd`, passwdFile(configuration), READABLE);
+    this.#write(layout.passwords, passwordFile(configuration, passwords));
+    this.#write(layout.smbConf, smbConf(this.#site, this.#options, configuration.shares), READABLE);
     if (this.#smbd !== null) {
       await this.#control("smbd", "reload-config");
       await this.#disconnect(this.#served, configuration);
     }
     this.#served = configuration;
+  }
+
+  /** Whether one of the files that {@link configure} wrote has been changed or removed since. */
+  get isChangedByHand(): boolean {
+    return [...this.#written].some(([file, text]) => !existsSync(file) || readFileSync(file, "utf8") !== text);
   }
 
   async start(): Promise<void> {
@@ -86,6 +103,11 @@ export class Samba {
 
   async stop(): Promise<void> {
     await Promise.all([this.#smbd?.stop(STOP_LIMIT_MS), this.membership?.stop()]);
+  }
+
+  #write(file: string, text: string, mode?: number): void {
+    writeWhole(file, text, mode);
+    this.#written.set(file, text);
   }
 
   #control(...words: readonly string[]): Promise<string> {

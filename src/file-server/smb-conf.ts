@@ -27,6 +27,8 @@ const DEFAULTS: SambaOptions = {
   "disable spoolss": "yes",
   "usershare path": "",
   "log level": "0",
+  // Otherwise a client without an account can list the shares and their paths.
+  "restrict anonymous": "2",
   // Every user of a share can change every file in it, until the modes or ACLs of a directory say otherwise.
   "force group": SHARE_GROUP,
   "inherit permissions": "yes",
@@ -50,6 +52,8 @@ function fixedOptions({ layout: { run, passwords }, name, addresses, stateDirect
     "ncalrpc dir": `${run}/ncalrpc`,
     "log file": `${run}/samba.log`,
     "passdb backend": `smbpasswd:${passwords}`,
+    // The cluster has the passwords. One that a user set over SMB would last only until the next start.
+    "check password script": "/bin/false",
   };
 }
 
