@@ -20,7 +20,8 @@ export class Daemon {
     const environment = { PATH: TOOL_PATH, LC_ALL: "C.UTF-8" };
     this.#process = context.spawn(program, words, { environment, isBare: true, currentDirectory: "/" });
     void this.#process.exited.then(({ code, signal }) => {
-      const line = context.lastOutputLine(INFORMATIVE);
+      // A killed program has no last words, and the output is that of all programs of the server.
+      const line = signal === "SIGKILL" ? null : context.lastOutputLine(INFORMATIVE);
       this.#failure = `${name} ${describeExit(code, signal)}${line === null ? "" : `, last output: ${line}`}`;
       if (!this.#isStopping && !context.signal.aborted) context.signalFailure({ reason: this.#failure, isFinal: true });
     });

@@ -1,4 +1,5 @@
 import type { Share } from "../model/file-servers.ts";
+import { parseSubnet } from "../model/subnets.ts";
 
 /** The configuration of nfs-ganesha, as text. Pure. */
 
@@ -31,11 +32,21 @@ NFS_KRB5 { Active_krb5 = false; }
 /** The first CLIENT block that matches counts, so a client in both lists may write. The last one is for the probe. */
 function exportOf({ id, name, path, write, read, rootAccess }: Share, ownAddress: string): string {
   const clients = (list: readonly string[], access: string): string =>
-    list.length === 0 ? "" : `  CLIENT { Clients = ${list.join(", ")}; Protocols = 4; Access_Type = ${access}; }\n`;
+    list.length === 0
+      ? ""
+      : `  CLIENT { Clients = ${list.map(clientOf).join(", ")}; Protocols = 4; Access_Type = ${access}; }\n`;
   return `EXPORT {
   Export_Id = ${id}; Path = "${path}"; Pseudo = "/${name}"; Protocols = 4; SecType = sys;
   Access_Type = None; Squash = ${rootAccess ? "No_Root_Squash" : "Root_Squash"};
   Anonymous_uid = 65534; Anonymous_gid = 65534; FSAL { Name = VFS; }
 ${clients(write, "RW")}${clients(read, "RO")}${clients([ownAddress], "MDONLY_RO")}}
 `;
+}
+
+/** The server reads only the prefix lengths 1 to 99. At any other, it drops all clients of the block. */
+function clientOf(text: string): string {
+  const subnet = parseSubnet(text);
+  if (subnet === null) return text;
+  if (subnet.length === 0) return subnet.version === 4 ? "0.0.0.0/1, 128.0.0.0/1" : "::/1, 8000::/1";
+  return subnet.length === 128 ? subnet.address : subnet.prefix;
 }

@@ -8,8 +8,10 @@ import {
 import type { Share, ShareProblem, ShareProtocol } from "../model/file-servers.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import type { DomainNames } from "./domain-names.ts";
 import { whyNoGanesha } from "./ganesha.ts";
 import type { Ganesha } from "./ganesha.ts";
+import type { IdRecord } from "./id-record.ts";
 import type { Samba } from "./samba.ts";
 import { checkSharePaths } from "./share-paths.ts";
 import type { Warnings } from "./warnings.ts";
@@ -20,6 +22,8 @@ export interface ShareServers {
   readonly samba: Samba;
   readonly ganesha: Ganesha | null;
   readonly warnings: Warnings;
+  readonly ids?: IdRecord;
+  readonly names?: DomainNames;
 }
 
 /**
@@ -34,6 +38,7 @@ export class ShareKeeper {
   #confirmed = "";
   #lastId: number;
   #isBusy = false;
+  #isLookingUp = false;
   #isClosed = false;
 
   constructor(context: ResourceContext, servers: ShareServers) {
@@ -56,6 +61,16 @@ export class ShareKeeper {
     void this.apply()
       .catch((error: unknown) => warnings.set("shares", `its shares cannot be changed: ${reasonOf(error)}`))
       .finally(() => (this.#isBusy = false));
+    void this.#checkNames();
+  }
+
+  /** Apart from {@link apply}, so that no change waits for a domain controller. */
+  async #checkNames(): Promise<void> {
+    const { names, warnings } = this.#servers;
+    if (names === undefined || this.#isLookingUp) return;
+    this.#isLookingUp = true;
+    warnings.set("names", await names.problem().catch(reasonOf));
+    this.#isLookingUp = false;
   }
 
   /** Nothing more is changed or started. */
@@ -65,12 +80,13 @@ export class ShareKeeper {
 
   /** @throws Error if the file system or a server does not answer */
   async apply(): Promise<void> {
-    const { roots, samba, ganesha, warnings } = this.#servers;
+    const { roots, samba, ganesha, warnings, ids } = this.#servers;
     const { values } = this.#context;
     const configuration = readShareConfiguration(values);
-    const { shares } = configuration;
+    const { shares, users, groups } = configuration;
     const problems = await checkSharePaths(shares, roots(), ({ id }) => id > this.#lastId);
-    this.#lastId = Math.max(this.#lastId, ...shares.map(({ id }) => id));
+    const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
+    this.#lastId = (await ids?.raise(lastId)) ?? lastId;
     const exported = shares.filter(({ protocol }) => protocol === "nfs");
     const noNfs = exported.length === 0 ? null : await whyNoGanesha();
     if (noNfs !== null) for (const { id } of exported) problems.set(id, noNfs);
@@ -78,7 +94,7 @@ export class ShareKeeper {
     const served = (wanted: ShareProtocol): Share[] =>
       shares.filter(({ id, protocol }) => protocol === wanted && !problems.has(id));
     const left = String([...problems.keys()]);
-    if (this.#applied?.values !== values || this.#applied.left !== left) {
+    if (this.#applied?.values !== values || this.#applied.left !== left || samba.isChangedByHand) {
       await samba.configure({ ...configuration, shares: served("smb") }, values["Passwords"] as readonly string[]);
       await ganesha?.serve(served("nfs"));
       this.#applied = { values, left };

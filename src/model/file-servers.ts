@@ -69,8 +69,8 @@ export interface ShareConfiguration {
 /** Why a share is not served, by the code that the server reports. */
 export const SHARE_PROBLEMS = {
   outside: "its path is not on a disk or volume of the role",
-  link: "its path leads through a symbolic link",
-  directory: "its directory is missing, or cannot be created",
+  link: "its path leads through a symbolic link. Replace the link by a directory, or share another path",
+  directory: "its directory is missing or cannot be created. Check the path and the free space, or create it there",
   export: "nfs-ganesha does not export it. The role's log has the reason",
   package: "this node has no NFS server. On Debian: apt install nfs-ganesha nfs-ganesha-vfs",
   port: "another NFS server has port 2049 on this node. Run: systemctl disable --now nfs-ganesha nfs-server",
@@ -126,8 +126,9 @@ export function isFileServer(type: string): boolean {
 
 /** NetBIOS and Active Directory allow no more. @throws MusterError naming the field */
 export function checkServerName(name: string, field: string): void {
-  if (!/^[a-z](?:[a-z0-9-]{0,13}[a-z0-9])?$/i.test(name))
-    throw invalid(field, `'${name}' must have at most 15 letters, digits and hyphens, and begin with a letter`);
+  if (/^[a-z](?:[a-z0-9-]{0,13}[a-z0-9])?$/i.test(name)) return;
+  const rule = "at most 15 letters, digits and hyphens, and begin with a letter";
+  throw invalid(field, `'${name}' must have ${rule}. To give the server another name than the role, add ${field}=NAME`);
 }
 
 /** The mount points of the disks and volumes among the providers of a file server. Its shares are inside them. */
@@ -234,6 +235,9 @@ function checkShare(share: Share, configuration: ShareConfiguration): void {
 function checkClient(text: string, field: string): void {
   if (!/^[\da-f.:/]+$/i.test(text) || (parseSubnet(text) ?? parseAddress(text)) === null)
     throw invalid(field, `NFS admits machines: '${text}' must be an address, or a subnet such as 10.0.0.0/24`);
+  const length = parseSubnet(text)?.length ?? 0;
+  if (length >= 100 && length < 128)
+    throw invalid(field, `nfs-ganesha cannot read prefixes from /100 to /127. List the addresses of '${text}' instead`);
 }
 
 function checkAccount(text: string, field: string, share: string, { users, groups }: ShareConfiguration): void {
@@ -266,7 +270,7 @@ export function digestOf(values: PropertyBag): string {
 /** What a server confirms, as the memo of its resource. */
 export interface Confirmation {
   readonly digest: string;
-  /** The highest id of a share that it has had. Only a share with a higher one gets a new directory. */
+  /** The highest id that it, or an earlier server on its disk, has had. Only a later share gets a new directory. */
   readonly lastId: number;
   /** By the id of the share. */
   readonly problems: ReadonlyMap<number, ShareProblem>;

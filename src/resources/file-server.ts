@@ -1,11 +1,13 @@
 import { chmod, mkdir } from "node:fs/promises";
+import { DomainNames } from "../file-server/domain-names.ts";
 import { Ganesha, whyNoGanesha } from "../file-server/ganesha.ts";
+import { IdRecord } from "../file-server/id-record.ts";
 import { layoutOf } from "../file-server/layout.ts";
 import type { Layout } from "../file-server/layout.ts";
 import { checkMembership, whyNoMembership } from "../file-server/membership.ts";
 import { prepareNamespace, removeNamespace } from "../file-server/namespace.ts";
 import { PROBE_LIMIT_MS } from "../file-server/probes.ts";
-import { Samba, whyNoSamba } from "../file-server/samba.ts";
+import { Samba, whyNoSamba, whyWrongOption } from "../file-server/samba.ts";
 import { ShareKeeper } from "../file-server/share-keeper.ts";
 import { readSambaOptions } from "../file-server/smb-conf.ts";
 import { Warnings } from "../file-server/warnings.ts";
@@ -42,7 +44,8 @@ export const fileServer = defineResourceType<FileServer>({
   async whyNotHere(values, place) {
     const hasNfs = readShareConfiguration(values).shares.some(({ protocol }) => protocol === "nfs");
     const noNfs = hasNfs ? await whyNoGanesha() : null;
-    return (await whyNoSamba(place)) ?? (await whyNoMembership(values, place)) ?? (noNfs && SHARE_PROBLEMS[noNfs]);
+    const noSamba = (await whyNoSamba(place)) ?? (await whyWrongOption(values["SambaOptions"] as readonly string[]));
+    return noSamba ?? (await whyNoMembership(values, place)) ?? (noNfs && SHARE_PROBLEMS[noNfs]);
   },
 
   isAliveLimitMs: () => 2 * PROBE_LIMIT_MS + 2_000,
@@ -63,7 +66,8 @@ export const fileServer = defineResourceType<FileServer>({
     const nfs = { owner: name, address: addresses[0]!, recoveryRoot: `${stateDirectory}/nfs` };
     const ganesha = new Ganesha(context, layout, nfs);
     const warnings = new Warnings(context);
-    const shares = new ShareKeeper(context, { roots: () => rootsOf(context), samba, ganesha, warnings });
+    const [ids, names] = [new IdRecord(`${stateDirectory}/last-id`), new DomainNames(context, layout)];
+    const shares = new ShareKeeper(context, { roots: () => rootsOf(context), samba, ganesha, warnings, ids, names });
     server.running = { samba, ganesha, shares, warnings };
     await shares.apply();
     await samba.start();

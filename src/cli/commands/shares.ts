@@ -17,6 +17,7 @@ import { NO_FILE_SERVER, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
 import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
+import { cautionsOf } from "../share-cautions.ts";
 import { shareSessionCommands } from "./share-sessions.ts";
 import { shareUserCommands } from "./share-users.ts";
 
@@ -81,12 +82,14 @@ async function listShares(options: ServerOptions): Promise<void> {
   print(options, shares, text, () => shares.map(({ name }) => name));
 }
 
-function report(options: ServerOptions, share: ShareView, verb: string): void {
+function report(options: ServerOptions, server: FileServerView, name: string, verb: string): void {
+  const share = shareOf(server, name)!;
   if (options.json === true || options.output === "name") print(options, share, () => share.name);
   const who = (names: readonly string[]): string =>
     names.includes(EVERYONE) ? "every user who can log in" : names.join(", ") || "none";
   talk(`${verb} ${share.location} (${share.path}). Write: ${who(share.write)}. Read only: ${who(share.read)}.`);
   if (share.state === "Failed") talk(share.reason);
+  for (const caution of cautionsOf(share, server)) talk(caution);
 }
 
 async function add(name: string, options: ShareOptions): Promise<void> {
@@ -111,7 +114,7 @@ async function add(name: string, options: ShareOptions): Promise<void> {
     const what = `Share '${name}' was not added. ${share.reason}`;
     throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster role log ${quoteWord(role)}` });
   }
-  report(options, share, "Added");
+  report(options, server, name, "Added");
 }
 
 async function set(name: string, options: ShareOptions): Promise<void> {
@@ -121,7 +124,7 @@ async function set(name: string, options: ShareOptions): Promise<void> {
     throw invalid("share", "give what to change: --write, --read, --root-access or --comment");
   const { role } = await chooseFileServer(client, options, (one) => shareOf(one, name) !== undefined);
   const server = await changeFileServer(client, { verb: "share.set", role, share: name, ...settings }, options);
-  if (server !== null) report(options, shareOf(server, name)!, "Changed");
+  if (server !== null) report(options, server, name, "Changed");
 }
 
 async function remove(name: string, options: ServerOptions): Promise<void> {

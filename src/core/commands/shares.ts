@@ -2,7 +2,7 @@ import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { checkShareConfiguration, ENTRIES_MAX, EVERYONE, FILE_SERVER, ID_MAX } from "../../model/file-servers.ts";
 import { isBelow, readShareConfiguration, shareRootsOf, writeShareConfiguration } from "../../model/file-servers.ts";
-import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
+import { isFileServer, readConfirmation, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
 import type { Share, ShareConfiguration } from "../../model/file-servers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isSealed } from "../../model/secrets.ts";
@@ -50,7 +50,8 @@ export function changeOfFileServer(state: ClusterState, command: ShareCommand): 
   const values = server.privateProperties;
   const before = readShareConfiguration(values);
   const ids = [...before.shares, ...before.users, ...before.groups].map(({ id }) => id);
-  let lastId = Math.max(Number(values["LastId"] ?? 0), ...ids);
+  const onDisk = readConfirmation(state.tables.memos.get(server.id)?.text ?? "").lastId || 0;
+  let lastId = Math.max(Number(values["LastId"] ?? 0), Math.min(onDisk, ID_MAX), ...ids);
   const nextId = (): number => {
     if (lastId < ID_MAX) return ++lastId;
     throw new MusterError("MUSTER_LIMIT", { what: "The number of shares and users ever created", limit: ID_MAX });

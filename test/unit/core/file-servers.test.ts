@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { cautionsOf } from "../../../src/cli/share-cautions.ts";
 import { applyTemplate } from "../../../src/cli/template.ts";
 import * as core from "../../../src/core/index.ts";
 import { readSambaOptions } from "../../../src/file-server/smb-conf.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
-import { readShareConfiguration } from "../../../src/model/file-servers.ts";
+import { readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import type { NewRole } from "../../../src/model/new-role.ts";
 import { ntHash } from "../../../src/security/nt-hash.ts";
@@ -44,6 +45,7 @@ test("a share that could leave its disk, break the configuration or name an unkn
     ...["global", "IPC$", "a]", "x".repeat(64)].map((share) => ({ share })),
     { protocol: "nfs" },
     { protocol: "nfs", read: ["alice"] },
+    { protocol: "nfs", read: ["fd77::/112"] },
     { rootAccess: true },
     { path: "builds" },
     { path: "builds/inner" },
@@ -73,6 +75,30 @@ test("the numbers of users and exports are never used again, and a removed user 
   const after = stored(driver);
   assert.ok(after.users[0]!.id > Math.max(shares[1]!.id, users[0]!.id));
   assert.deepEqual(after.shares[0]!.write, []);
+});
+
+test("a new user gets a number above those that the server has found on its disk", () => {
+  const driver = fileServer();
+  const memo = writeConfirmation({ digest: "-", lastId: 40, problems: new Map() });
+  driver.do({ verb: "core.record", memos: [[core.findFileServer(driver.state, role).id, memo]] });
+  driver.do({ verb: "share.user-add", role, user: "bob", passwordHash });
+  assert.equal(stored(driver).users.at(-1)!.id, 41);
+});
+
+test("a share that gives more rights than it seems to comes with a caution", () => {
+  const driver = fileServer();
+  const cautions = (share: string, settings: object): string => {
+    driver.do({ verb: "share.add", role, share, ...settings });
+    const { shares, users } = stored(driver);
+    return cautionsOf(shares.at(-1)!, { shares, users }).join("\n");
+  };
+  assert.match(cautions("a", { write: ["everyone"], read: ["alice"] }), /alice can still write.*everyone/);
+  assert.match(cautions("b", { write: ["@finance"], read: ["alice"] }), /alice can still write.*@finance/);
+  const nfs = { protocol: "nfs", write: ["10.0.0.0/24"] };
+  assert.match(cautions("c", { ...nfs, read: ["10.0.0.9"] }), /10.0.0.9 can still write.*10.0.0.0\/24/);
+  assert.match(cautions("d", { path: "docs/inner" }), /also in share 'docs'/);
+  assert.equal(cautions("e", { write: ["alice"], read: ["everyone", "@finance"] }), "");
+  assert.equal(cautions("f", { ...nfs, read: ["10.0.0.0/16", "10.0.1.9", "fd77::1"] }), "");
 });
 
 test("a hash is hidden in the resource and in the recorded command", () => {
