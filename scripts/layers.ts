@@ -167,7 +167,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "service/directory": {
-    uses: ["model", "platform", "core", "log", "database", "network", "resources", "security", "node"],
+    uses: ["model", "platform", "core", "log", "database", "network", "storage", "resources", "security", "node"],
     about: "the node's state directory: configuration, keys, the database file",
   },
   "service/peers": {

@@ -18,8 +18,9 @@ import { PASSWORD, withPassword } from "./smb.ts";
 const ADDRESS = "10.77.0.61";
 const FILES = 1_000;
 const SERVERS = ["n1", "n2"];
+const LOGON = `username=alice,password=${PASSWORD}`;
 const MOUNTS = {
-  smb: `mount -i -t cifs -o ip=${ADDRESS},username=alice,password=${PASSWORD},vers=3.0,echo_interval=5 //${ADDRESS}/docs`,
+  smb: `mount -i -t cifs -o ip=${ADDRESS},${LOGON},vers=3.0,echo_interval=5 //${ADDRESS}/docs`,
   nfs: `mount -i -t nfs4 -o vers=4.2,hard,addr=${ADDRESS},clientaddr=10.77.0.3 ${ADDRESS}:/builds`,
 };
 
