@@ -66,6 +66,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "node-faults",
       "sabotage",
       "shutdown",
+      "validation",
     ],
     needs: [
       ...MACHINES,
@@ -74,6 +75,8 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "mkfs.xfs",
       "pg_createcluster",
       "python3",
+      "sshd",
+      "ssh",
       ...DOMAIN,
       ...FILE_SERVER_PROGRAMS,
     ],

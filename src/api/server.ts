@@ -42,6 +42,7 @@ import { shareSessionRoutes } from "./routes/share-sessions.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
 import { userRoutes } from "./routes/users.ts";
+import { validationRoutes } from "./routes/validation.ts";
 import { whatIfRoutes } from "./routes/what-if.ts";
 import { components } from "./schemas/index.ts";
 
@@ -101,6 +102,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       diskRoutes(routes as ApiServer, facade);
       shareSessionRoutes(routes as ApiServer, facade);
       readinessRoutes(routes as ApiServer, facade);
+      validationRoutes(routes as ApiServer, facade);
       unitRoutes(routes as ApiServer, facade);
       crashRoutes(routes as ApiServer, facade);
       whatIfRoutes(routes as ApiServer, facade);

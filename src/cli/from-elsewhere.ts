@@ -169,9 +169,9 @@ Stop-ClusterNode | node stop
 Stop-ClusterResource | resource stop RESOURCE
 Suspend-ClusterNode | node drain NODE; node pause NODE | The first one moves its roles away.
 Suspend-ClusterResource | disk maintenance DISK; volume maintenance VOLUME
-Test-Cluster | status; disk fence-test DISK | Of the validation tests, only that of reservations exists.
+Test-Cluster | validate; validate --with HOSTS; disk fence-test DISK | The last one tests reservations.
 Test-ClusterResourceFailure | resource fail RESOURCE
-Test-WorkgroupCluster | status | A validation of its own comes with a later release.
+Test-WorkgroupCluster | validate --with HOSTS
 Test-WorkgroupClusterRemoting | - | ${WINDOWS}
 Update-ClusterFunctionalLevel | - | Not available. The level is the protocol version, which all nodes must share.
 Update-ClusterIPResource | - | Addresses of roles are fixed ones, not from DHCP.

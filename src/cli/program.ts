@@ -29,6 +29,7 @@ import { statusCommand } from "./commands/status.ts";
 import { topCommand } from "./commands/top.ts";
 import { tryCommands } from "./commands/try.ts";
 import { userCommands } from "./commands/users.ts";
+import { validateCommand } from "./commands/validate.ts";
 import { volumeCommands } from "./commands/volumes.ts";
 import { witnessCommands } from "./commands/witness.ts";
 import { print, printing } from "./common.ts";
@@ -43,7 +44,7 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
   ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
-    ["cluster", "node", "user", "alert", "network", "interface", "quorum", "witness", "database"],
+    ["cluster", "node", "validate", "user", "alert", "network", "interface", "quorum", "witness", "database"],
   ],
   ["Share load between hosts:", ["nlb"]],
   ["Try it out:", ["try", "lab"]],
@@ -75,6 +76,7 @@ export function createProgram(): Program {
   clusterCreateCommand(cluster);
   destroyCommand(cluster);
   nodeCommands(program);
+  validateCommand(program);
   userCommands(program);
   alertCommands(program);
   networkCommands(program);

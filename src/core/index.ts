@@ -38,7 +38,9 @@ export { ownAddressOf } from "./answers/own-address.ts";
 export { restoreShared, shareState } from "./answers/shared-state.ts";
 export { describeOverview } from "./answers/overview.ts";
 export { brokenThings, describeHealth } from "./answers/health.ts";
-export { checkLoss, lossesOf, risksOf } from "./answers/losses.ts";
+export { checkLoss, lossesOf, risksByKind, risksOf } from "./answers/losses.ts";
+export type { RisksByKind } from "./answers/losses.ts";
+export { linkNumbers, machinesOf } from "./networks/links.ts";
 export type { LossOutcome } from "./answers/losses.ts";
 export { agentTypeOf, describeResourceType } from "./answers/describe.ts";
 export {

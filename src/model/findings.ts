@@ -38,6 +38,9 @@ export interface NodeFinding {
   readonly keepsOut?: readonly NodeId[];
 }
 
+/** Clocks that are further apart are reported as a fault. */
+export const CLOCK_DIFFERS_MS = 5_000;
+
 /** Texts may hold what a program or the system said. */
 export const FINDING_TEXT_MAX = 1_000;
 

@@ -11,9 +11,11 @@ import type { Command } from "../model/inputs.ts";
 import type { OperationProgress } from "../model/operations.ts";
 import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
 import type { RunSliced } from "../model/sliced.ts";
+import type { ValidationReport, ValidationRequest } from "../model/validation.ts";
 import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
+import type { Reports } from "../validation/reports.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";
@@ -111,6 +113,11 @@ export interface ServiceFacade {
   imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
   /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */
   testFence(name: string, dryRun: boolean): Promise<FenceTest>;
+  /** Validates the cluster, and has the earlier reports of this node. */
+  validation(): Promise<{
+    run(request: ValidationRequest): Promise<ValidationReport>;
+    readonly reports: Pick<Reports, "list" | "find">;
+  }>;
   /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
   loadTypes(nodeName: string): Promise<NodeTypes | null>;
   /** Kills the service of a node, to see what comes of it; null when it does not answer. */

@@ -8,6 +8,7 @@ import type { Secrets } from "../security/secrets.ts";
 import type { FenceStep } from "../storage/fence-steps.ts";
 import { growFileSystem, rescanDisk } from "../storage/grow.ts";
 import type { GrowOrder } from "../storage/grow.ts";
+import type { Examiner, Step } from "../validation/examiner.ts";
 import { describeAgent } from "./admission/agent-types.ts";
 import { examineHere } from "./admission/examination.ts";
 import type { Examination } from "./admission/examination.ts";
@@ -36,6 +37,7 @@ export interface RpcHandlerOptions {
   readonly types: () => UserTypes;
   readonly history: () => ServiceHistory;
   readonly alerts: () => AlertSender;
+  readonly examiner: () => Promise<Examiner>;
 }
 
 const CRASH_AFTER_MS = 100;
@@ -95,6 +97,7 @@ export class RpcHandlers implements Rpc {
       },
       output: (_life, about) => readOutput(directory, nodeName, about as OutputRequest),
       crash: crashSoon,
+      validate: async (_life, step) => (await options.examiner()).answer(step as Step),
       testAlert: (_life, about) => alerts().testHere(about as string),
     };
   }

@@ -56,6 +56,7 @@ import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UserTypes } from "./user-types.ts";
+import type { ClusterValidation } from "./validation.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
 
 /** A command waits no longer for fresh readiness checks. */
@@ -103,6 +104,7 @@ export class ClusterService implements ServiceFacade {
   readonly #batches = new JoinedBatches((batch, timeoutMs) => this.#send(batch, timeoutMs));
   #status: ServiceStatus = { phase: "starting", reason: "the service is starting" };
   #evicted = false;
+  #validation: Promise<ClusterValidation> | null = null;
 
   constructor(options: ServiceOptions) {
     this.#options = options;
@@ -133,6 +135,7 @@ export class ClusterService implements ServiceFacade {
       types: () => this.#types,
       history: () => this.history,
       alerts: () => this.alerts,
+      examiner: async () => (await this.validation()).examiner,
     });
     const rpc = this.#rpc;
     const self = (): ReturnType<typeof selfIn> => selfIn(configuration, options.node);
@@ -346,6 +349,13 @@ export class ClusterService implements ServiceFacade {
   readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
 
   readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.#rpc, name, dryRun);
+
+  validation(): Promise<ClusterValidation> {
+    const risks = () => this.#incarnations.current?.subsystems.losses.byKind ?? null;
+    return (this.#validation ??= import("./validation.ts").then(
+      ({ ClusterValidation }) => new ClusterValidation(this, this.#rpc, risks),
+    ));
+  }
 
   readinessAgeMs(): number | null {
     return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;

@@ -76,6 +76,7 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   71: /5120[^]*5142/,
   72: /drivers scsi/,
   73: /"maintenance"[^]*DiskRunChkDsk/,
+  78: /"validate"/,
   79: /Online/,
   80: /controlCodes/,
   81: /followChanges/,

@@ -189,17 +189,26 @@ function commandFor(
     : null;
 }
 
+/** Risks by what would be lost: the majority, the contact between the nodes, or single roles. */
+export type RisksByKind = Readonly<Record<"quorum" | "network" | "roles", Risks>>;
+
 /** All outcomes in few lines: what has the same reason stands in one. */
 export function risksOf(state: ClusterState, outcomes: readonly LossOutcome[]): Risks {
   // That nothing goes elsewhere is what was asked for.
   if (clusterHold(state) !== null) return { risks: [], accepted: 0 };
+  const { quorum, network, roles } = risksByKind(state, outcomes);
+  const all = [quorum, network, readinessRisks(state), roles];
+  return { risks: all.flatMap(({ risks }) => risks), accepted: all.reduce((sum, one) => sum + one.accepted, 0) };
+}
+
+/** The parts of {@link risksOf} other than readiness. */
+export function risksByKind(state: ClusterState, outcomes: readonly LossOutcome[]): RisksByKind {
   const stops = outcomes.filter((one) => one.stops).map(({ loss }) => loss);
   const isAccepted = clusterNumber(state, "AcceptedRisk") === 1;
-  const network = onlyOneNetwork(state);
-  const ofCluster = [
-    ...(stops.length === 0 ? [] : [clusterStops(state, stops)]),
-    ...(network === null ? [] : [network]),
-  ];
+  const ofCluster = (line: RiskLine | null): Risks => ({
+    risks: line === null || isAccepted ? [] : [line],
+    accepted: line !== null && isAccepted ? 1 : 0,
+  });
   const all = outcomes.flatMap(({ loss, stranded }) => stranded.map((role) => ({ loss, role })));
   const lines = new Map<string, { readonly loss: Loss; readonly roles: StrandedRole[] }>();
   for (const { loss, role } of all) {
@@ -209,14 +218,13 @@ export function risksOf(state: ClusterState, outcomes: readonly LossOutcome[]): 
     line.roles.push(role);
     lines.set(key, line);
   }
-  const unready = readinessRisks(state);
   return {
-    risks: [
-      ...(isAccepted ? [] : ofCluster),
-      ...unready.risks,
-      ...[...lines.values()].map(({ loss, roles }) => rolesStranded(nameOf(state, loss), roles)),
-    ],
-    accepted: all.filter(({ role }) => role.isAccepted).length + (isAccepted ? ofCluster.length : 0) + unready.accepted,
+    quorum: ofCluster(stops.length === 0 ? null : clusterStops(state, stops)),
+    network: ofCluster(onlyOneNetwork(state)),
+    roles: {
+      risks: [...lines.values()].map(({ loss, roles }) => rolesStranded(nameOf(state, loss), roles)),
+      accepted: all.filter(({ role }) => role.isAccepted).length,
+    },
   };
 }
 

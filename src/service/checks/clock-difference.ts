@@ -1,7 +1,7 @@
+import { CLOCK_DIFFERS_MS } from "../../model/findings.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 
-/** Beyond it the clocks differ, and below the second one they agree again. */
-const DIFFERS_MS = 5_000;
+/** Below it, clocks that differed agree again. */
 const AGREES_MS = 2_000;
 const SAMPLES = 3;
 
@@ -30,7 +30,7 @@ export class ClockDifference {
     const known = [...this.#samples.values()].filter((samples) => samples.length === SAMPLES);
     // The first one to be heard may be the one that is wrong.
     const behindMs = known.length * 2 > this.#present ? differenceOf(known) : null;
-    this.#differs = behindMs !== null && Math.abs(behindMs) > (this.#differs ? AGREES_MS : DIFFERS_MS);
+    this.#differs = behindMs !== null && Math.abs(behindMs) > (this.#differs ? AGREES_MS : CLOCK_DIFFERS_MS);
     return this.#differs ? behindMs : null;
   }
 }

@@ -1,5 +1,5 @@
-import { checkLoss, lossesOf, risksOf } from "../../core/index.ts";
-import type { ClusterState, LossOutcome } from "../../core/index.ts";
+import { checkLoss, lossesOf, risksByKind, risksOf } from "../../core/index.ts";
+import type { ClusterState, LossOutcome, RisksByKind } from "../../core/index.ts";
 import type { Risks } from "../../model/health.ts";
 
 /** After the last change it waits this long: what follows from a change mostly comes at once. */
@@ -37,6 +37,11 @@ export class LossWatch {
   get risks(): Risks | null {
     const state = this.#state();
     return state !== null && this.#isOf(state) ? this.#round!.risks : null;
+  }
+
+  /** The same by kind. */
+  get byKind(): RisksByKind | null {
+    return this.risks === null ? null : risksByKind(this.#round!.state, this.#round!.outcomes);
   }
 
   /** To be called often. @param clock monotonic, ms */

@@ -110,6 +110,8 @@ export const clusterPaths = {
   watchdog: (directory: string) => join(directory, "watchdog"),
   socket: (directory: string, node: string) => join(directory, "nodes", node, "api.sock"),
   endpoint: (directory: string, node: string) => join(directory, "nodes", node, "endpoint.json"),
+  /** Reports: of a cluster below the directory of a node, of machines below the state directory. */
+  validation: (directory: string) => join(directory, "validation"),
   resourceTypes: (directory: string) => join(directory, "resource-types"),
 } as const;
 

@@ -26,6 +26,7 @@ export const ANSWER_LIMITS_MS = {
   keepFiles: 20_000,
   testAlert: 35_000,
   crash: 3_000,
+  validate: 25_000,
 } as const;
 
 export type RpcMethod = keyof typeof ANSWER_LIMITS_MS;

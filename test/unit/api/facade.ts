@@ -31,6 +31,8 @@ import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
+import { Reports } from "../../../src/validation/reports.ts";
+import { validate } from "../../../src/validation/validate.ts";
 
 /**
  * A service without processes: the real core, stepped here instead of by a log, with
@@ -50,6 +52,14 @@ export class FacadeOfCore implements ServiceFacade {
     trials: [],
     summary: "",
   });
+  /** It has no machines to examine, so the report has only the checks that need none. */
+  validation: ServiceFacade["validation"] = async () => {
+    const reports = new Reports("/dev/null/never-kept");
+    return {
+      reports,
+      run: () => validate({ contacts: [], reports, links: () => [], cluster: async () => null }, false),
+    };
+  };
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
   progressOf: ServiceFacade["progressOf"] = async () => ({});
 

@@ -23,6 +23,8 @@ const OPERATIONS = new Set([
 ]);
 /** They change nothing, although they have a body. */
 const QUESTIONS = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
+/** They show all secrets (encrypted), the names of open files, or the weaknesses of machines. */
+const CONFIDENTIAL = new Set(["clusterBackup", "shareSessions", "validationList", "validationShow"]);
 /** Streams never end: they are only asked by those who are refused. */
 const STREAMS = /stream|follow|changes/i;
 
@@ -97,9 +99,7 @@ describe("rights", () => {
     assert.ok(operations.length > 60, `${operations.length} operations`);
     let number = 0;
     for (const { operationId, path, method } of operations) {
-      // A backup holds all secrets, encrypted. The sessions of a file server show the names of files.
-      const isQuestion =
-        (method === "GET" && !["clusterBackup", "shareSessions"].includes(operationId)) || QUESTIONS.has(operationId);
+      const isQuestion = (method === "GET" && !CONFIDENTIAL.has(operationId)) || QUESTIONS.has(operationId);
       const statusFor = async (token: string, role = "web"): Promise<number> => {
         const url = path
           .replace("{resource}", `${role}-program`)

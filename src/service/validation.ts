@@ -1,0 +1,143 @@
+import {
+  clusterHold,
+  describeCluster,
+  describeDisks,
+  describeHealth,
+  describeNode,
+  describeNodes,
+} from "../core/index.ts";
+import { describeReadiness, describeRoles, linkNumbers, machinesOf } from "../core/index.ts";
+import type { RisksByKind } from "../core/index.ts";
+import { PORT_FIRST } from "../engine/corosync/configuration.ts";
+import { invalid, MusterError } from "../model/errors.ts";
+import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { Examiner } from "../validation/examiner.ts";
+import type { Place } from "../validation/gather.ts";
+import type { Contact } from "../validation/observe.ts";
+import { Reports } from "../validation/reports.ts";
+import type { ClusterFacts, Fact, Link, Machine } from "../validation/rules/facts.ts";
+import { linkOf } from "../validation/rules/links.ts";
+import type { Ports } from "../validation/rules/links.ts";
+import { validate } from "../validation/validate.ts";
+import { clusterPaths } from "./directory/cluster-files.ts";
+import type { HostSettings } from "./directory/cluster-files.ts";
+import { leasePortOf } from "./engines/lease-channels.ts";
+import type { ServiceFacade } from "./facade.ts";
+import type { Rpc } from "./peers/rpc.ts";
+import { takeDown } from "./take-down.ts";
+
+const READ_LIMIT_MS = 5_000;
+const READINESS_LIMIT_MS = 20_000;
+const RISKS_LIMIT_MS = 15_000;
+const POLL_MS = 100;
+/** Findings of these checks mean that taking a node down would cause an outage. */
+const PRECONDITIONS = ["machines", "health", "quorum", "roles", "node-loss"];
+
+/** The ports that nodes with these settings use between each other. */
+export function portsOf(host: Pick<HostSettings, "apiPort" | "transferPort">): Ports {
+  const tcp = [host.apiPort, host.transferPort];
+  return { tcp, udp: [...tcp, leasePortOf(host)], firstLink: PORT_FIRST };
+}
+
+/** Validation of a running cluster: this node leads it, or takes part in that of another node. */
+export class ClusterValidation {
+  readonly examiner = new Examiner(() => this.#place(), true);
+  readonly reports: Reports;
+  readonly #service: ServiceFacade;
+  readonly #rpc: Rpc;
+  readonly #risks: () => RisksByKind | null;
+  #isRunning = false;
+
+  /** @param risks null = not known for the cluster as it is now */
+  constructor(service: ServiceFacade, rpc: Rpc, risks: () => RisksByKind | null) {
+    this.#service = service;
+    this.#rpc = rpc;
+    this.#risks = risks;
+    this.reports = new Reports(clusterPaths.validation(clusterPaths.node(service.directory, service.nodeName)));
+  }
+
+  /** @throws MusterError MUSTER_NO_QUORUM, MUSTER_BUSY, or why the node cannot be taken down */
+  async run({ fix = false, takeDown: named }: ValidationRequest): Promise<ValidationReport> {
+    const service = this.#service;
+    await service.read(READ_LIMIT_MS);
+    const victim = named === undefined ? null : describeNode(service.state(), named).name;
+    if (victim === service.nodeName)
+      throw invalid("takeDown", `${victim} cannot measure its own loss. Ask another node`);
+    if (this.#isRunning) throw new MusterError("MUSTER_BUSY", { what: "The queue of validations", limit: "1" });
+    this.#isRunning = true;
+    try {
+      const records = machinesOf(service.state());
+      const names = records.length === 0 ? [service.nodeName] : records.map(({ name }) => name);
+      const failover = async (checks: readonly CheckResult[]) => {
+        const open = checks.find(({ id, outcome }) => PRECONDITIONS.includes(id) && outcome !== "passed");
+        return open === undefined
+          ? takeDown(service, victim!)
+          : { problem: `the check '${open.title}' must pass first` };
+      };
+      const links = (machines: readonly Machine[]): Link[] =>
+        linkNumbers(records[0] ?? {}).map((number, place) => {
+          const addresses = records.map((record) => record.addresses![place] ?? null);
+          return linkOf(machines, addresses, number, portsOf(service.configuration.host!));
+        });
+      const contacts = names.map((name) => this.#contact(name));
+      const cluster = (): Promise<ClusterFacts> => this.#clusterFacts();
+      return await validate(
+        { contacts, reports: this.reports, links, cluster, ...(victim !== null && { failover }) },
+        fix,
+      );
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  #contact(name: string): Contact {
+    const problem = "it is down, its TCP port for transfers is closed, or it runs an older release";
+    return {
+      name,
+      answer: async (step) => (await this.#rpc.ask<Fact<unknown>>(name, "validate", step)) ?? { problem },
+    };
+  }
+
+  #place(): Place {
+    const { directory, nodeName } = this.#service;
+    const { addresses, properties } = describeNode(this.#service.state(), nodeName);
+    return { directory, linkAddresses: addresses, watchdog: String(properties["Watchdog"] ?? "") };
+  }
+
+  async #clusterFacts(): Promise<ClusterFacts> {
+    const service = this.#service;
+    await service.checkReadiness(
+      describeNodes(service.state()).map(({ name }) => name),
+      READINESS_LIMIT_MS,
+    );
+    await service.read(READ_LIMIT_MS);
+    const risks = await this.#awaitRisks();
+    const state = service.state();
+    const { broken, maintenance = [] } = describeHealth(state, null);
+    return {
+      name: describeCluster(state).name,
+      isEmbedded: service.configuration.host === undefined,
+      broken,
+      maintenance,
+      risks,
+      readiness: describeReadiness(state),
+      acceptedRoles: describeRoles(state)
+        .filter((role) => role.properties["AcceptedRisk"] === 1)
+        .map(({ name }) => name),
+      reservedDisks: describeDisks(state)
+        .filter(({ driver }) => driver === "scsi" || driver === "nvme")
+        .map(({ name }) => name),
+    };
+  }
+
+  async #awaitRisks(): Promise<ClusterFacts["risks"]> {
+    for (const untilMs = monotonicMs() + RISKS_LIMIT_MS; monotonicMs() < untilMs; await sleepMs(POLL_MS)) {
+      if (clusterHold(this.#service.state()) !== null)
+        return { problem: "The cluster is on hold, so nothing would move" };
+      const value = this.#risks();
+      if (value !== null) return { value };
+    }
+    return { problem: "The cluster kept changing while losses were rehearsed" };
+  }
+}

@@ -1,0 +1,87 @@
+import type { HealthLine } from "../../model/health.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { failed, notApplicable, notChecked, note, warning } from "./check.ts";
+import type { Check, Problem, Remarks } from "./check.ts";
+import type { ClusterFacts } from "./facts.ts";
+
+/** Numbers that stand alone are durations and counts, which change from one report to the next. */
+function problemOf({ text, command }: HealthLine): Problem {
+  const subject = text.replaceAll(/(?<=\s)\d+(\.\d+)?(?= (ms|s|min|h|MiB|times)\b)/g, "#");
+  return { subject, text, command: command ?? "muster status" };
+}
+
+/** The risks of one kind, as `muster status` reports them. */
+export function* ownRisks({ risks }: ClusterFacts, kind: "quorum" | "network" | "roles"): Remarks {
+  if ("problem" in risks) return yield notChecked(`${risks.problem}.`);
+  const { risks: lines, accepted } = risks.value[kind];
+  for (const line of lines) yield warning(problemOf(line));
+  if (accepted > 0) yield note(`Risks that were accepted with AcceptedRisk=1: ${accepted}.`);
+}
+
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+
+export const clusterChecks: Readonly<Record<string, Check>> = {
+  health: {
+    title: "Nodes, roles, networks and the witness are healthy",
+    why: "A cluster that already has a fault may not survive the next one.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      for (const line of cluster!.broken) yield failed(problemOf(line));
+      for (const line of cluster!.maintenance) yield warning(problemOf(line));
+    },
+  },
+  quorum: {
+    title: "The quorum survives the loss of any node or the witness",
+    why: "Without a majority of the votes, all roles stop.",
+    needs: "cluster",
+    judge: ({ cluster }) => ownRisks(cluster!, "quorum"),
+  },
+  roles: {
+    title: "Every role could start on each of its possible owners",
+    why: "A standby that cannot start the role is noticed only when it is needed.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      for (const { node, isChecked, problems } of cluster!.readiness) {
+        if (!isChecked) yield notChecked(`${node}: it is not up, or is still checking.`);
+        for (const { role, resource, text, isUnknown } of isChecked ? problems : []) {
+          const verb = isUnknown ? "check" : "start";
+          const sentence = `${node} could not ${verb} '${resource}' of role '${role}': ${text}.`;
+          if (isUnknown) yield notChecked(sentence);
+          else if (cluster!.acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${sentence}`);
+          else yield failed({ subject: `${node}/${resource}`, text: sentence, command: `muster node check ${node}` });
+        }
+      }
+    },
+  },
+  "node-loss": {
+    title: "Every online role has another node if its owner is lost",
+    why: "Such a role stays offline until its owner returns.",
+    needs: "cluster",
+    judge: ({ cluster }) => ownRisks(cluster!, "roles"),
+  },
+  failover: {
+    title: "Roles recover when a node is taken down",
+    why: "Only a real failover shows that a role starts elsewhere, and how long that takes.",
+    needs: "cluster",
+    *judge({ failover }) {
+      if (failover === null) return yield notApplicable("It runs only with --destructive.");
+      if ("problem" in failover) return yield notChecked(`No node was taken down: ${failover.problem}.`);
+      const { node, limitMs, removedMs, roles } = failover.value;
+      if (removedMs !== null) yield note(`${node} was removed from the view after ${seconds(removedMs)}.`);
+      else
+        yield failed({
+          subject: node,
+          text: `The cluster did not continue without ${node} within ${seconds(limitMs)}.`,
+          command: "muster why quorum",
+        });
+      for (const { name, on, onlineMs } of roles)
+        if (onlineMs !== null && on !== node) yield note(`'${name}' was online on ${on} after ${seconds(onlineMs)}.`);
+        else
+          yield failed({
+            subject: `${node}/${name}`,
+            text: `'${name}' did not come online on another node${onlineMs === null ? "" : `, only on ${node} again`}.`,
+            command: `muster why ${quoteWord(name)}`,
+          });
+    },
+  },
+};
