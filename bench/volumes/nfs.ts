@@ -15,7 +15,7 @@ import { talk } from "../support/options.ts";
 const ADDRESS = "10.77.0.80";
 const BY_HAND = "/mnt/by-hand";
 const MIB = 32;
-const PASSES = 5;
+const PASSES = 16;
 
 export async function measureNfs(trials: number): Promise<{ results: CaseResult[]; goals: Goal[] }> {
   return withLab({ ...nfs.lab, hosts: HOSTS }, async (lab) => {
@@ -85,7 +85,7 @@ async function throughput(client: LabHost): Promise<CaseResult[]> {
   for (const kind of ["writes", "reads"]) {
     const rates = new Map([PATH, BY_HAND].map((path) => [path, [] as number[]]));
     for (let pass = 0; pass <= PASSES; pass++)
-      for (const [path, all] of rates) {
+      for (const [path, all] of pass % 2 === 0 ? rates : [...rates].reverse()) {
         const files =
           kind === "writes"
             ? `if=/dev/zero of=${path}/big conv=fsync,notrunc`

@@ -35,6 +35,13 @@ export async function testSemantics(t: TestContext, a: LabHost, b: LabHost): Pro
     assert.equal(await sh(b, `cat ${PATH}/new`), "22\n");
   });
 
+  await t.test("a file that was removed is gone for stat and access elsewhere", async () => {
+    await sh(a, `: > ${PATH}/journal`);
+    await sh(b, `test -e ${PATH}/journal`);
+    await sh(a, `rm ${PATH}/journal`);
+    await sh(b, `test ! -e ${PATH}/journal`);
+  });
+
   await t.test("without a lock, a file that stays open shows its size and its data", async () => {
     const [first, second] = await openBoth("size");
     for (const text of ["one", "two", "three"]) {

@@ -69,6 +69,14 @@ function testSemantics(): void {
     assert.equal(await b.sh(`cat ${DATA}/new`), "22");
   });
 
+  // SQLite takes a journal that seems to exist for that of a crashed writer, and fails when it cannot remove it.
+  test("a file that was removed is gone for stat and access elsewhere", async () => {
+    await a.sh(`: > ${DATA}/journal`);
+    assert.equal(await b.succeeds(`cat ${DATA}/journal; ls ${DATA}; test -e ${DATA}/journal`), true);
+    await a.sh(`rm ${DATA}/journal`);
+    assert.equal(await b.succeeds(`test -e ${DATA}/journal`), false);
+  });
+
   test("without a lock, a file that stays open shows an old size, and appends overwrite each other", async () => {
     const [first, second] = [await open(a, "log", " | os.O_APPEND"), await open(b, "log", " | os.O_APPEND")];
     await second("os.fstat(f)");

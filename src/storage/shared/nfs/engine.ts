@@ -14,8 +14,11 @@ const LIMIT_MS = 30_000;
 /** What VXLAN adds to a packet. */
 const HEADER_BYTES = { ipv4: 50, ipv6: 70 };
 
-/** Without `lookupcache=positive`, a file that another node has created can stay invisible for half a minute. */
-export const MOUNT_OPTIONS = "vers=4.2,hard,lookupcache=positive";
+/**
+ * With cached names, a file that another node has created can stay invisible for half a minute, and one that it has
+ * removed can stay visible. SQLite then fails transactions because of a journal that does not exist.
+ */
+export const MOUNT_OPTIONS = "vers=4.2,hard,lookupcache=none";
 
 /**
  * The host name of the mount's UTS namespace is the name of the NFS client. The helper mount.nfs is not needed.
