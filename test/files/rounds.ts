@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { formCluster } from "../../src/cli/lab-cluster.ts";
+import { LAB_DOMAIN } from "../../src/lab/domain.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import type { GroupView, NodeView } from "../../src/model/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
+import { BASE, CREATE_COMPUTERS, LabDomain } from "../lab/support/domain.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { ASK_MS, ask, sh, until } from "../storage/rounds/commands.ts";
 import { PROFILE } from "../storage/rounds/database.ts";
@@ -12,7 +14,7 @@ import { PASSWORD, withPassword } from "./smb.ts";
 
 /**
  * `npm run rounds:files`: the kernel's CIFS and NFS clients on n3 each copy 1,000 files to a file server on an iSCSI
- * disk, while it is moved, powered off and cut off.
+ * disk, while it is moved, powered off and cut off. After each fault, domain users log on with Kerberos.
  */
 
 const ADDRESS = "10.77.0.61";
@@ -69,12 +71,26 @@ async function setUp(cluster: LabCluster, client: LabHost): Promise<void> {
   await muster("cluster set QuarantineThreshold=0");
   await muster(`disk add data ${cluster.lab.storage!.disks[0]!.device}`);
   await muster("node pause n3");
+  await withPassword(cluster, ["cluster", "join-domain", LAB_DOMAIN.name, "--timeout", "3m"], LAB_DOMAIN.password);
+  await new LabDomain(cluster.lab).grant("LAB$", CREATE_COMPUTERS, `CN=Computers,${BASE}`);
   await muster(`role create files --template file-server --disk data --address ${ADDRESS} FailoverThreshold=10`);
   await withPassword(cluster, ["share", "user", "add", "alice"]);
   await muster("share add docs --write alice");
+  await muster("share add team --write @LAB\\staff --read LAB\\bob");
   await muster("share add builds --protocol nfs --write 10.77.0.3");
   for (const [protocol, mount] of Object.entries(MOUNTS))
     await sh(client, `mkdir -p /mnt/${protocol}; ${mount} /mnt/${protocol}`);
+}
+
+/** Alice is in the group that may write, and Bob may only read. */
+async function checkDomainUsers(lab: Lab, name: string): Promise<void> {
+  const domain = new LabDomain(lab);
+  const run = (user: string, command: string): Promise<string> =>
+    domain.smb("kerberos", user, "//files.lab.test/team", command);
+  for (const user of ["alice", "bob"]) await domain.logOn(user);
+  assert.equal(await run("alice", `put /etc/hostname ${name}`), "ok");
+  assert.equal(await run("bob", `get ${name} /dev/null`), "ok");
+  assert.equal(await run("bob", `put /etc/hostname ${name}`), "ACCESS_DENIED");
 }
 
 async function restart(cluster: LabCluster, name: string): Promise<void> {
@@ -110,6 +126,7 @@ async function play(lab: Lab): Promise<void> {
     // The kernel fails a write with EIO when the server has lost the lock.
     const written = await locker("(os.pwrite(f, b'x', 0), os.fsync(f))");
     checkSafety("two owners", () => assert.equal(written, "(1, None)"));
+    await checkDomainUsers(lab, fault);
     if (fault === "power-off") await restart(cluster, owner);
   }
   const owner = lab.host(await ownerOf(client));
@@ -118,10 +135,11 @@ async function play(lab: Lab): Promise<void> {
     checkSafety("lost write", () => assert.equal(Number(equal), FILES, share));
   }
   assert.equal(await sh(owner, "stat -c %u /srv/data/docs/* | sort -u"), "70001\n");
+  assert.match(await sh(owner, "stat -c %u /srv/data/team/* | sort -u"), /^1\d{5}\n$/);
   assert.equal(copies.find(({ protocol }) => protocol === "nfs")!.errors, 0);
   for (const { protocol, errors } of copies)
     console.log(`${protocol}: ${FILES} equal files, ${errors} errors retried.`);
 }
 
 const kernel = { storage: "iscsi", disks: [1024 ** 3], needsGate: true, packages: ["python3"] } as const;
-await withLab({ kernel, hosts: [...SERVERS, "n3"], logs: ["/var/lib/muster/output/*.log"] }, play);
+await withLab({ kernel, hasDomain: true, hosts: [...SERVERS, "n3"], logs: ["/var/lib/muster/output/*.log"] }, play);

@@ -117,6 +117,8 @@ test("the tasks of docs/file-servers.md work as they are written", () =>
     await cluster.muster("n1", "cluster", "diff", join(site.shared, "cluster.yaml"));
     assert.equal(await sh(cluster.host("n1"), `grep -rli ${ntHash("second")} /var/lib/muster || :`), "");
     assert.deepEqual(await site.events("n1", "ResourceFailed", "ResourceKilled"), []);
+    await cluster.muster("n1", "role", "stop", "files");
+    assert.match((await cluster.try("n1", "share", "clients")).stderr, /'files' is not online/);
   }));
 
 async function createServer(site: Site, role: string, disk: string, address: string): Promise<void> {

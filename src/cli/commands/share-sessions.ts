@@ -34,6 +34,8 @@ async function sessionsOf(options: SessionOptions, closes: boolean): Promise<Ses
   const client = await connect(options);
   const servers = await fileServersOf(client, options);
   const filter = filterOf(options);
+  if (options.role === undefined)
+    for (const { role, nodes } of servers) if (nodes.length === 0) talk(`The file server '${role}' is not online.`);
   const lists = servers
     .filter(({ nodes }) => nodes.length > 0 || options.role !== undefined)
     .map(async ({ role }) => {
