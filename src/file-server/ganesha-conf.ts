@@ -43,7 +43,7 @@ ${clients(write, "RW")}${clients(read, "RO")}${clients([ownAddress], "MDONLY_RO"
 `;
 }
 
-/** The server reads only the prefix lengths 1 to 99. At any other, it drops all clients of the block. */
+/** The server reads only the prefix lengths 1 to 99 (findings/ganesha-client-prefix.sh). */
 function clientOf(text: string): string {
   const subnet = parseSubnet(text);
   if (subnet === null) return text;
