@@ -71,8 +71,11 @@ async function postgresql(cluster: LabCluster, instance: string): Promise<void> 
 
     const killed = await mainProcess(other, instance);
     await sh(other, `kill -9 ${killed}`);
-    await cluster.until("the postmaster is started again", async () => {
-      return !["0", killed].includes(await mainProcess(other, instance));
+    const isBack = async (): Promise<boolean> => !["0", killed].includes(await mainProcess(other, instance));
+    await cluster.until("the postmaster is started again", isBack).catch(async (error: Error) => {
+      // A subtest that fails prints no logs.
+      error.message += await sh(other, `muster why pg; muster events; systemctl status ${instance} || :`);
+      throw error;
     });
     await cluster.untilOnline("n1", "pg", { on: other.name });
     assert.equal(await sh(other, "cd /; runuser -u postgres -- psql -Atc 'select 42'"), "42");
