@@ -15,7 +15,7 @@ import { talk } from "../support/options.ts";
 const ADDRESS = "10.77.0.80";
 const BY_HAND = "/mnt/by-hand";
 const MIB = 32;
-const PASSES = 16;
+const PASSES = 12;
 
 export async function measureNfs(trials: number): Promise<{ results: CaseResult[]; goals: Goal[] }> {
   return withLab({ ...nfs.lab, hosts: HOSTS }, async (lab) => {
@@ -90,7 +90,10 @@ async function throughput(client: LabHost): Promise<CaseResult[]> {
           kind === "writes"
             ? `if=/dev/zero of=${path}/big conv=fsync,notrunc`
             : `if=${path}/big iflag=direct of=/dev/null`;
-        const seconds = /copied, ([\d.]+) s/.exec(await sh(client, `dd ${files} bs=1M count=${MIB} 2>&1`))![1];
+        const copy = `dd ${files} bs=1M count=${MIB} 2>&1`;
+        // The first read after a change of the mount is half as fast, on both of them.
+        if (kind === "reads") await sh(client, copy);
+        const seconds = /copied, ([\d.]+) s/.exec(await sh(client, copy))![1];
         // The first pass allocates the file.
         if (pass > 0) all.push(MIB / Number(seconds));
       }
