@@ -42,7 +42,9 @@ export async function letIn(
     "StrictModes no",
     "UsePAM no",
     "PidFile none",
-    "SetEnv PATH=/run/ssh/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    // With another HOME, the shell does not run the start-up files of this machine's root.
+    "SetEnv HOME=/run/ssh PATH=/run/ssh/bin:/usr/sbin:/usr/bin:/sbin:/bin " +
+      `MUSTER_BUILT=${process.env["MUSTER_BUILT"] ?? ""}`,
   ];
   await script(
     to,
