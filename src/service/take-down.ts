@@ -17,6 +17,7 @@ export async function takeDown(
   const names = describeRoles(service.state())
     .filter(({ ownerNode, state, instances }) => ownerNode === node && state === "Online" && instances.length <= 1)
     .map(({ name }) => name);
+  if (names.length === 0) return { problem: `${node} has no online role that would move. Move one there first` };
   if ((await service.crash(node)) === null) return { problem: `${node} did not confirm the order` };
   const begunMs = monotonicMs();
   let removedMs: number | null = null;

@@ -64,7 +64,7 @@ async function untilReport(cluster: LabCluster, validate: Validate, holds: (repo
 }
 
 async function plantEach(context: TestContext, cluster: LabCluster, mistakes: readonly Mistake[], validate: Validate) {
-  for (const mistake of sampleOf(mistakes).filter(({ name }) => CHOSEN.test(name))) {
+  for (const mistake of (IS_SAMPLE ? sampleOf(mistakes) : mistakes).filter(({ name }) => CHOSEN.test(name))) {
     const {
       name,
       on = ["n3"],
@@ -134,7 +134,7 @@ test("validation of three machines, and of their cluster", async (context) => {
     await context.test("healthy machines raise no alarm", async (inner) =>
       assertHealthy(inner, await command("n1", ...withOthers)),
     );
-    await plantEach(context, cluster, ON_MACHINES, () => command("n1", ...withOthers));
+    if (!IS_SAMPLE) await plantEach(context, cluster, ON_MACHINES, () => command("n1", ...withOthers));
     await context.test("--fix repairs a machine over ssh", FULL_RUN_ONLY, () => repairs(...withOthers));
     await context.test("links with IPv6 only are tested", FULL_RUN_ONLY, async () => {
       await shell(
@@ -187,6 +187,8 @@ test("validation of three machines, and of their cluster", async (context) => {
       FULL_RUN_ONLY,
       async (inner) => {
         assert.match((await cluster.refused("n1", "validate", "--destructive", "n2")).message, /add --yes/);
+        const idle = checkOf(await command("n1", "--destructive", "n3", "--yes"), "failover");
+        assert.match(idle.unchecked.join(), /n3 has no online role/);
         await cluster.muster("n1", "node", "pause", "n3");
         const refused = await command("n1", "--destructive", "n2", "--yes");
         assert.deepEqual([refused.code, checkOf(refused, "failover").outcome], [1, "notChecked"]);

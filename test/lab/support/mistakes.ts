@@ -81,7 +81,6 @@ export const ON_MACHINES: readonly Mistake[] = [
     name: "TCP 3344 closed before the service listens",
     ...firewall("tcp dport 3344 reject"),
     finds: ["firewall", /TCP port 3344 of n3 .* from n1, n2/],
-    isSampled: true,
   },
   {
     name: "corosync's first port closed",
