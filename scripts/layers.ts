@@ -294,6 +294,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "security"],
     about: "the typed client of the cluster's API, made from the declarations in `model`",
   },
+  support: {
+    uses: ["model", "platform", "core", "database", "security", "service/directory", "client"],
+    about: "support bundles: what is collected on a node, how secrets are removed, and the archive",
+  },
   http: { uses: ["model", "platform"], about: "what every web server here needs" },
   browser: {
     uses: ["model", "platform", "security", "http"],
@@ -336,6 +340,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "http",
       "browser",
       "client",
+      "support",
       "providers",
       "providers/schema",
     ],
@@ -412,6 +417,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "witness",
       "launcher",
       "host",
+      "support",
       "lab",
       "nlb/core",
       "nlb/host",

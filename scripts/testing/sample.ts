@@ -66,6 +66,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "node-faults",
       "sabotage",
       "shutdown",
+      "support-bundle",
     ],
     needs: [
       ...MACHINES,

@@ -39,6 +39,7 @@ import { outputRoutes } from "./routes/output.ts";
 import { queryRoutes } from "./routes/queries.ts";
 import { readinessRoutes } from "./routes/readiness.ts";
 import { shareSessionRoutes } from "./routes/share-sessions.ts";
+import { supportRoutes } from "./routes/support.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
 import { userRoutes } from "./routes/users.ts";
@@ -105,6 +106,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       crashRoutes(routes as ApiServer, facade);
       whatIfRoutes(routes as ApiServer, facade);
       outputRoutes(routes as ApiServer, facade);
+      supportRoutes(routes as ApiServer, facade);
       historyRoutes(routes as ApiServer, facade);
       failoverRoutes(routes as ApiServer, facade);
       nlbProxyRoutes(routes as ApiServer, facade);

@@ -92,7 +92,7 @@ Get-ClusterFaultDomainXML | site list --json
 Get-ClusterGroup | role list
 Get-ClusterGroupSet | order list
 Get-ClusterGroupSetDependency | order show ORDER
-Get-ClusterLog | events; history list | The log of a service is /var/lib/muster/nodes/NODE/service.log.
+Get-ClusterLog | support-bundle --since 2h | One archive for all nodes. -TimeSpan is --since, -Node is --node.
 Get-ClusterNetwork | network list
 Get-ClusterNetworkInterface | interface list
 Get-ClusterNode | node list

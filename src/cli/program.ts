@@ -26,6 +26,7 @@ import { resourceCommands, typeCommands } from "./commands/resources.ts";
 import { roleCommands } from "./commands/roles.ts";
 import { shareCommands } from "./commands/shares.ts";
 import { statusCommand } from "./commands/status.ts";
+import { supportBundleCommand } from "./commands/support-bundle.ts";
 import { topCommand } from "./commands/top.ts";
 import { tryCommands } from "./commands/try.ts";
 import { userCommands } from "./commands/users.ts";
@@ -39,7 +40,10 @@ import { data } from "./output.ts";
 
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
-  ["See how it is:", ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history"]],
+  [
+    "See how it is:",
+    ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history", "support-bundle"],
+  ],
   ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
@@ -62,6 +66,7 @@ export function createProgram(): Program {
   eventCommands(program);
   auditCommands(program);
   historyCommands(program);
+  supportBundleCommand(program);
   roleCommands(program);
   resourceCommands(program);
   diskCommands(program);

@@ -14,6 +14,7 @@ export const programs = {
   typeDescriber: "resources/describe-types-main",
   diskRelease: "storage/release-main",
   reservationIoctl: "storage/drivers/nvme/ioctl-main",
+  supportCollector: "support/collector-main",
   databaseWorker: "database/worker",
   historyWorker: "history/worker",
   leaseWorker: "lease/thread/worker",

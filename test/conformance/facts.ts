@@ -84,6 +84,7 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   83: /ResourceGroups/,
   85: /cluster group/,
   86: /user.*create/,
+  87: /support-bundle/,
   89: /code/,
   90: /Role=/,
   91: /crypto_cipher/,

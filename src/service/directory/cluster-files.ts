@@ -102,6 +102,7 @@ export const clusterPaths = {
   /** Files that follow resources, encrypted. */
   checkpoints: (directory: string, node: string) => join(directory, "nodes", node, "checkpoints"),
   history: (directory: string, node: string) => join(directory, "nodes", node, "history.sqlite"),
+  events: (directory: string, node: string) => join(directory, "nodes", node, "events.sqlite"),
   initialStore: (directory: string, node: string) => join(directory, "nodes", node, "initial-store"),
   corosyncLog: (directory: string) => join(directory, "corosync", "corosync.log"),
   serviceLog: (directory: string, node: string) => join(directory, "nodes", node, "service.log"),

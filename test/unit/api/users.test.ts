@@ -99,7 +99,8 @@ describe("rights", () => {
     for (const { operationId, path, method } of operations) {
       // A backup holds all secrets, encrypted. The sessions of a file server show the names of files.
       const isQuestion =
-        (method === "GET" && !["clusterBackup", "shareSessions"].includes(operationId)) || QUESTIONS.has(operationId);
+        (method === "GET" && !["clusterBackup", "shareSessions", "nodeSupportParts"].includes(operationId)) ||
+        QUESTIONS.has(operationId);
       const statusFor = async (token: string, role = "web"): Promise<number> => {
         const url = path
           .replace("{resource}", `${role}-program`)

@@ -1,0 +1,78 @@
+import { copyFile, mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { load } from "../database/check.ts";
+import type { DurableState } from "../database/contract.ts";
+import { mapSealed } from "../model/secrets.ts";
+import { Secrets } from "../security/secrets.ts";
+import { clusterPaths } from "../service/directory/cluster-files.ts";
+
+/** What the collector reads of a node's private files. None of it enters a bundle as it is. */
+
+const COPY_ATTEMPTS = 3;
+
+/** Reads a copy, because opening the files changes them. A copy made while the service writes may be torn. */
+export async function readDatabase(directory: string, node: string, attempts = COPY_ATTEMPTS): Promise<DurableState> {
+  const path = clusterPaths.database(directory, node);
+  const place = await mkdtemp(join(tmpdir(), "muster-copy-"));
+  try {
+    const copy = join(place, "copy");
+    await copyFile(path, copy);
+    await copyFile(`${path}-wal`, `${copy}-wal`).catch(ignoreMissing);
+    const database = new DatabaseSync(copy);
+    try {
+      return load(database, path).state;
+    } finally {
+      database.close();
+    }
+  } catch (error) {
+    if (attempts <= 1) throw error;
+    return await readDatabase(directory, node, attempts - 1);
+  } finally {
+    await rm(place, { recursive: true, force: true });
+  }
+}
+
+/** The node's keys and tokens. Unlike the service, this accepts damaged files. */
+export async function readKeys(directory: string): Promise<{ texts: string[]; clusterKeys: Buffer[] }> {
+  const read = async (path: (directory: string) => string): Promise<Buffer> =>
+    (await readFile(path(directory)).catch(ignoreMissing)) ?? Buffer.alloc(0);
+  const { key, keyRecord, token, engineKey, authorityKey, certificateKey } = clusterPaths;
+  const hexKeys = `${await read(key)} ${/"formerKeys":[^\]]*/.exec(String(await read(keyRecord)))?.[0]}`;
+  const clusterKeys = (hexKeys.match(/[0-9a-f]{64}/gi) ?? []).map((one) => Buffer.from(one, "hex"));
+  const texts = [...clusterKeys, await read(engineKey)].flatMap((one) => [one.toString("hex"), one.toString("base64")]);
+  for (const path of [token, authorityKey, certificateKey]) texts.push(String(await read(path)));
+  return { texts, clusterKeys };
+}
+
+/** The clear text of every secret in a database, including former values that its log still has. */
+export function secretsIn({ rows, entries }: DurableState, clusterKeys: Buffer[], clusterId: string): string[] {
+  const sealed = new Set<string>();
+  for (const text of [...rows.map(({ value }) => value), ...entries.map(({ payload }) => payload)])
+    mapSealed(text, (one) => (sealed.add(one), one));
+  const secrets = new Secrets(() => clusterKeys, clusterId);
+  return [...sealed].flatMap((one) => secrets.open(one) ?? []);
+}
+
+/** The newest events that the node has recorded, oldest first. Works whether or not its service runs. */
+export function readEvents(directory: string, node: string, sinceMs: number, limit: number): unknown[] {
+  const database = new DatabaseSync(clusterPaths.events(directory, node), { readOnly: true, timeout: 2_000 });
+  try {
+    return database
+      .prepare(
+        "SELECT body FROM events WHERE wall >= ? ORDER BY wall DESC, epoch DESC, place DESC, number DESC LIMIT ?",
+      )
+      .all(sinceMs, limit)
+      .map(({ body }) => JSON.parse(body as string) as unknown)
+      .reverse();
+  } finally {
+    database.close();
+  }
+}
+
+/** For `catch`: a file that does not exist is no error. */
+export function ignoreMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== "ENOENT") throw error;
+  return undefined;
+}
