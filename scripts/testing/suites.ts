@@ -107,7 +107,7 @@ export const QUICK: readonly Suite[] = [
       "test/unit/{quorum,core,history,log,lease,nlb,service,api,client,cli,host,model,security,bench}/*.test.ts",
       "test/unit/console/*.test.ts",
       "test/unit/providers/*.test.ts",
-      "test/unit/{checkpoints,platform,storage}/*.test.ts",
+      "test/unit/{checkpoints,platform,storage,support}/*.test.ts",
       "test/unit/witness/witness.test.ts",
       "test/{conformance,recorded}/*.test.ts",
     ),

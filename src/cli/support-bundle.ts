@@ -56,7 +56,7 @@ export async function supportBundle(given: string | undefined, options: BundleOp
     talk("index.txt in the archive lists every part, and why any is missing.");
     talk(
       request.roleOutput
-        ? "It has the output of roles, which may hold secrets that the cluster does not know. Read it before you share it."
+        ? "It has the output of roles, which may hold their own secrets. Read it before you share it."
         : "It has names and addresses. Secrets and the output of roles were left out.",
     );
   }).catch((error: unknown) => {
@@ -140,7 +140,7 @@ function writing<Value>(field: string, work: () => Value): Value {
 
 function progressText({ node, problem, parts }: IndexedNode): string {
   if (parts.length === 0)
-    return `${node}: not collected: ${problem}\n  If that machine runs, collect there: muster support-bundle --node ${node}`;
+    return `${node}: not collected: ${problem}\n  If it runs, collect there: muster support-bundle --node ${node}`;
   const counts = [...Map.groupBy(parts, ({ status }) => status)].map(([status, some]) => `${some.length} ${status}`);
   const warning = parts.find(({ name }) => name === "redaction")?.reason;
   const notes = [problem, warning].flatMap((note) => (note == null ? [] : [`\n  Warning: ${note}`]));

@@ -45,8 +45,8 @@ async function bundle(cluster: LabCluster, host: string, ...words: string[]): Pr
   return { nodes, files };
 }
 
-/** Gives the cluster secrets of every kind. @returns them, and a token that may only read */
-async function plant(cluster: LabCluster): Promise<{ secrets: string[]; readerToken: string }> {
+/** Gives the cluster secrets of every kind. @returns those that the cluster makes up */
+async function plant(cluster: LabCluster): Promise<{ joinToken: string; readerToken: string }> {
   const send = <Answer>(path: string, body: object, method: "POST" | "PATCH" = "POST"): Promise<Answer> =>
     cluster.api("n1").send(method, `/v1${path}`, { body });
   const resource = (name: string, group: string, type: string, privateProperties: object, more = {}) =>
@@ -73,7 +73,7 @@ async function plant(cluster: LabCluster): Promise<{ secrets: string[]; readerTo
   await send("/users", { name: "guest", access: "Read" });
   const { token: readerToken } = await send<{ token: string }>("/users/guest/token", {});
   const { token } = await cluster.json<{ token: string }>("n1", "node", "token");
-  return { secrets: [...Object.values(SECRETS), readerToken, token], readerToken };
+  return { joinToken: token, readerToken };
 }
 
 /** The key files of a node, and secrets, in the forms in which a program might print them. */
@@ -97,15 +97,14 @@ function checkNone({ files }: Bundle, secrets: readonly (string | Buffer)[]): vo
 test("a support bundle has every node that answers and no secret, also without quorum or a service", async () => {
   await withLab({ hosts: 3 }, async (lab) => {
     const cluster = await LabCluster.create(lab, { profile: "fast" });
-    const { secrets, readerToken } = await plant(cluster);
+    const { joinToken, readerToken } = await plant(cluster);
     await cluster.until("a reason quotes the program", async () =>
       JSON.stringify(await cluster.api("n1").get("/v1/events")).includes(PRINTED),
     );
     const hidden: (string | Buffer)[] = ["sealed:", readFileSync(join(lab.host("n1").stateDirectory, "engine.key"))];
     for (const { name, stateDirectory } of lab.hosts) {
-      const forms = formsOf(stateDirectory, secrets);
-      const logged = forms.filter((one) => !secrets.slice(-2).some((token) => one.length > token.length));
-      hidden.push(...forms);
+      const logged = [...formsOf(stateDirectory, Object.values(SECRETS)), readerToken, joinToken];
+      hidden.push(...logged);
       // As if a careless library had logged them.
       appendFileSync(join(stateDirectory, "nodes", name, "service.log"), `leak ${logged.join("\nleak ")}\n`);
     }

@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
-import { execFile, execFileSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { clusterPaths, createCluster } from "../../../src/service/directory/cluster-files.ts";
+import { createProgram } from "../../../src/cli/program.ts";
+import { run } from "../../../src/cli/run.ts";
+import { clusterPaths, createCluster, readCluster } from "../../../src/service/directory/cluster-files.ts";
 import { receive } from "../../../src/support/bundle.ts";
-import type { IndexedNode } from "../../../src/support/bundle.ts";
 import { collect } from "../../../src/support/collector.ts";
+import { linesOfNode } from "../../../src/support/nodes.ts";
 import { PART_LENGTH_MAX } from "../../../src/support/parts.ts";
 import type { Part } from "../../../src/support/parts.ts";
 
@@ -22,13 +24,6 @@ function newNode() {
   const { clusterId } = createCluster(directory, "shop", ["n1"]);
   const order = { directory, node: "n1", clusterId, sinceMs: 0, roleOutput: false, dryRun: false };
   return { directory, order, log: clusterPaths.serviceLog(directory, "n1") };
-}
-
-function muster(directory: string, ...words: string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
-  const line = ["--disable-warning=ExperimentalWarning", MUSTER, "support-bundle", "--directory", directory, ...words];
-  return new Promise((resolve) => {
-    execFile(process.execPath, line, (error, stdout, stderr) => resolve({ code: error?.code ?? 0, stdout, stderr }));
-  });
 }
 
 test("a long log keeps its end, a file that hangs fails alone, and an unreadable database is reported", async () => {
@@ -69,24 +64,34 @@ test("what a node sent before it failed is kept, and the rest is listed", async 
 test("bad input and dry runs write nothing, and no file is replaced", async () => {
   const { directory, log } = newNode();
   const file = join(directory, "bundle.tar.gz");
-  for (const option of ["--since", "--node", "--timeout"]) {
-    const { code, stderr } = await muster(directory, file, option, "wrong");
-    assert.equal(code, 2);
-    assert.ok(stderr.includes(option), stderr);
-  }
-  assert.match((await muster(directory, file, "--dry-run")).stdout, /n1\/service\.log +planned/);
+  const muster = (...words: string[]) => run(["support-bundle", "--directory", directory, ...words], createProgram);
+  for (const option of ["--since", "--node", "--timeout"])
+    await assert.rejects(muster(file, option, "wrong"), new RegExp(option));
+  const line = [MUSTER, "support-bundle", "--directory", directory, file, "--dry-run"];
+  assert.match(String(execFileSync(process.execPath, line, { stdio: "pipe" })), /n1\/service\.log +planned/);
   assert.ok(!existsSync(file));
   writeFileSync(log, "mine");
-  assert.match((await muster(directory, log)).stderr, /it exists/);
+  await assert.rejects(muster(log), /it exists/);
   assert.equal(readFileSync(log, "utf8"), "mine");
 });
 
-test("--timeout ends a collector that hangs, and the archive has the rest", async () => {
-  const { directory, log } = newNode();
+test("a collector that hangs can be given up, and what it sent is kept", async () => {
+  const { directory, order, log } = newNode();
   execFileSync("mkfifo", [log]);
-  const { code, stdout, stderr } = await muster(directory, join(directory, "b.tar.gz"), "--timeout", "8s", "--json");
-  assert.equal(code, 0, stderr);
-  const { file, nodes } = JSON.parse(stdout) as { file: string; nodes: IndexedNode[] };
-  assert.match(nodes[0]!.parts.find(({ name }) => name === "service.log")!.reason!, /--timeout/);
-  assert.match(execFileSync("tar", ["-tzf", file], { encoding: "utf8" }), /n1\/versions\.json/);
+  const late = new AbortController();
+  const place = join(directory, "parts");
+  async function* lines(): AsyncGenerator<string> {
+    for await (const chunk of linesOfNode(
+      { directory, configuration: readCluster(directory)! },
+      "n1",
+      order,
+      late.signal,
+    )) {
+      yield chunk;
+      if (existsSync(join(place, "versions.json"))) late.abort(new Error("too late"));
+    }
+  }
+  const { parts } = await receive("n1", lines(), place, (error) => (error as Error).message);
+  assert.equal(parts.find(({ name }) => name === "service.log")!.reason, "too late");
+  assert.equal(parts.find(({ name }) => name === "versions.json")!.status, "collected");
 });
