@@ -59,7 +59,8 @@ export async function collect(order: CollectorOrder, send: (part: Part) => void,
         else send({ name, source, status: "collected", text });
       } catch (error) {
         const { code, message } = error as NodeJS.ErrnoException;
-        send({ name, source, status: code === "ENOENT" ? "absent" : "failed", reason: clean(message) });
+        const reason = clean(message.replace(/^ENOENT: .*/, "there is no such file"));
+        send({ name, source, status: code === "ENOENT" ? "absent" : "failed", reason });
       }
     }),
   );

@@ -65,7 +65,8 @@ async function plant(cluster: LabCluster): Promise<{ joinToken: string; readerTo
   await resource("files", "idle", "File Server", {
     ServerName: "files",
     StateDirectory: "/srv/.file-server",
-    Users: ["alice"],
+    Users: ["alice id=1"],
+    LastId: 1,
     Passwords: [`alice=${SECRETS.hash}`],
   });
   await send("/alerts", { name: "ops", to: `http://127.0.0.1:9/${SECRETS.alert}` });
