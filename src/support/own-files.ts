@@ -41,7 +41,10 @@ export async function readKeys(directory: string): Promise<{ texts: string[]; cl
   const { key, keyRecord, token, engineKey, authorityKey, certificateKey } = clusterPaths;
   const hexKeys = `${await read(key)} ${/"formerKeys":[^\]]*/.exec(String(await read(keyRecord)))?.[0]}`;
   const clusterKeys = (hexKeys.match(/[0-9a-f]{64}/gi) ?? []).map((one) => Buffer.from(one, "hex"));
-  const texts = [...clusterKeys, await read(engineKey)].flatMap((one) => [one.toString("hex"), one.toString("base64").replace(/=+$/, "")]);
+  const texts = [...clusterKeys, await read(engineKey)].flatMap((one) => [
+    one.toString("hex"),
+    one.toString("base64").replace(/=+$/, ""),
+  ]);
   for (const path of [token, authorityKey, certificateKey]) texts.push(String(await read(path)));
   return { texts, clusterKeys };
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { ntHash } from "../../src/security/nt-hash.ts";
 import type { IndexedNode } from "../../src/support/bundle.ts";
+import { IS_SAMPLE } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";
 
@@ -90,6 +91,12 @@ function formsOf(directory: string, secrets: readonly string[]): string[] {
   return [...texts, ...bytes.flatMap((one) => [one.toString("hex"), one.toString("base64").replace(/=+$/, "")])];
 }
 
+async function killService(cluster: LabCluster, node: string): Promise<void> {
+  const endpoint = readFileSync(join(cluster.host(node).stateDirectory, "nodes", node, "endpoint.json"), "utf8");
+  const { processId } = JSON.parse(endpoint) as { readonly processId: number };
+  await cluster.host(node).run(["sh", "-c", `kill -KILL ${processId}`]);
+}
+
 function checkNone({ files }: Bundle, secrets: readonly (string | Buffer)[]): void {
   for (const [name, content] of files)
     for (const secret of secrets) assert.ok(!content.includes(secret), `${name} has ${String(secret)}`);
@@ -126,12 +133,9 @@ test("a support bundle has every node that answers and no secret, also without q
     }
     assert.ok([...whole.files].some(([name, content]) => name.includes("/output/") && content.includes(PRINTED)));
 
-    // n3 hangs, the service of n1 is dead, and so n2 has no quorum.
-    await lab.host("n3").pause();
-    const { processId } = JSON.parse(
-      readFileSync(join(lab.host("n1").stateDirectory, "nodes/n1/endpoint.json"), "utf8"),
-    ) as { processId: number };
-    await lab.host("n1").run(["sh", "-c", `kill -KILL ${processId}`]);
+    // Without n1 and n3, n2 has no quorum. A node that hangs costs 5 s for each of its addresses, which CI saves.
+    await (IS_SAMPLE ? killService(cluster, "n3") : lab.host("n3").pause());
+    await killService(cluster, "n1");
     await cluster.until("n2 has no quorum", async () => {
       const { answeredBy } = await cluster.api("n2").get<{ answeredBy: { phase: string } }>("/v1/cluster");
       return answeredBy.phase !== "active";
@@ -145,6 +149,6 @@ test("a support bundle has every node that answers and no secret, also without q
     }
     assert.match(text(partial, "n2/cluster-show.json"), /"answeredBy"/);
     assert.match(text(partial, "index.txt"), /^n1\/cluster-show\.json +failed .*No node answers/m);
-    assert.match(text(partial, "index.txt"), /^n3\/ +failed .*did not answer/m);
+    assert.match(text(partial, "index.txt"), /^n3\/ +failed .*No node answers at https/m);
   });
 });
