@@ -23,8 +23,14 @@ const OPERATIONS = new Set([
 ]);
 /** They change nothing, although they have a body. */
 const QUESTIONS = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
-/** They show all secrets (encrypted), the names of open files, or the weaknesses of machines. */
-const CONFIDENTIAL = new Set(["clusterBackup", "shareSessions", "validationList", "validationShow"]);
+/** They show all secrets (encrypted), the names of open files, logs, or the weaknesses of machines. */
+const CONFIDENTIAL = new Set([
+  "clusterBackup",
+  "shareSessions",
+  "nodeSupportParts",
+  "validationList",
+  "validationShow",
+]);
 /** Streams never end: they are only asked by those who are refused. */
 const STREAMS = /stream|follow|changes/i;
 
