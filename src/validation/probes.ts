@@ -29,6 +29,9 @@ const PMTUDISC_PROBE = 3;
 const FULL_PROBES_PER_PORT = 3;
 const ROUND_MS = 50;
 const CONNECTIONS = 3;
+/** A time above this may be that of a busy process and not of the link, so it is measured for {@link RETRY_MS}. */
+const DOUBTFUL_MS = 20;
+const RETRY_MS = 3_000;
 /** Long enough for two retransmissions of the SYN. */
 const CONNECT_LIMIT_MS = 3_500;
 
@@ -152,7 +155,8 @@ export async function sendProbes(direction: Direction, ports: readonly number[])
 /** The time of the fastest of a few TCP connections, or why the first one failed. Nothing is sent over them. */
 export async function timeConnections(from: string, to: string, port: number): Promise<Fact<number>> {
   const times: number[] = [];
-  while (times.length < CONNECTIONS) {
+  const untilMs = monotonicMs() + RETRY_MS;
+  while (times.length < CONNECTIONS || (Math.min(...times) > DOUBTFUL_MS && monotonicMs() < untilMs)) {
     const result = await timeConnection(from, to, port);
     if ("value" in result) times.push(result.value);
     else if (times.length === 0) return result;

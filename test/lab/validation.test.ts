@@ -113,7 +113,7 @@ test("validation of three machines, and of their cluster", async (context) => {
     };
     const repairs = async (...words: readonly string[]): Promise<void> => {
       await shell(lab, ["n3"], ALL_UPDATERS.plant);
-      assert.equal((await command("n1", ...words)).code, 1);
+      assert.equal((await command("n1", "--fix", "--dry-run", ...words)).code, 1);
       const fixed = await command("n1", "--fix", ...words);
       assert.deepEqual([fixed.code, alarmsOf(fixed), fixed.resolved.length], [0, [], 3], reportText(fixed));
       assert.deepEqual(
@@ -187,6 +187,8 @@ test("validation of three machines, and of their cluster", async (context) => {
       FULL_RUN_ONLY,
       async (inner) => {
         assert.match((await cluster.refused("n1", "validate", "--destructive", "n2")).message, /add --yes/);
+        const dry = await command("n1", "--destructive", "n2", "--dry-run");
+        assert.notEqual(checkOf(dry, "failover").outcome, "passed");
         const idle = checkOf(await command("n1", "--destructive", "n3", "--yes"), "failover");
         assert.match(idle.unchecked.join(), /n3 has no online role/);
         await cluster.muster("n1", "node", "pause", "n3");

@@ -21,6 +21,7 @@ interface ValidateOptions extends CommonOptions, SshOptions {
   readonly fix?: boolean;
   readonly destructive?: string;
   readonly yes?: boolean;
+  readonly dryRun?: boolean;
   readonly html?: string;
   readonly list?: boolean;
   readonly report?: string;
@@ -43,6 +44,7 @@ export function validateCommand(program: Program): void {
     .option("--fix", "turn off automatic updates and restarts that ignore the cluster, then test again")
     .option("--destructive <node>", "also kill the Cluster Service of this node, and measure the failover")
     .option("--yes", "with --destructive: confirm that the node's roles may be interrupted")
+    .option("--dry-run", "with --fix or --destructive: only test, and repair and kill nothing")
     .option("--html <file>", "also write the report as one HTML file")
     .option("--list", "list earlier reports instead of testing")
     .option("--report <id>", "show an earlier report instead of testing")
@@ -59,6 +61,7 @@ async function run(options: ValidateOptions): Promise<void> {
   let report: ValidationReport;
   if (options.report !== undefined) report = await find(options, options.report, isLocal);
   else report = await (isLocal ? validateMachines(options) : validateCluster(options));
+  if (options.dryRun === true) talk("Nothing was repaired, and no service was killed.");
   const failed = report.checks.filter(({ outcome }) => outcome === "failed").map(({ id }) => id);
   print(
     options,
@@ -70,6 +73,7 @@ async function run(options: ValidateOptions): Promise<void> {
   if (options.html !== undefined) writeHtml(options.html, () => writeFileSync(options.html!, reportHtml(report)));
   const wasRefused =
     options.destructive !== undefined &&
+    options.dryRun !== true &&
     report.checks.some((one) => one.id === "failover" && one.outcome === "notChecked");
   if (failed.length > 0 || wasRefused) process.exitCode = FAILED_EXIT_CODE;
 }
@@ -83,9 +87,9 @@ function checkOptions(options: ValidateOptions): void {
   refuse("list", ["report", "fix", "destructive", "html"]);
   refuse("report", ["fix", "destructive"]);
   for (const name of ["with", "local"] as const) refuse(name, ["destructive", "connect", "cluster", "directory"]);
-  const { html, destructive, yes } = options;
+  const { html, destructive, yes, dryRun } = options;
   if (html !== undefined) writeHtml(html, () => accessSync(existsSync(html) ? html : dirname(html), constants.W_OK));
-  if (destructive !== undefined && yes !== true)
+  if (destructive !== undefined && yes !== true && dryRun !== true)
     throw invalid(
       "--yes",
       `the service of ${destructive} will be killed and its roles interrupted. To confirm, add --yes`,
@@ -112,7 +116,7 @@ async function validateCluster(options: ValidateOptions): Promise<ValidationRepo
   const takeDown =
     options.destructive === undefined ? undefined : (await client.ask("node show", options.destructive)).name;
   if (takeDown !== undefined) client = await connectBeside(options, takeDown);
-  const body: ValidationRequest = { fix: options.fix === true, takeDown };
+  const body: ValidationRequest = options.dryRun === true ? {} : { fix: options.fix === true, takeDown };
   return client.send<ValidationReport>("POST", "/v1/validations", { body, timeoutMs: LIMIT_MS });
 }
 
@@ -126,7 +130,7 @@ async function validateMachines(options: ValidateOptions): Promise<ValidationRep
   try {
     // One after the other, because ssh may ask for a password.
     for (const host of hosts.filter((one) => one !== own)) contacts.push(await contactOverSsh(host, options));
-    return await (await machines()).validateMachines(contacts, options.fix === true);
+    return await (await machines()).validateMachines(contacts, options.fix === true && options.dryRun !== true);
   } finally {
     for (const contact of contacts) contact.close();
   }
