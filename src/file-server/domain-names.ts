@@ -24,7 +24,7 @@ export class DomainNames {
   async problem(): Promise<string | null> {
     const { values, groupName, signal } = this.#context;
     const local = [String(values["ServerName"]).toUpperCase(), "BUILTIN"];
-    const join = `muster role join-domain ${quoteWord(groupName)}`;
+    const join = `muster role join-domain ${quoteWord(groupName.replace(/#\d+$/, ""))}`;
     const { shares } = readShareConfiguration(values);
     const entries = shares
       .flatMap(({ name, write, read }) => [...write, ...read].map((entry) => ({ share: name, entry })))

@@ -1,13 +1,26 @@
-import { constants, readFile, writeFile } from "node:fs/promises";
 import { ID_MAX } from "../model/file-servers.ts";
+import { runTool } from "../storage/tools.ts";
+
+const LIMIT_MS = 20_000;
 
 /**
- * The highest number that a user, group or share has had on a disk. Files keep the numbers of their owners when the
- * role is deleted, so a later file server on that disk must continue after it.
+ * Prints the recorded number, and replaces it if it is lower. The instances of a Scale-Out File Server share the file,
+ * and so need the lock. It is a script because a paused volume would block the monitor. The file is overwritten in
+ * place, which works on a full disk.
+ */
+const SCRIPT = `file=$1 id=$2; umask 077; mkdir -p "\${file%/*}"
+exec 9<> "$file"; flock --verbose --wait ${LIMIT_MS / 1_000} 9 > /dev/null
+text=$(head -c 15 "$file"); recorded=\${text%%[!0-9]*}
+[ "\${recorded:-0}" -ge "$id" ] || echo "$id" | dd of="$file" conv=notrunc,fsync status=none
+echo "$recorded"`;
+
+/**
+ * The highest number that a user, group or share has had on a disk or volume. Files keep the numbers of their owners
+ * when the role is deleted, so a later file server there must continue after it.
  */
 export class IdRecord {
   readonly #file: string;
-  #recorded: number | null = null;
+  #recorded = -1;
 
   constructor(file: string) {
     this.#file = file;
@@ -15,25 +28,11 @@ export class IdRecord {
 
   /** @returns the highest number, including this one @throws Error if the disk does not answer */
   async raise(id: number): Promise<number> {
-    this.#recorded ??= await this.#read();
     if (id <= this.#recorded) return this.#recorded;
-    // It is overwritten in place, which works on a full disk.
-    const options = { flag: constants.O_WRONLY | constants.O_CREAT, flush: true };
-    await writeFile(this.#file, `${id}\n`, options).then(
-      () => (this.#recorded = id),
-      (error: NodeJS.ErrnoException) => {
-        // The first write needs space. The server must start without it, and the next check tries again.
-        if (error.code !== "ENOSPC") throw error;
-      },
-    );
-    return id;
-  }
-
-  async #read(): Promise<number> {
-    const text = await readFile(this.#file, "utf8").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return "";
-      throw error;
-    });
-    return Math.min(Number(/^\d+/.exec(text)?.[0] ?? 0), ID_MAX);
+    const { code, output, errors } = await runTool("sh", ["-ec", SCRIPT, "sh", this.#file, `${id}`], LIMIT_MS);
+    if (code === 0) return (this.#recorded = Math.max(id, Math.min(Number(output), ID_MAX)));
+    // The first write needs space. The server must start without it, and the next check tries again.
+    if (/No space left|quota exceeded/.test(errors)) return id;
+    throw new Error(`${this.#file} cannot be written (${errors})`);
   }
 }

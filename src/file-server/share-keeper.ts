@@ -22,8 +22,8 @@ export interface ShareServers {
   readonly samba: Samba;
   readonly ganesha: Ganesha | null;
   readonly warnings: Warnings;
-  readonly ids?: IdRecord;
-  readonly names?: DomainNames;
+  readonly ids: IdRecord;
+  readonly names: DomainNames;
 }
 
 /**
@@ -67,7 +67,7 @@ export class ShareKeeper {
   /** Apart from {@link apply}, so that no change waits for a domain controller. */
   async #checkNames(): Promise<void> {
     const { names, warnings } = this.#servers;
-    if (names === undefined || this.#isLookingUp) return;
+    if (this.#isLookingUp) return;
     this.#isLookingUp = true;
     warnings.set("names", await names.problem().catch(reasonOf));
     this.#isLookingUp = false;
@@ -86,7 +86,7 @@ export class ShareKeeper {
     const { shares, users, groups } = configuration;
     const problems = await checkSharePaths(shares, roots(), ({ id }) => id > this.#lastId);
     const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
-    this.#lastId = (await ids?.raise(lastId)) ?? lastId;
+    this.#lastId = await ids.raise(lastId);
     const exported = shares.filter(({ protocol }) => protocol === "nfs");
     const noNfs = exported.length === 0 ? null : await whyNoGanesha();
     if (noNfs !== null) for (const { id } of exported) problems.set(id, noNfs);

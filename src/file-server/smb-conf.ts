@@ -65,12 +65,13 @@ const keyOf = (name: string): string => name.replaceAll(" ", "").toLowerCase();
 const NO_SITE = { layout: {}, addresses: [] } as unknown as SambaSite;
 const RESERVED = [...Object.keys(fixedOptions(NO_SITE)), "clustering", "include", "config file", "config backend"];
 
-/** @param pairs the property SambaOptions @throws MusterError naming it */
-export function readSambaOptions(pairs: readonly string[]): SambaOptions {
+/** @param pairs the property SambaOptions @param reserved more names to refuse @throws MusterError naming it */
+export function readSambaOptions(pairs: readonly string[], reserved: readonly string[] = []): SambaOptions {
   const entries = pairs.map((pair) => {
     const [, name, value = ""] = /^ *([a-z][\w :*]*?) *= *([^\p{C}]*?)(?<!\\) *$/iu.exec(pair) ?? [];
     if (name === undefined) throw invalid("SambaOptions", `'${pair}' is not NAME=VALUE`);
-    if (RESERVED.map(keyOf).includes(keyOf(name))) throw invalid("SambaOptions", `Muster sets '${name}'`);
+    if ([...RESERVED, ...reserved].map(keyOf).includes(keyOf(name)))
+      throw invalid("SambaOptions", `Muster sets '${name}'`);
     return [name, value];
   });
   return Object.fromEntries(entries) as SambaOptions;

@@ -1,12 +1,15 @@
 import { readPlan } from "../file-server/ctdb-files.ts";
 import { CLUSTERED_SAMBA, Ctdb, CTDB_LIMIT_MS } from "../file-server/ctdb.ts";
+import { DomainNames } from "../file-server/domain-names.ts";
+import { IdRecord } from "../file-server/id-record.ts";
 import { layoutOf } from "../file-server/layout.ts";
 import type { Layout } from "../file-server/layout.ts";
 import { whyNoMembership } from "../file-server/membership.ts";
 import { prepareNamespace, removeNamespace } from "../file-server/namespace.ts";
 import { PROBE_LIMIT_MS } from "../file-server/probes.ts";
-import { Samba, whyNoSamba } from "../file-server/samba.ts";
+import { Samba, whyNoSamba, whyWrongOption } from "../file-server/samba.ts";
 import { ShareKeeper } from "../file-server/share-keeper.ts";
+import { readSambaOptions } from "../file-server/smb-conf.ts";
 import { Warnings } from "../file-server/warnings.ts";
 import { SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
@@ -35,12 +38,17 @@ interface Instance {
 export const scaleOutFileServer = defineResourceType<Instance>({
   ...builtIn(SCALE_OUT_FILE_SERVER),
 
-  validate: (values, { isGated }) => validateShares(values, isGated),
+  validate(values, { isGated }) {
+    validateShares(values, isGated);
+    // Samba takes "vfs object" for "vfs objects".
+    readSambaOptions(values["SambaOptions"] as readonly string[], [...Object.keys(CLUSTERED_SAMBA), "vfs object"]);
+  },
 
   async whyNotHere(values, place) {
     const noCtdb = await place.probe.whyNoProgram("ctdbd", "/", TOOL_PATH);
     if (noCtdb !== null) return "there is no program 'ctdbd'. On Debian: apt install samba samba-vfs-modules ctdb";
-    return (await whyNoSamba(place, "fileid")) ?? whyNoMembership(values, place);
+    const options = values["SambaOptions"] as readonly string[];
+    return (await whyNoSamba(place, "fileid")) ?? (await whyWrongOption(options)) ?? whyNoMembership(values, place);
   },
 
   isAliveLimitMs: () => PROBE_LIMIT_MS + 2 * CTDB_LIMIT_MS + 2_000,
@@ -60,10 +68,12 @@ export const scaleOutFileServer = defineResourceType<Instance>({
     const name = text(context.values, "ServerName");
     await ctdb.start(plan, `/var/lib/ctdb/muster-${context.clusterId}-${name.toLowerCase()}`);
     context.progress("CTDB has recovered its databases");
-    const joinNote = `${roots()[0]}/${STATE_FOLDER}/domain-join-${name.toLowerCase()}`;
+    const shared = `${roots()[0]}/${STATE_FOLDER}`;
+    const joinNote = `${shared}/domain-join-${name.toLowerCase()}`;
     const site = { layout, name, addresses: plan.addresses, stateDirectory: layout.run, joinNote };
     const samba = new Samba(context, site, CLUSTERED_SAMBA);
-    const shares = new ShareKeeper(context, { roots, samba, ganesha: null, warnings });
+    const [ids, names] = [new IdRecord(`${shared}/last-id`), new DomainNames(context, layout)];
+    const shares = new ShareKeeper(context, { roots, samba, ganesha: null, warnings, ids, names });
     instance.running = { samba, shares };
     await shares.apply();
     await samba.start();

@@ -19,6 +19,7 @@ import type { GroupState, NodeState } from "../../model/states.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { GroupView, NodeView, ReasonView, ResourceTypeView, ResourceView } from "../../model/views.ts";
+import { volumeNameOf } from "../../model/volumes.ts";
 import { groupStatusBits, nodeStatusBits } from "../context/status-bits.ts";
 import { pathOf } from "../placement/fault-domains.ts";
 import { countedFailovers, countedFailures } from "../roles/failure.ts";
@@ -38,6 +39,7 @@ import { nodeStops, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copyWaitOf } from "../state/unmanaged-copies.ts";
+import { sharedVolumes, volumeAccessOf } from "../state/volumes.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { diskWaitOf } from "../storage/claims.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
@@ -146,7 +148,11 @@ export function describeGroup(state: ClusterState, name: string): GroupView {
 function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
   const row = groupRow(state, group.id);
   const { failoversMs, threshold, hours } = countedFailovers(state, group, row.failoversMs, nowOf(state));
-  const reason = waitsForInventories(state, group, row) ?? waitsForCopy(state, group, row) ?? row.reason;
+  const reason =
+    waitsForInventories(state, group, row) ??
+    inMaintenance(state, group, row) ??
+    waitsForCopy(state, group, row) ??
+    row.reason;
   const view: GroupView = {
     id: group.id,
     name: group.name,
@@ -202,6 +208,21 @@ function waitsForInventories(state: ClusterState, group: GroupRecord, row: Group
     text: `It waits until ${silent.join(", ")} ${silent.length === 1 ? "has" : "have"} reported what runs there.`,
     rule: "inventories",
     sinceMs: row.reason.sinceMs,
+  };
+}
+
+/** For the role of a volume in maintenance, and for the roles that have stopped because of it. */
+function inMaintenance(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
+  const used = volumeAccessOf(state, group).map(volumeNameOf);
+  const volume = sharedVolumes(state).find(
+    (one) => !one.isWanted && (used.includes(one.name) || (one.group.id === group.id && row.reason.rule === "offline")),
+  );
+  if (volume === undefined || row.reason.rule === "cluster stopped") return null;
+  return {
+    text: `Volume '${volume.name}' is in maintenance.`,
+    rule: volume.group.id === group.id ? "offline" : "waits",
+    sinceMs: row.reason.sinceMs,
+    command: `muster volume resume ${volume.name}`,
   };
 }
 

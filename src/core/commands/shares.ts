@@ -7,6 +7,7 @@ import type { Share, ShareConfiguration } from "../../model/file-servers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isSealed } from "../../model/secrets.ts";
 import { findFileServer, providersOf } from "../state/file-servers.ts";
+import { instancesOf, originalId } from "../state/instances.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { whyNoScaleOut } from "../storage/scale-out.ts";
@@ -50,7 +51,7 @@ export function changeOfFileServer(state: ClusterState, command: ShareCommand): 
   const values = server.privateProperties;
   const before = readShareConfiguration(values);
   const ids = [...before.shares, ...before.users, ...before.groups].map(({ id }) => id);
-  const onDisk = readConfirmation(state.tables.memos.get(server.id)?.text ?? "").lastId || 0;
+  const onDisk = lastIdOnDisk(state, server);
   let lastId = Math.max(Number(values["LastId"] ?? 0), Math.min(onDisk, ID_MAX), ...ids);
   const nextId = (): number => {
     if (lastId < ID_MAX) return ++lastId;
@@ -64,6 +65,13 @@ export function changeOfFileServer(state: ClusterState, command: ShareCommand): 
   checkShareConfiguration(after);
   const privateProperties = { ...writeShareConfiguration(after), Passwords: after.passwords, LastId: lastId };
   return { verb: "resource.set", resource: server.id, privateProperties };
+}
+
+/** The first instance of a Scale-Out File Server may never have started, so all of them count. */
+function lastIdOnDisk(state: ClusterState, server: ResourceRecord): number {
+  const copies = instancesOf(state, server.group).flatMap((group) => state.resourceIdsOf(group));
+  const memos = copies.filter((id) => originalId(id) === server.id).map((id) => state.tables.memos.get(id)?.text ?? "");
+  return Math.max(0, ...memos.map((memo) => readConfirmation(memo).lastId || 0));
 }
 
 function edit(editing: Editing, command: ShareCommand): Partial<Editing> {

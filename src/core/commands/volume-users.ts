@@ -2,6 +2,7 @@ import { invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { VOLUME_SERVER, volumeNameOf } from "../../model/volumes.ts";
 import { quote, quoted } from "../context/words.ts";
+import { roleOf } from "../state/instances.ts";
 import { groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { usersOfVolume } from "../state/volumes.ts";
@@ -14,7 +15,7 @@ import { usersOfVolume } from "../state/volumes.ts";
 export function refuseUsedVolumes(state: ClusterState, deleted: readonly ResourceRecord[]): void {
   for (const name of deleted.filter(({ type }) => type === VOLUME_SERVER).map(volumeNameOf)) {
     const users = usersOfVolume(state, name).filter((user) => !deleted.some(({ id }) => id === user.id));
-    const roles = users.map((user) => groupOf(state, user).name);
+    const roles = [...new Set(users.map((user) => state.tables.groups.get(roleOf(groupOf(state, user)))!.name))];
     if (roles.length > 0)
       throw invalid(
         "volume",

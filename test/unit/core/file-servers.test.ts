@@ -195,3 +195,27 @@ test("the name of a Scale-Out File Server has the addresses of the nodes that se
   driver.do({ verb: "node.pause", node: "2", drain: true });
   assert.deepEqual(addresses(), first);
 });
+
+test("a new user gets a number above those that any instance has found on the volume", () => {
+  const driver = scaleOut();
+  const memo = writeConfirmation({ digest: "-", lastId: 40, problems: new Map() });
+  driver.do({ verb: "core.record", memos: [[`${core.findFileServer(driver.state, role).id}.3`, memo]] });
+  driver.do({ verb: "share.user-add", role, user: "bob", passwordHash });
+  assert.equal(stored(driver).users.at(-1)!.id, 41);
+});
+
+test("a volume in maintenance and the role that waits for it name the command that ends it", () => {
+  const driver = scaleOut();
+  driver.do({ verb: "group.offline", group: "data volume" });
+  follow(driver);
+  for (const name of [role, "data volume"]) {
+    const { text, command } = core.describeGroup(driver.state, name).reason;
+    assert.match(text, /olume 'data' is in maintenance/, name);
+    assert.equal(command, "muster volume resume data");
+  }
+});
+
+test("a volume that is in use names the role, and not its instances", () => {
+  const driver = scaleOut();
+  assert.throws(() => driver.do({ verb: "volume.remove", volume: "data" }), /is used by 'files'\. Delete/);
+});

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { addressOf, createScaleOut, SCALE_OUT_LAB } from "../files/scale-out.ts";
+import { smbclient, withPassword } from "../files/smb.ts";
+import { IS_SAMPLE } from "../support/sample.ts";
+import { LabCluster } from "./support/cluster.ts";
+import { sh } from "./support/site.ts";
+import { withLab } from "./support/with-lab.ts";
+
+/** What administrators get wrong with a Scale-Out File Server. */
+
+const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = {
+  async "a Samba option that is misspelled, or that Muster would override, is refused"(cluster) {
+    const refusal = async (option: string): Promise<string> =>
+      (await cluster.refused("n1", "resource", "set", "files server", `SambaOptions=${option}`)).message;
+    assert.match(await refusal("server smb encrypt=requird"), /Samba does not accept/);
+    for (const option of ["vfs objects=acl_xattr", "vfs object=full_audit", "Posix Locking=yes"])
+      assert.match(await refusal(option), /Muster sets/);
+  },
+
+  async "a domain account in a share of a server in no domain is reported"(cluster) {
+    await cluster.muster("n1", "share", "add", "plans", "--write", "LAB\\staff");
+    const reported = /share 'plans' names LAB\\staff, but the server is in no domain.*role join-domain files\b(?!#)/;
+    await cluster.until("it is reported", async () => reported.test((await cluster.try("n1", "status")).stdout));
+    assert.doesNotMatch(await cluster.muster("n1", "status"), /join-domain '?files#/);
+  },
+
+  async "a new server on the same volume does not give a new user the files of an old one"(cluster) {
+    const read = (user: string): Promise<string> =>
+      smbclient(cluster.lab.client, `//${addressOf(cluster.lab, "n2")}/docs`, user, "get private /dev/null");
+    await sh(cluster.host("n1"), "install -m 600 -o 70001 /etc/hostname /ClusterStorage/data/docs/private");
+    assert.equal(await read("alice"), "ok");
+    await cluster.muster("n1", "role", "delete", "files", "--force");
+    await cluster.muster("n1", "role", "create", "files", "--template", "scale-out-file-server", "--volume", "data");
+    await withPassword(cluster, ["share", "user", "add", "carol"]);
+    await cluster.muster("n1", "share", "add", "docs");
+    assert.equal(await read("carol"), "ACCESS_DENIED");
+  },
+};
+
+test("a Scale-Out File Server refuses or reports mistakes", { skip: IS_SAMPLE }, (context) =>
+  withLab(SCALE_OUT_LAB, async (lab) => {
+    const cluster = new LabCluster(lab);
+    await createScaleOut(cluster);
+    for (const [name, step] of Object.entries(STEPS)) await context.test(name, () => step(cluster));
+  }),
+);
