@@ -2,7 +2,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { CTDB_PORT } from "../model/scale-out.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
-import { monotonicMs } from "../platform/clock.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { isListenedOn } from "../platform/listening-ports.ts";
 import { runTool } from "../storage/tools.ts";
 import type { ToolResult } from "../storage/tools.ts";
 import { LEADER_FILE, NODES_FILE, readPlan } from "./ctdb-files.ts";
@@ -94,6 +95,7 @@ export class Ctdb {
     symlinkSync(NODES_FILE, `${etc}/ctdb/nodes`);
     symlinkSync("/bin/true", `${etc}/ctdb/notify.sh`);
     this.#nodes = String(plan.nodes);
+    await this.#untilPortIsFree();
     this.#daemon = new Daemon(this.#context, "ctdbd", inNamespace(this.#layout, ["ctdbd", "--interactive"]));
     await this.#daemon.untilReady(() => this.#whyNotJoined(), ASK_EVERY_MS);
   }
@@ -138,6 +140,16 @@ export class Ctdb {
 
   async stop(): Promise<void> {
     await this.#daemon?.stop(CTDB_LIMIT_MS, "leader");
+  }
+
+  /** A role is deleted before its programs have stopped. */
+  async #untilPortIsFree(): Promise<void> {
+    for (; isListenedOn(CTDB_PORT); await sleepMs(ASK_EVERY_MS)) {
+      this.#context.signal.throwIfAborted();
+      this.#context.stillWaiting(
+        `TCP port ${CTDB_PORT} is in use. Unless a deleted server is still stopping, run: systemctl disable --now ctdb`,
+      );
+    }
   }
 
   #ask(...words: readonly string[]): Promise<ToolResult> {

@@ -23,6 +23,8 @@ export interface ShareServers {
   readonly ganesha: Ganesha | null;
   readonly warnings: Warnings;
   readonly ids: IdRecord;
+  /** The highest number that any instance of this server has applied. A new instance has no memo to find it in. */
+  readonly applied?: IdRecord;
   readonly names: DomainNames;
 }
 
@@ -80,13 +82,15 @@ export class ShareKeeper {
 
   /** @throws Error if the file system or a server does not answer */
   async apply(): Promise<void> {
-    const { roots, samba, ganesha, warnings, ids } = this.#servers;
+    const { roots, samba, ganesha, warnings, ids, applied } = this.#servers;
     const { values } = this.#context;
     const configuration = readShareConfiguration(values);
     const { shares, users, groups } = configuration;
+    this.#lastId = (await applied?.raise(this.#lastId)) ?? this.#lastId;
     const problems = await checkSharePaths(shares, roots(), ({ id }) => id > this.#lastId);
     const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
     this.#lastId = await ids.raise(lastId);
+    await applied?.raise(this.#lastId);
     const exported = shares.filter(({ protocol }) => protocol === "nfs");
     const noNfs = exported.length === 0 ? null : await whyNoGanesha();
     if (noNfs !== null) for (const { id } of exported) problems.set(id, noNfs);

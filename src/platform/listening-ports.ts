@@ -43,6 +43,11 @@ export function takesDatagrams(port: number): boolean {
   return ["udp", "udp6"].some((table) => socketsIn("self", table, TAKES_DATAGRAMS).some((one) => one.port === port));
 }
 
+/** Whether a process on this machine listens on the TCP port, at any address. */
+export function isListenedOn(port: number): boolean {
+  return allListening("self").some((socket) => socket.port === port);
+}
+
 function allListening(processId: number | "self"): ListeningSocket[] {
   return ["tcp", "tcp6"].flatMap((table) => socketsIn(processId, table, LISTENS));
 }

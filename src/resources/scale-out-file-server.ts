@@ -73,7 +73,11 @@ export const scaleOutFileServer = defineResourceType<Instance>({
     const site = { layout, name, addresses: plan.addresses, stateDirectory: layout.run, joinNote };
     const samba = new Samba(context, site, CLUSTERED_SAMBA);
     const [ids, names] = [new IdRecord(`${shared}/last-id`), new DomainNames(context, layout)];
-    const shares = new ShareKeeper(context, { roots, samba, ganesha: null, warnings, ids, names });
+    // The ids of its instances differ only after the second dot.
+    const applied = new IdRecord(
+      `${shared}/applied-${context.clusterId}-${context.resource.id.split(".", 2).join(".")}`,
+    );
+    const shares = new ShareKeeper(context, { roots, samba, ganesha: null, warnings, ids, applied, names });
     instance.running = { samba, shares };
     await shares.apply();
     await samba.start();

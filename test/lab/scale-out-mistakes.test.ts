@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addressOf, createScaleOut, SCALE_OUT_LAB } from "../files/scale-out.ts";
+import { addressOf, createScaleOut, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
 import { smbclient, withPassword } from "../files/smb.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
@@ -10,12 +10,15 @@ import { withLab } from "./support/with-lab.ts";
 /** What administrators get wrong with a Scale-Out File Server. */
 
 const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = {
-  async "a Samba option that is misspelled, or that Muster would override, is refused"(cluster) {
-    const refusal = async (option: string): Promise<string> =>
-      (await cluster.refused("n1", "resource", "set", "files server", `SambaOptions=${option}`)).message;
-    assert.match(await refusal("server smb encrypt=requird"), /Samba does not accept/);
-    for (const option of ["vfs objects=acl_xattr", "vfs object=full_audit", "Posix Locking=yes"])
-      assert.match(await refusal(option), /Muster sets/);
+  async "a new instance does not replace a directory that has disappeared with an empty one"(cluster) {
+    await cluster.muster("n1", "share", "add", "gone");
+    await cluster.muster("n1", "role", "set", "files", "--instances", "2");
+    await untilServing(cluster, 2);
+    await sh(cluster.host("n1"), "rmdir /ClusterStorage/data/gone");
+    await cluster.muster("n1", "role", "set", "files", "--instances", "all");
+    await untilServing(cluster, 3);
+    assert.equal(await sh(cluster.host("n1"), "ls /ClusterStorage/data"), "docs");
+    await cluster.muster("n1", "share", "remove", "gone");
   },
 
   async "a domain account in a share of a server in no domain is reported"(cluster) {
@@ -35,6 +38,14 @@ const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = 
     await withPassword(cluster, ["share", "user", "add", "carol"]);
     await cluster.muster("n1", "share", "add", "docs");
     assert.equal(await read("carol"), "ACCESS_DENIED");
+  },
+
+  async "a Samba option that is misspelled, or that Muster would override, is refused"(cluster) {
+    const refusal = async (option: string): Promise<string> =>
+      (await cluster.refused("n1", "resource", "set", "files server", `SambaOptions=${option}`)).message;
+    assert.match(await refusal("server smb encrypt=requird"), /Samba does not accept/);
+    for (const option of ["vfs objects=acl_xattr", "vfs object=full_audit", "Posix Locking=yes"])
+      assert.match(await refusal(option), /Muster sets/);
   },
 };
 

@@ -152,6 +152,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     waitsForInventories(state, group, row) ??
     inMaintenance(state, group, row) ??
     waitsForCopy(state, group, row) ??
+    waitsForVolume(state, group) ??
     row.reason;
   const view: GroupView = {
     id: group.id,
@@ -224,6 +225,12 @@ function inMaintenance(state: ClusterState, group: GroupRecord, row: GroupRow): 
     sinceMs: row.reason.sinceMs,
     command: `muster volume resume ${volume.name}`,
   };
+}
+
+function waitsForVolume(state: ClusterState, group: GroupRecord): Reason | null {
+  const rows = volumeAccessOf(state, group).map(({ id }) => state.tables.resourceRuntime.get(id));
+  const waiting = rows.find((row) => row?.state === "Offline" && row.waitsFor === "copy");
+  return waiting?.reason.rule === "waits" ? waiting.reason : null;
 }
 
 function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {

@@ -219,3 +219,11 @@ test("a volume that is in use names the role, and not its instances", () => {
   const driver = scaleOut();
   assert.throws(() => driver.do({ verb: "volume.remove", volume: "data" }), /is used by 'files'\. Delete/);
 });
+
+test("a role that waits for its volume gives that as its reason", () => {
+  const driver = Driver.started(3, true);
+  driver.do({ verb: "volume.add", cephfs: "tank", name: "data" });
+  for (const command of commandsOf("scale-out-file-server", { volumes: ["data"] })) driver.do(command);
+  driver.do({ verb: "group.online", group: role });
+  assert.match(core.describeGroup(driver.state, role).reason.text, /It waits: volume 'data' is/);
+});
