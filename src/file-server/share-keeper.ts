@@ -22,8 +22,10 @@ export interface ShareServers {
   readonly samba: Samba;
   readonly ganesha: Ganesha | null;
   readonly warnings: Warnings;
-  readonly ids?: IdRecord;
-  readonly names?: DomainNames;
+  readonly ids: IdRecord;
+  /** The highest number that any instance of this server has applied. A new instance has no memo to find it in. */
+  readonly applied?: IdRecord;
+  readonly names: DomainNames;
 }
 
 /**
@@ -67,7 +69,7 @@ export class ShareKeeper {
   /** Apart from {@link apply}, so that no change waits for a domain controller. */
   async #checkNames(): Promise<void> {
     const { names, warnings } = this.#servers;
-    if (names === undefined || this.#isLookingUp) return;
+    if (this.#isLookingUp) return;
     this.#isLookingUp = true;
     warnings.set("names", await names.problem().catch(reasonOf));
     this.#isLookingUp = false;
@@ -80,13 +82,15 @@ export class ShareKeeper {
 
   /** @throws Error if the file system or a server does not answer */
   async apply(): Promise<void> {
-    const { roots, samba, ganesha, warnings, ids } = this.#servers;
+    const { roots, samba, ganesha, warnings, ids, applied } = this.#servers;
     const { values } = this.#context;
     const configuration = readShareConfiguration(values);
     const { shares, users, groups } = configuration;
+    this.#lastId = (await applied?.raise(this.#lastId)) ?? this.#lastId;
     const problems = await checkSharePaths(shares, roots(), ({ id }) => id > this.#lastId);
     const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
-    this.#lastId = (await ids?.raise(lastId)) ?? lastId;
+    this.#lastId = await ids.raise(lastId);
+    await applied?.raise(this.#lastId);
     const exported = shares.filter(({ protocol }) => protocol === "nfs");
     const noNfs = exported.length === 0 ? null : await whyNoGanesha();
     if (noNfs !== null) for (const { id } of exported) problems.set(id, noNfs);
