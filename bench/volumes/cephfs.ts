@@ -15,7 +15,8 @@ import { talk } from "../support/options.ts";
 
 const BY_HAND = "/run/by-hand";
 const MIB = 8;
-const PASSES = 11;
+/** Single passes differ by a factor of two. */
+const PASSES = 101;
 const LOCK = "fcntl.flock(f, fcntl.LOCK_EX), os.pwrite(f, b'x', 0), os.fsync(f)";
 
 export async function measureCephfs(trials: number): Promise<{ results: CaseResult[]; goals: Goal[] }> {
