@@ -175,6 +175,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "network", "storage", "validation/rules"],
     about: "gathers the facts of machines, sends test packets between them, and keeps reports",
   },
+  updating: {
+    uses: ["model", "platform", "monitor/processes"],
+    about: "updates this machine: plug-ins for package managers, what runs old code, restarts and reboots",
+  },
   "service/directory": {
     uses: ["model", "platform", "core", "log", "database", "network", "storage", "resources", "security", "node"],
     about: "the node's state directory: configuration, keys, the database file",
@@ -297,6 +301,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "node",
       "validation",
       "validation/rules",
+      "updating",
       "service/*",
     ],
     about: "the Cluster Service: its incarnations, and the list of subsystems (`subsystems.ts`)",
