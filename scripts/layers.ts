@@ -87,6 +87,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "what people are shown: describe, why, what-if",
     isPure: true,
   },
+  "core/updating": {
+    uses: [...CORE_ROLES, "core/votes", "core/answers"],
+    about: "Cluster-Aware Updating: whether a node may go down, and the next step of a run",
+    isPure: true,
+  },
   core: {
     uses: ["model", "quorum", "core/*"],
     about:
@@ -225,6 +230,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "service/peers",
       "service/engines",
       "service/fencing",
+      "updating",
     ],
     about: "checks of a command before it enters the log",
   },
@@ -357,6 +363,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "browser",
       "client",
       "support",
+      "updating",
       "providers",
       "providers/schema",
     ],

@@ -27,6 +27,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of the log": { seeds: 200 },
   "simulation of disks": { seeds: 150 },
   "simulation of volumes": { seeds: 100 },
+  "simulation of updates": { seeds: 60 },
   "simulation of load balancing": { seeds: 1_000 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.
   models: { command: ["node", "test/models/check.ts", "lease", "hold"] },

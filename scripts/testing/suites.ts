@@ -214,6 +214,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "simulation of updates",
+    covers: "2000 seeds of whole clusters with update runs",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "updates", "--seeds", "2000", "--from", "1"],
+    processorSecondsMax: 3_000,
+    isComputing: true,
+  },
+  {
     name: "simulation of the lease",
     covers: "1000 seeds, and deliberate bugs that must be found",
     command: ["node", `${SIMULATION}/lease/main.ts`, "--seeds", "1000", "--bugs", "4000"],

@@ -29,6 +29,7 @@ import { statusCommand } from "./commands/status.ts";
 import { supportBundleCommand } from "./commands/support-bundle.ts";
 import { topCommand } from "./commands/top.ts";
 import { tryCommands } from "./commands/try.ts";
+import { updateCommands } from "./commands/update.ts";
 import { userCommands } from "./commands/users.ts";
 import { validateCommand } from "./commands/validate.ts";
 import { volumeCommands } from "./commands/volumes.ts";
@@ -48,7 +49,7 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
   ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"]],
   [
     "The cluster itself:",
-    ["cluster", "node", "validate", "user", "alert", "network", "interface", "quorum", "witness", "database"],
+    ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "database"],
   ],
   ["Share load between hosts:", ["nlb"]],
   ["Try it out:", ["try", "lab"]],
@@ -75,6 +76,7 @@ export function createProgram(): Program {
   shareCommands(program);
   iscsiCommands(program);
   operationCommands(program);
+  updateCommands(program);
   typeCommands(program);
   placementCommands(program);
   const cluster = clusterCommands(program);

@@ -8,6 +8,7 @@ import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
+import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
 import type { UserView } from "../model/users.ts";
 import type {
   AffinityRuleView,
@@ -73,6 +74,9 @@ export const queries = {
   "share list": query<readonly FileServerView[]>("/file-servers", "All file servers, with their shares and users"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),
   "operation show": query<OperationView>("/operations/:operation", "One operation, with its progress"),
+  "update status": query<UpdateStatus>("/updates", "The options and schedule of update runs, and the latest run"),
+  "update list": query<readonly UpdateRunSummary[]>("/updates/runs", "Update runs and the last scan, oldest first"),
+  "update report": query<UpdateRunView>("/updates/runs/:run", "One update run or scan, node by node"),
   "type list": query<readonly ResourceTypeView[]>("/resource-types", "Resource types and their properties"),
   "type show": query<ResourceTypeAnswer>(
     "/resource-types/:type",

@@ -16,6 +16,8 @@ export interface ClusterDocument {
   readonly properties?: PropertyBag;
   /** Its secrets are not in the file. Absent = it stays as it is: without one, a cluster may lose its majority. */
   readonly witness?: { readonly kind: WitnessKind; readonly properties?: PropertyBag };
+  /** The options and the schedule of update runs. */
+  readonly updates?: { readonly properties?: PropertyBag };
   readonly sites?: ByName<SiteDocument>;
   readonly nodes?: ByName<{ readonly site?: string; readonly properties?: PropertyBag }>;
   readonly networks?: ByName<{ readonly properties?: PropertyBag }>;

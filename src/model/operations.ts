@@ -1,6 +1,6 @@
 /** Operations: work that takes long, and that can be listed, awaited and cancelled (docs/operations.md). */
 
-export const operationKinds = {
+const diskOperationKinds = {
   /** A copy of a replicated disk catches up. */
   "disk.sync": { isCancellable: false },
   /** The copies of a replicated disk are compared. */
@@ -9,6 +9,15 @@ export const operationKinds = {
   "disk.check": { isCancellable: false },
 } as const;
 
+export const operationKinds = {
+  ...diskOperationKinds,
+  /** Cluster-Aware Updating, and its preview. They have records of their own (updates.ts). */
+  "update.run": { isCancellable: true },
+  "update.scan": { isCancellable: true },
+} as const;
+
+export type DiskOperationKind = keyof typeof diskOperationKinds;
+export const DISK_OPERATION_KINDS = Object.keys(diskOperationKinds) as DiskOperationKind[];
 export type OperationKind = keyof typeof operationKinds;
 export const OPERATION_KINDS = Object.keys(operationKinds) as OperationKind[];
 
@@ -24,10 +33,10 @@ export interface OperationRecord {
   /** Counts from 1. */
   readonly id: number;
   readonly kind: OperationKind;
-  /** The id of the resource that it works on. */
-  readonly resource: string;
-  /** The node that does the work, and knows how far it is. */
-  readonly node: string;
+  /** The id of the resource that it works on; null = it is about the whole cluster. */
+  readonly resource: string | null;
+  /** The node that does the work, and knows how far it is; null = all nodes do. */
+  readonly node: string | null;
   /** What it does, without a full stop. */
   readonly title: string;
   readonly status: (typeof OPERATION_STATUSES)[number];
@@ -36,6 +45,16 @@ export interface OperationRecord {
   readonly finishedAtWallMs: number | null;
   /** Whole sentences; empty while it is running. */
   readonly result: string;
+}
+
+export interface DiskOperation extends OperationRecord {
+  readonly kind: DiskOperationKind;
+  readonly resource: string;
+  readonly node: string;
+}
+
+export function isDiskOperation(operation: OperationRecord): operation is DiskOperation {
+  return operation.kind in diskOperationKinds;
 }
 
 /** Only the node that does the work has it; it is not in the log. */
@@ -47,7 +66,7 @@ export interface OperationProgress {
 }
 
 export interface OperationView extends Omit<OperationRecord, "resource"> {
-  /** Its name; null = it was deleted. */
+  /** Its name; null = there is none, or it was deleted. */
   readonly resource: string | null;
   readonly isCancellable: boolean;
   /** What it waits for, as a clause; null = nothing that the cluster knows of. */

@@ -7,6 +7,7 @@ import { networkProperties } from "./properties/network.ts";
 import { nodeProperties } from "./properties/node.ts";
 import { resourceTypeProperties } from "./properties/resource-type.ts";
 import { resourceProperties } from "./properties/resource.ts";
+import { updateProperties } from "./properties/update.ts";
 import type { PropertyBag, PropertyValue, PropertyTable, PropertyDefinition } from "./property-definition.ts";
 import { describeRange, writeValue } from "./property-text.ts";
 
@@ -29,7 +30,8 @@ export type PropertyOwner =
   | "resourceType"
   | "network"
   | "networkInterface"
-  | "groupSet";
+  | "groupSet"
+  | "update";
 
 export const commonProperties: Readonly<Record<PropertyOwner, PropertyTable>> = {
   cluster: clusterProperties,
@@ -40,6 +42,7 @@ export const commonProperties: Readonly<Record<PropertyOwner, PropertyTable>> = 
   network: networkProperties,
   networkInterface: networkInterfaceProperties,
   groupSet: groupSetProperties,
+  update: updateProperties,
 };
 
 /** The value in force: the record's own or the default. */

@@ -103,6 +103,8 @@ export interface ServiceFacade {
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
   /** How far a node is with its operations, by their ids; null when it does not answer. */
   progressOf(nodeName: string): Promise<Readonly<Record<number, OperationProgress>> | null>;
+  /** The last line of the update task that runs on a node; null = there is none, or the node does not answer. */
+  updateActivityOf(nodeName: string): Promise<string | null>;
   /** Reads the block devices of a node; null when it does not answer. */
   disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */

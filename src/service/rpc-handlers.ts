@@ -37,6 +37,7 @@ export interface RpcHandlerOptions {
   readonly types: () => UserTypes;
   readonly history: () => ServiceHistory;
   readonly alerts: () => AlertSender;
+  readonly updateActivity: () => string | null;
   readonly examiner: () => Promise<Examiner>;
 }
 
@@ -65,6 +66,7 @@ export class RpcHandlers implements Rpc {
       information: (incarnation) => informationOf(nodeName, configuration.clusterId, incarnation),
       calls: (incarnation) => incarnation.monitor.callFigures(),
       progress: (incarnation) => incarnation.subsystems.operations.progress(),
+      updateActivity: () => options.updateActivity(),
       types: (incarnation) => {
         incarnation.monitor.send({ kind: "loadTypes" });
         return types().register(true);

@@ -55,6 +55,7 @@ import { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
+import { UpdateKeeper } from "./update-keeper.ts";
 import { UserTypes } from "./user-types.ts";
 import type { ClusterValidation } from "./validation.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
@@ -98,6 +99,8 @@ export class ClusterService implements ServiceFacade {
   /** null = all nodes are on this machine. */
   readonly keys: NodeKeys | null;
   readonly keyKeeper: KeyKeeper | null;
+  /** null = all nodes are on this machine. */
+  readonly #updates: UpdateKeeper | null;
   readonly #types: UserTypes;
   readonly #rpc: RpcHandlers;
   readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#incarnations.current));
@@ -135,6 +138,7 @@ export class ClusterService implements ServiceFacade {
       types: () => this.#types,
       history: () => this.history,
       alerts: () => this.alerts,
+      updateActivity: () => this.#updates?.activity() ?? null,
       examiner: async () => (await this.validation()).examiner,
     });
     const rpc = this.#rpc;
@@ -153,6 +157,7 @@ export class ClusterService implements ServiceFacade {
     const isShared = configuration.host === undefined;
     this.output = new OutputOfNodes({ rpc, directory, node: options.node, isShared });
     this.#types = new UserTypes(this, log);
+    this.#updates = isShared ? null : new UpdateKeeper({ service: this, self: () => self().id, incarnation, log });
     this.#incarnations = this.#createIncarnations(self, storedKeys);
   }
 
@@ -169,7 +174,7 @@ export class ClusterService implements ServiceFacade {
         engines: this.#engines,
         secrets: this.secrets,
         storedKeys,
-        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer)],
+        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer), this.#updates],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,
@@ -338,6 +343,8 @@ export class ClusterService implements ServiceFacade {
   }
 
   readonly progressOf: ServiceFacade["progressOf"] = (nodeName) => this.#rpc.ask(nodeName, "progress");
+
+  readonly updateActivityOf: ServiceFacade["updateActivityOf"] = (node) => this.#rpc.ask(node, "updateActivity");
 
   readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
 

@@ -77,6 +77,7 @@ const QUERIES: readonly QueryName[] = [
   "disk list",
   "volume list",
   "operation list",
+  "update status",
   "readiness list",
 ];
 

@@ -16,7 +16,10 @@ import { EVENTS, FEATURES, FEATURE_WORDS, NLB_EVENTS, PROPERTIES } from "./facts
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const page = readFileSync(join(root, "docs/windows-compatibility.md"), "utf8");
 
-const HEADINGS: Readonly<Record<PropertyOwner, string>> = {
+/** The options of update runs are parameters of cmdlets in Windows; docs/updating.md compares them. */
+type Owner = Exclude<PropertyOwner, "update">;
+
+const HEADINGS: Readonly<Record<Owner, string>> = {
   cluster: "Properties of a cluster",
   node: "Properties of a node",
   group: "Properties of a group",
@@ -84,7 +87,7 @@ test("every feature has one row, and what works names its test", () => {
   }
 });
 
-for (const owner of Object.keys(HEADINGS) as PropertyOwner[]) {
+for (const owner of Object.keys(HEADINGS) as Owner[]) {
   test(`every property: ${HEADINGS[owner].toLowerCase()}`, () => {
     const found = rows(HEADINGS[owner]);
     assert.deepEqual(
@@ -104,8 +107,8 @@ for (const owner of Object.keys(HEADINGS) as PropertyOwner[]) {
 }
 
 test("every property of ours is in the published lists, or says that it is our own", () => {
-  for (const [owner, table] of Object.entries(commonProperties)) {
-    for (const property of table)
+  for (const owner of Object.keys(HEADINGS) as Owner[]) {
+    for (const property of commonProperties[owner])
       assert.ok(
         PROPERTIES[owner]?.includes(property.name) === true || /Muster's own/i.test(property.description),
         `${owner} ${property.name}`,

@@ -116,6 +116,7 @@ const OWNERS: Readonly<Record<string, keyof typeof commonProperties>> = {
   cluster: "cluster",
   groupset: "groupSet",
   network: "network",
+  update: "update",
 };
 
 /** Values of fields that are the same for every command. */
@@ -379,6 +380,18 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       ],
     ].map((steps) => [steps.at(-1)!.verb, fc.constant([MIRROR, ...steps])]),
   ),
+  ...Object.fromEntries(
+    [
+      { verb: "update.stop" },
+      { verb: "update.record", run: 1, tolerated: [], warn: true },
+      { verb: "update.advance", run: 1, node: 1, step: 0, phase: "Draining" },
+      { verb: "update.report", run: 1, node: 1, step: 0, result: { error: "No.", warnings: [] }, marks: {} },
+    ].map((last) => [last.verb, fc.constant([{ verb: "update.run" }, last])]),
+  ),
+  "update.due": fc.constant([
+    { verb: "update.set", properties: { Schedule: "0 3 * * *" } },
+    { verb: "update.due", atWallMs: 9_000_000 },
+  ]),
   "disk.promise": fc.constant([
     { verb: "disk.promise", id: "data", node: 1, start: "1.1.1", device: "/dev/watchdog", timeoutMs: 5_000 },
   ]),

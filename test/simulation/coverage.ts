@@ -1,5 +1,6 @@
 import { EventCatalogue, OWN_EVENTS } from "../../src/model/events.ts";
 import { reasonRules } from "../../src/model/reasons.ts";
+import { UPDATE_PHASES } from "../../src/model/updates.ts";
 import type { Kind } from "./kind.ts";
 
 /** How often each rule of the protocol was needed: what never was has not been tested. */
@@ -87,6 +88,22 @@ const EXPECTED_OF_VOLUMES: readonly string[] = [
   ...VOLUME_EVENTS.map((name) => `event ${name}`),
 ];
 
+const UPDATE_EVENTS = ["UpdateStarted", "UpdateSlow", "NodeRestartsForUpdate", "NodeUpdated", "NodeUpdateFailed"];
+
+const EXPECTED_OF_UPDATES: readonly string[] = [
+  ...[
+    ...UPDATE_PHASES.map((phase) => `phase ${phase}`),
+    ...["succeeded", "failed", "cancelled"].map((status) => `a disturbed run has ${status}`),
+    "a power loss interrupts a task",
+    "a task is taken up again",
+    "all nodes are up to date in the end",
+    "reboot",
+    "refused for the quorum",
+    "service",
+  ].map((rule) => `update: ${rule}`),
+  ...UPDATE_EVENTS.map((name) => `event ${name}`),
+];
+
 const EXPECTED_FROM_SEEDS = 300;
 
 /**
@@ -123,6 +140,8 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
   ...DISK_EVENTS,
   ...VOLUME_EVENTS,
+  ...UPDATE_EVENTS,
+  "UpdateMissed",
   "ClusterStarting",
   "ClusterStopping",
   "DuplicateAddress",
@@ -174,6 +193,7 @@ const EXPECTED_OF_CLUSTERS: readonly string[] = [
 
 export function expectedOf(kind: Kind): readonly string[] {
   if (kind === "disks") return EXPECTED_OF_DISKS;
+  if (kind === "updates") return EXPECTED_OF_UPDATES;
   if (kind === "volumes") return EXPECTED_OF_VOLUMES;
   return kind === "cluster" ? [...EXPECTED_RULES, ...EXPECTED_OF_CLUSTERS] : EXPECTED_RULES;
 }

@@ -47,6 +47,7 @@ test("the command plays every simulator and counts the seeds", () => {
     log: one,
     disks: one,
     volumes: one,
+    updates: one,
     lease: one,
     nlb: one,
   });

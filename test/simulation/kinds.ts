@@ -8,16 +8,22 @@ import { quorumModeOf } from "./quorum-mode.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
 import { runSeed } from "./run.ts";
 import type { RunResult } from "./run.ts";
+import { updateHooks } from "./update-hooks.ts";
 import { volumeHooks } from "./volume-hooks.ts";
 import type { World } from "./world.ts";
 
 const CLUSTER_FAULTS_MS = 12_000;
 const LOG_FAULTS_MS = 15_000;
-const STORAGE_HOOKS: Partial<Record<Kind, typeof diskHooks>> = { disks: diskHooks, volumes: volumeHooks };
+const HOOKS: Partial<Record<Kind, typeof diskHooks>> = { disks: diskHooks, volumes: volumeHooks, updates: updateHooks };
+const SIZES: Partial<Record<Kind, readonly number[]>> = {
+  disks: [3, 2, 3, 4],
+  volumes: [3, 2, 3, 4],
+  updates: [3, 2, 3, 4, 5],
+};
 
 /** Plays one seed: two to nine nodes, faults, recovery, checks after every step. */
 export function play(kind: Kind, seed: number, trace: boolean): RunResult {
-  return run(kind, seed, quorumModeOf(seed, kind in STORAGE_HOOKS ? [3, 2, 3, 4] : undefined), trace);
+  return run(kind, seed, quorumModeOf(seed, SIZES[kind]), trace);
 }
 
 /** A failure written down as configuration and faults, so that it does not depend on what a seed draws. */
@@ -45,6 +51,6 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
     return clusters.get(world)!;
   };
   const options = { seed, nodes, mode, rows: genesisRows(mode), factory: (world: World) => clusterOf(world).factory() };
-  const hooks = STORAGE_HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
+  const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
   return runSeed(options, trace, CLUSTER_FAULTS_MS, { ...hooks, script });
 }

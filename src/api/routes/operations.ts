@@ -1,10 +1,22 @@
+import { describeUpdateRun } from "../../core/index.ts";
 import type { OperationView } from "../../model/operations.ts";
+import { isFinal } from "../../model/updates.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 
 /** Asks the nodes of the running operations how far they are. */
 export async function withProgress(facade: ServiceFacade, all: readonly OperationView[]): Promise<OperationView[]> {
-  const nodes = new Set(all.filter(({ status }) => status === "running").map(({ node }) => node));
+  const nodes = new Set(all.filter(({ status }) => status === "running").flatMap(({ node }) => node ?? []));
   const answers = await Promise.all([...nodes].map((node) => facade.progressOf(node)));
   const progressOf = (id: number): OperationView["progress"] => answers.find((one) => one?.[id])?.[id] ?? null;
-  return all.map((one) => (one.status === "running" ? { ...one, progress: progressOf(one.id) } : one));
+  return all.map((one) => {
+    if (one.status !== "running") return one;
+    return one.node === null ? ofUpdateRun(facade, one) : { ...one, progress: progressOf(one.id) };
+  });
+}
+
+function ofUpdateRun(facade: ServiceFacade, operation: OperationView): OperationView {
+  const { nodes } = describeUpdateRun(facade.state(), String(operation.id), Date.now());
+  const fraction = nodes.filter(({ phase }) => isFinal(phase)).length / nodes.length;
+  const waitsFor = nodes.find((node) => node.waitsFor !== null)?.waitsFor ?? null;
+  return { ...operation, waitsFor, progress: { fraction, leftMs: null } };
 }

@@ -33,6 +33,7 @@ import {
   describeRoleResource,
   describeRoleResources,
   describeRoles,
+  describeUpdateRuns,
   describeUser,
   describeUsers,
   explainNode,
@@ -66,12 +67,14 @@ import { OperationSchema } from "../schemas/operations.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "../schemas/placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "../schemas/quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "../schemas/roles.ts";
+import { UpdateReportSchema, UpdateRunSummarySchema, UpdateStatusSchema } from "../schemas/updates.ts";
 import { UserSchema } from "../schemas/users.ts";
 import { VolumeSchema } from "../schemas/volumes.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
 import { withProgress } from "./operations.ts";
 import { readinessAnswer } from "./readiness.ts";
+import { updateReport, updateStatus } from "./updates.ts";
 
 interface Reading<Answer> {
   readonly schema: TSchema;
@@ -133,6 +136,9 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     schema: ref(OperationSchema),
     answer: async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,
   },
+  "update status": { schema: ref(UpdateStatusSchema), answer: updateStatus },
+  "update list": all(UpdateRunSummarySchema, describeUpdateRuns),
+  "update report": { schema: ref(UpdateReportSchema), answer: updateReport },
   "type list": all(ResourceTypeSchema, describeResourceTypes),
   "type show": {
     schema: ref(ResourceTypeAnswerSchema),

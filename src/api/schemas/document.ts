@@ -63,6 +63,7 @@ export const ClusterDocumentSchema = component(
         name: NameSchema,
         properties,
         witness: Type.Optional(Type.Object({ kind: choice(WitnessKinds), properties }, closed)),
+        updates: Type.Optional(Type.Object({ properties }, closed)),
         sites: byName(
           Type.Object(
             {

@@ -25,6 +25,7 @@ import { OverviewSchema } from "./overview.ts";
 import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "./roles.ts";
+import { UpdateReportSchema, UpdateRunSummarySchema, UpdateStatusSchema } from "./updates.ts";
 import { UserSchema } from "./users.ts";
 import { VolumeSchema } from "./volumes.ts";
 
@@ -53,6 +54,9 @@ export const components = [
   VolumeSchema,
   FileServerSchema,
   OperationSchema,
+  UpdateRunSummarySchema,
+  UpdateReportSchema,
+  UpdateStatusSchema,
   ReadinessSchema,
   NetworkInterfaceSchema,
   QuorumSchema,

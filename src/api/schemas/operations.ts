@@ -10,8 +10,8 @@ export const OperationSchema = component(
   Type.Object({
     id: Type.Integer(),
     kind: choice(OPERATION_KINDS),
-    resource: orNull(text("What it works on; null = that was deleted.")),
-    node: text("Where the work is done."),
+    resource: orNull(text("What it works on; null = the whole cluster, or that was deleted.")),
+    node: orNull(text("Where the work is done; null = on all nodes.")),
     title: Type.String(),
     status: choice(OPERATION_STATUSES),
     beganAtWallMs: Type.Number(),

@@ -13,7 +13,9 @@ const ASK_MS = 500;
 const REPORT_MS = 5_000;
 
 export function operationCommands(program: Program): void {
-  const operation = program.command("operation").description("work that takes long: synchronizing and checking disks");
+  const operation = program
+    .command("operation")
+    .description("work that takes long: synchronizing and checking disks, updating");
   asking(operation.command("list").description("running and recent operations")).action(listOperations);
   asking(operation.command("show").argument("<id>").description("one operation")).action(
     async (id: string, options: CommonOptions) =>

@@ -9,6 +9,7 @@ import {
   nodeProperties,
   resourceProperties,
 } from "../../model/properties.ts";
+import { updateProperties } from "../../model/properties/update.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
 import { finish, flatMapSliced } from "../../model/sliced.ts";
@@ -80,6 +81,7 @@ export function* changesToSliced(
       ...sites.flatMap(ofSite),
       ...ofCluster(is, wanted),
       ...pairsOf(is.nodes, wanted.nodes).flatMap(ofNode),
+      ...ofUpdates(is, wanted),
       ...pairsOf(is.networks, wanted.networks).flatMap(({ name, is: now, wanted: then }) =>
         properties(networkProperties, now?.properties, then.properties, (changed) => ({
           verb: "network.set",
@@ -134,6 +136,11 @@ function ofCluster(is: ClusterDocument, wanted: ClusterDocument): Command[] {
           } as Command,
         ]),
   ];
+}
+
+function ofUpdates(is: ClusterDocument, { updates }: ClusterDocument): Command[] {
+  const changed = updates && changedProperties(updateProperties, is.updates?.properties, updates.properties);
+  return changed === undefined ? [] : [{ verb: "update.set", properties: changed }];
 }
 
 /** A secret that the file leaves out stays; one that it wants to be another is in it. */

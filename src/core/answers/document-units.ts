@@ -82,11 +82,12 @@ function mapBags(state: ClusterState, document: ClusterDocument, change: Change)
     one.properties === undefined ? one : { ...one, properties: change(table, one.properties, `${at}properties`) };
   const each = <One>(all: ByName<One>, at: string, map: (one: One, at: string) => One): ByName<One> =>
     Object.fromEntries(Object.entries(all).map(([name, one]) => [name, map(one, `${at}.${name}.`)]));
-  const { witness, nodes, networks, orders, roles } = document;
+  const { witness, updates, nodes, networks, orders, roles } = document;
   const { cluster, node, network, groupSet, group, resource } = commonProperties;
   return {
     ...own(document, cluster, ""),
     ...(witness && { witness: own(witness, witnessProperties[witness.kind], "witness.") }),
+    ...(updates && { updates: own(updates, commonProperties.update, "updates.") }),
     ...(nodes && { nodes: each(nodes, "nodes", (one, at) => own(one, node, at)) }),
     ...(networks && { networks: each(networks, "networks", (one, at) => own(one, network, at)) }),
     ...(orders && { orders: each(orders, "orders", (one, at) => own(one, groupSet, at)) }),

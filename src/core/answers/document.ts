@@ -30,6 +30,7 @@ import { compareText } from "../state/order.ts";
 import { findType } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { updateSettings } from "../state/updates.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { describeAlerts } from "./alerts.ts";
 import { nameOfProvider, nodeName } from "./describe.ts";
@@ -46,6 +47,7 @@ export function describeDocument(state: ClusterState, isWhole = false): ClusterD
   const show = isWhole ? asKept : hideSecrets;
   const cluster = state.tables.cluster.get(ONLY)!;
   const { witness = null } = cluster;
+  const updates = updateSettings(state).properties;
   return {
     name: cluster.name,
     ...bag(clusterProperties, show(clusterProperties, cluster.properties)),
@@ -57,6 +59,7 @@ export function describeDocument(state: ClusterState, isWhole = false): ClusterD
             ...bag(witnessProperties[witness.kind], show(witnessProperties[witness.kind], witness.properties)),
           },
         }),
+    ...(Object.keys(updates).length === 0 ? {} : { updates: { properties: updates } }),
     ...section("sites", sites(state)),
     ...section("nodes", nodes(state, show)),
     ...section("networks", networks(state)),

@@ -1,4 +1,4 @@
-import { operationKinds } from "../../model/operations.ts";
+import { isDiskOperation, operationKinds } from "../../model/operations.ts";
 import type { OperationRecord, OperationView } from "../../model/operations.ts";
 import { allOperations, findOperation, nextOperationStep } from "../operations/steps.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -14,11 +14,12 @@ export function describeOperation(state: ClusterState, id: string): OperationVie
 }
 
 function viewOf(state: ClusterState, operation: OperationRecord): OperationView {
-  const step = operation.status === "running" ? nextOperationStep(state, operation) : null;
+  const isRunning = operation.status === "running";
+  const step = isRunning && isDiskOperation(operation) ? nextOperationStep(state, operation) : null;
   return {
     ...operation,
-    resource: state.tables.resources.get(operation.resource)?.name ?? null,
-    isCancellable: step !== null && operationKinds[operation.kind].isCancellable,
+    resource: state.tables.resources.get(operation.resource ?? "")?.name ?? null,
+    isCancellable: isRunning && operationKinds[operation.kind].isCancellable,
     waitsFor: step?.kind === "wait" ? step.why : null,
     progress: null,
   };

@@ -15,6 +15,7 @@ import { findAlert } from "../state/alerts.ts";
 import { findGroup, findGroupSet, findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { updateSettings } from "../state/updates.ts";
 import { findUser } from "../state/users.ts";
 import { keptProperties } from "./kept-properties.ts";
 
@@ -49,6 +50,8 @@ function subjectOf(command: Command): Subject | null {
     case "cluster.set":
     case "quorum.set":
       return { name: null, find: (state) => state.tables.cluster.get(ONLY)!, table: cluster };
+    case "update.set":
+      return { name: null, find: (state) => ({ id: ONLY, ...updateSettings(state) }), table: commonProperties.update };
     case "group.set":
       return { name: command.group, find: findGroup, table: group };
     case "resource.set":

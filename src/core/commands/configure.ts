@@ -34,6 +34,7 @@ import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
+import { updatesHandlers } from "./updates.ts";
 import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
@@ -54,6 +55,7 @@ const handlers: Handlers = {
   ...volumesHandlers,
   ...sharesHandlers,
   ...operationsHandlers,
+  ...updatesHandlers,
   ...diskClaimsHandlers,
   ...nodesHandlers,
   ...faultDomainsHandlers,

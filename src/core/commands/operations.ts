@@ -1,9 +1,11 @@
 import { invalid, MusterError } from "../../model/errors.ts";
-import { OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX, operationKinds } from "../../model/operations.ts";
-import { OPERATIONS_KEPT, OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
+import { DISK_OPERATION_KINDS, isDiskOperation, OPERATION_OUTCOMES, operationKinds } from "../../model/operations.ts";
+import { OPERATION_RESULT_MAX, OPERATIONS_KEPT, OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
 import { allOperations, findOperation, operationTitle, runningOperations } from "../operations/steps.ts";
 import { findResource, requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { runningUpdate } from "../state/updates.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -18,27 +20,33 @@ export const operationsHandlers = {
 
 /** @returns the new operation, or the same one if it is running already */
 export function beginOperation(
-  { state, stamp }: Configuring,
+  configuring: Configuring,
   command: Omit<CommandOf<"operation.begin">, "verb">,
 ): OperationRecord {
-  const { kind } = command;
-  if (!OPERATION_KINDS.includes(kind)) throw invalid("kind", `one of ${OPERATION_KINDS.join(", ")} is required`);
+  const [{ state }, { kind }] = [configuring, command];
+  if (!DISK_OPERATION_KINDS.includes(kind))
+    throw invalid("kind", `one of ${DISK_OPERATION_KINDS.join(", ")} is required`);
   const { id: resource, name } = findResource(state, command.resource);
   const node = requireText(command.node, "node");
   const running = runningOperations(state);
   const same = running.find((one) => one.kind === kind && one.resource === resource && one.node === node);
-  if (same !== undefined) return same;
-  if (running.length >= OPERATIONS_RUNNING_MAX)
+  return same ?? addOperation(configuring, { kind, resource, node, title: operationTitle(kind, name, node) });
+}
+
+/** @throws MusterError MUSTER_LIMIT */
+export function addOperation(
+  { state, stamp }: Configuring,
+  about: Pick<OperationRecord, "kind" | "resource" | "node" | "title">,
+): OperationRecord {
+  if (runningOperations(state).length >= OPERATIONS_RUNNING_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of running operations", limit: OPERATIONS_RUNNING_MAX });
   const all = allOperations(state);
-  for (const { id } of all.filter(({ status }) => status !== "running").slice(0, -OPERATIONS_KEPT))
-    state.tables.operations.remove(String(id));
+  // The report of an update run needs its operation.
+  const over = all.filter(({ id, status }) => status !== "running" && !state.tables.updateRuns.has(String(id)));
+  for (const { id } of over.slice(0, -OPERATIONS_KEPT)) state.tables.operations.remove(String(id));
   const operation: OperationRecord = {
     id: (all.at(-1)?.id ?? 0) + 1,
-    kind,
-    resource,
-    node,
-    title: operationTitle(kind, name, node),
+    ...about,
     status: "running",
     beganAtWallMs: stamp.wallTimeMs,
     finishedAtWallMs: null,
@@ -61,7 +69,17 @@ function cancelOperation(configuring: Configuring, command: CommandOf<"operation
   if (operation.status !== "running") throw invalid("operation", `it is not running: it has ${operation.status}`);
   if (!operationKinds[operation.kind].isCancellable)
     throw invalid("operation", "it cannot be cancelled, because the disk needs it");
+  if (!isDiskOperation(operation)) return stopUpdate(configuring.state);
   return close(configuring, operation, "cancelled", "An administrator cancelled it.");
+}
+
+/** The run finishes later, when its current node is resumed. @throws MusterError MUSTER_NO_UPDATE_RUN */
+export function stopUpdate(state: ClusterState): Reaction {
+  const run = runningUpdate(state);
+  if (run === null) throw new MusterError("MUSTER_NO_UPDATE_RUN", { what: "No update run is in progress" });
+  const stop = { cause: "cancelled", why: "An administrator stopped it." } as const;
+  if (run.stop === null || run.stop.cause === "late") state.tables.updateRuns.put(String(run.id), { ...run, stop });
+  return () => "The run takes no further node. Follow it with: muster update status --wait";
 }
 
 function close(
@@ -73,12 +91,14 @@ function close(
   const { id, title } = operation;
   const result = text.slice(0, OPERATION_RESULT_MAX);
   state.tables.operations.put(String(id), { ...operation, status, result, finishedAtWallMs: stamp.wallTimeMs });
-  if (status === "cancelled") return NO_REACTION;
+  // A failed preview has changed nothing, and its user has seen it.
+  if (status === "cancelled" || operation.kind === "update.scan") return NO_REACTION;
   return (context) => {
-    const resource = state.tables.resources.get(operation.resource)?.name ?? null;
+    const resource = state.tables.resources.get(operation.resource ?? "")?.name ?? null;
+    const next = `muster ${isDiskOperation(operation) ? "operation show" : "update report"} ${id}`;
     const about = { resource, text: `Operation ${id} (${title}) has ${status}. ${result}` };
     if (status === "succeeded") context.event("OperationSucceeded", about);
-    else context.event("OperationFailed", { ...about, next: `muster operation show ${id}` });
+    else context.event("OperationFailed", { ...about, next });
     return null;
   };
 }

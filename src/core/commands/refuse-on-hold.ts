@@ -25,6 +25,7 @@ const ACTING: ReadonlySet<Verb> = new Set<Verb>([
   "cluster.stop",
   "cluster.start",
   "node.shutdown",
+  "update.run",
 ]);
 
 /** @throws MusterError MUSTER_ON_HOLD */

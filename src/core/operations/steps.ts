@@ -2,7 +2,8 @@ import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import type { OperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
+import { isDiskOperation } from "../../model/operations.ts";
+import type { DiskOperation, DiskOperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { requireText } from "../state/resolve.ts";
@@ -21,13 +22,13 @@ export type OperationStep =
 
 interface Kind {
   title(resource: string, node: string): string;
-  next(state: ClusterState, operation: OperationRecord, resource: ResourceRecord): OperationStep;
+  next(state: ClusterState, operation: DiskOperation, resource: ResourceRecord): OperationStep;
 }
 
 const WORK: OperationStep = { kind: "work" };
 const finish = (status: OperationOutcome, result: string): OperationStep => ({ kind: "finish", status, result });
 
-const kinds: Readonly<Record<OperationKind, Kind>> = {
+const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
   "disk.sync": {
     title: (disk, node) => `Synchronize the copy of disk '${disk}' on ${node}`,
     next(state, { node }, resource) {
@@ -63,7 +64,7 @@ const kinds: Readonly<Record<OperationKind, Kind>> = {
   },
 };
 
-export function operationTitle(kind: OperationKind, resource: string, node: string): string {
+export function operationTitle(kind: DiskOperationKind, resource: string, node: string): string {
   return kinds[kind].title(resource, node);
 }
 
@@ -87,8 +88,12 @@ export function runningOperations(state: ClusterState): OperationRecord[] {
   return allOperations(state).filter(({ status }) => status === "running");
 }
 
-/** @param operation one that is running */
-export function nextOperationStep(state: ClusterState, operation: OperationRecord): OperationStep {
+export function runningDiskOperations(state: ClusterState): DiskOperation[] {
+  return runningOperations(state).filter(isDiskOperation);
+}
+
+/** @param operation one that is running. The steps of update runs are in core/updating. */
+export function nextOperationStep(state: ClusterState, operation: DiskOperation): OperationStep {
   const resource = state.tables.resources.get(operation.resource);
   if (resource === undefined) return finish("cancelled", "Its resource was deleted.");
   return kinds[operation.kind].next(state, operation, resource);
@@ -96,7 +101,7 @@ export function nextOperationStep(state: ClusterState, operation: OperationRecor
 
 /** The commands that the orderer is to send now. Each may be sent twice. */
 export function operationDuties(state: ClusterState): Command[] {
-  const running = runningOperations(state);
+  const running = runningDiskOperations(state);
   const finished = running.flatMap((operation): Command[] => {
     const step = nextOperationStep(state, operation);
     if (step.kind !== "finish") return [];

@@ -18,6 +18,7 @@ import type {
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
 import type { RevokedLogins } from "../../model/session.ts";
+import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates.ts";
 import type { VolumesReport } from "../../model/volumes.ts";
 import type { Weights } from "../../model/votes.ts";
 import type {
@@ -84,6 +85,11 @@ export interface Rows {
   /** By the id of the disk, so that a claim outlasts its resource. */
   readonly disks: DiskRecord;
   readonly operations: OperationRecord;
+  readonly updateSettings: UpdateSettings;
+  /** By the id of its operation. */
+  readonly updateRuns: UpdateRun;
+  /** By run and node. */
+  readonly nodeUpdates: NodeUpdate;
   readonly requests: RequestRow;
   readonly votes: Weights;
   readonly view: ViewRow;
@@ -164,6 +170,9 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   memos: "durable",
   disks: "durable",
   operations: "durable",
+  updateSettings: "durable",
+  updateRuns: "durable",
+  nodeUpdates: "durable",
   requests: "durable",
   votes: "durable",
   view: "volatile",
@@ -227,6 +236,9 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "checkpoints",
   "memos",
   "operations",
+  "updateSettings",
+  "updateRuns",
+  "nodeUpdates",
   "requests",
   "position",
   "refusals",

@@ -4,7 +4,7 @@ import type { PropertyBag } from "../property-definition.ts";
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** Whose properties a bag holds; those of `private` depend on the type of the resource. */
-export type BagOwner = "cluster" | "node" | "group" | "resource" | "groupSet" | "network" | "private";
+export type BagOwner = "cluster" | "node" | "group" | "resource" | "groupSet" | "network" | "update" | "private";
 
 /** How people write a value on a command line. */
 export type Written =

@@ -11,6 +11,7 @@ import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
 import { shareCommands } from "./shares.ts";
+import { updateCommands } from "./updates.ts";
 import { userCommands } from "./users.ts";
 import { volumeCommands } from "./volumes.ts";
 
@@ -24,6 +25,7 @@ export const commands = {
   ...volumeCommands,
   ...shareCommands,
   ...operationCommands,
+  ...updateCommands,
   ...diskClaimCommands,
   ...nodeCommands,
   ...placementCommands,

@@ -1,4 +1,4 @@
-import { OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX } from "../operations.ts";
+import { DISK_OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX } from "../operations.ts";
 import { command } from "./declaration.ts";
 import { choice, data, name, text } from "./field.ts";
 
@@ -14,7 +14,7 @@ export const operationCommands = {
     api: null,
     words: "Record that an operation has begun, unless the same one is running",
     fields: {
-      kind: choice("what it does", OPERATION_KINDS),
+      kind: choice("what it does", DISK_OPERATION_KINDS),
       resource: name("what it works on"),
       node: name("where the work is done"),
     },

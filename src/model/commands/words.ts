@@ -85,6 +85,7 @@ const ownerWords: Readonly<Record<BagOwner, string>> = {
   resource: "a resource",
   groupSet: "an order",
   network: "a network",
+  update: "an update run",
   private: "a resource type",
 };
 

@@ -116,6 +116,25 @@ export const clusterErrors = {
     message: "Operation {id} ({title}) has not succeeded. {result}",
     next: "muster operation show {id}",
   },
+  MUSTER_UPDATE_RUNNING: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "Update run or scan {id} is in progress, and there can be only one.",
+    next: "Follow it: muster update status --wait",
+  },
+  MUSTER_NO_UPDATE_RUN: { httpStatus: 409, exitCode: 1, message: "{what}.", next: "muster update list" },
+  MUSTER_UPDATE_FAILED: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "{what} {id} has not succeeded.",
+    next: "muster update report {id}",
+  },
+  MUSTER_NOT_UPDATABLE: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "The nodes of this cluster share one machine, so they cannot be updated one after the other.",
+    next: "To try updating on virtual hosts: muster lab up --own-root",
+  },
   MUSTER_CONDITION_FAILED: {
     httpStatus: 412,
     exitCode: 113,

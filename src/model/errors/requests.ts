@@ -86,6 +86,12 @@ export const requestsErrors = {
     message: "There is no operation '{name}'.",
     next: "Operations: muster operation list",
   },
+  MUSTER_UPDATE_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no update run '{name}'.",
+    next: "Runs: muster update list",
+  },
   MUSTER_TYPE_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

@@ -9,6 +9,7 @@ import {
   resourceOfDisk,
   resourceOfVolume,
   resourceWithAddress,
+  updateSettings,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
@@ -30,6 +31,7 @@ import type { Surroundings } from "../../monitor/resource-type.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
 import { readApiCertificate } from "../../security/api-certificate.ts";
+import { nextScheduledWallMs } from "../../updating/schedule.ts";
 import { endpointOf } from "../../witness/s3.ts";
 import type { BucketAddress } from "../../witness/s3.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
@@ -47,6 +49,13 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "cluster.set": (_state, { properties = {} }) => checkCertificate(String(properties[API_CERTIFICATE] ?? "")),
   "alert.create": (_state, { to }) => void checkTarget(to),
   "alert.set": (_state, { to }) => void (to === undefined || checkTarget(to)),
+  "update.scan": refuseSharedMachine,
+  "update.run": refuseSharedMachine,
+  "update.set": (state, command, surroundings) => {
+    const { properties = {} } = command;
+    nextScheduledWallMs({ ...updateSettings(state).properties, ...properties }, Date.now());
+    if ((properties["Schedule"] ?? "") !== "") refuseSharedMachine(state, command, surroundings);
+  },
   "network.unlink": checkUnlink,
   "node.set": (state, command) => {
     checkNewAddresses(state, command);
@@ -68,6 +77,11 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "resource.offline": refuseLockedResource,
   "resource.restart": refuseLockedResource,
 };
+
+/** The nodes of `muster try` would install packages on the machine of their user, and reboot it. */
+function refuseSharedMachine(_state: ClusterState, _command: unknown, { isGated }: Surroundings): void {
+  if (!isGated) throw new MusterError("MUSTER_NOT_UPDATABLE", {});
+}
 
 /** The core sees them only encrypted. */
 function checkChapSecrets(_state: ClusterState, command: { chapSecret?: string; mutualSecret?: string }): void {

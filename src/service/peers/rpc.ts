@@ -5,6 +5,7 @@ export const ANSWER_LIMITS_MS = {
   information: 1_000,
   calls: 1_000,
   progress: 3_000,
+  updateActivity: 1_000,
   types: 60_000,
   ping: 5_000,
   examine: 3_000,

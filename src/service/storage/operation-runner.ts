@@ -1,9 +1,9 @@
-import { operationDuties, runningOperations } from "../../core/index.ts";
+import { operationDuties, runningDiskOperations } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { diskOf } from "../../model/disks.ts";
 import { isResyncing } from "../../model/drbd.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { OperationProgress, OperationRecord } from "../../model/operations.ts";
+import type { DiskOperation, OperationProgress } from "../../model/operations.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import { checkProgressOf } from "../../storage/check-progress.ts";
 import { namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
@@ -44,7 +44,7 @@ export class OperationRunner {
     if (nowMs < this.#lookAtMs || node.replica.status.phase !== "active") return;
     this.#lookAtMs = nowMs + LOOK_MS;
     const { state } = node.machine;
-    const own = runningOperations(state).filter((operation) => operation.node === nodeName);
+    const own = runningDiskOperations(state).filter((operation) => operation.node === nodeName);
     for (const id of this.#samples.keys()) if (!own.some((one) => one.id === id)) this.#samples.delete(id);
     for (const [id, abort] of this.#verifications)
       if (!own.some((one) => one.id === id) && this.#verifications.delete(id)) abort.abort();
@@ -73,7 +73,7 @@ export class OperationRunner {
     this.#samples.set(id, [...earlier.slice(-SAMPLES_KEPT), { atMs, fraction }]);
   }
 
-  #newChecks(state: ClusterState, own: readonly OperationRecord[]): Command[] {
+  #newChecks(state: ClusterState, own: readonly DiskOperation[]): Command[] {
     return this.#options.starting().flatMap((resource): Command[] => {
       const check = { kind: "disk.check", resource, node: this.#options.nodeName } as const;
       const isKnown = own.some((one) => one.kind === check.kind && one.resource === resource);
@@ -81,7 +81,7 @@ export class OperationRunner {
     });
   }
 
-  #verify(state: ClusterState, { id, resource }: OperationRecord): void {
+  #verify(state: ClusterState, { id, resource }: DiskOperation): void {
     const record = state.tables.resources.get(resource);
     if (record === undefined) return;
     const abort = new AbortController();
@@ -108,10 +108,7 @@ export class OperationRunner {
   }
 }
 
-function fractionOf(
-  state: ClusterState,
-  { kind, resource }: Pick<OperationRecord, "kind" | "resource">,
-): number | null {
+function fractionOf(state: ClusterState, { kind, resource }: Pick<DiskOperation, "kind" | "resource">): number | null {
   const record = state.tables.resources.get(resource);
   const disk = record === undefined ? null : diskOf(record);
   if (disk === null) return null;

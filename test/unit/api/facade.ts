@@ -61,6 +61,7 @@ export class FacadeOfCore implements ServiceFacade {
     };
   };
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
+  updateActivityOf: ServiceFacade["updateActivityOf"] = async () => null;
   progressOf: ServiceFacade["progressOf"] = async () => ({});
 
   disksOf: ServiceFacade["disksOf"] = async () => [];

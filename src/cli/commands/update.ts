@@ -1,0 +1,152 @@
+import type { Command as Program } from "commander";
+import type { ClusterClient } from "../../client/cluster-client.ts";
+import { namedCommands } from "../../model/commands/words.ts";
+import { MusterError } from "../../model/errors.ts";
+import { updateProperties } from "../../model/properties/update.ts";
+import { writeValue } from "../../model/property-text.ts";
+import type { UpdateRunView, UpdateStatus } from "../../model/updates.ts";
+import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { asking, print } from "../common.ts";
+import type { CommonOptions } from "../common.ts";
+import { connect } from "../connect.ts";
+import { commandsFor, declaredCommands } from "../declared.ts";
+import { clock, data, moment, table, talk } from "../output.ts";
+import { detailsOf, reportCsv, reportText, statusText } from "../update-text.ts";
+
+const ASK_MS = 500;
+const COMMAND_LIMIT_MS = 60_000;
+/** Output of a package manager is shown at most this often. */
+const ACTIVITY_MS = 5_000;
+/** The node that is asked may itself be restarting. */
+const SILENCE_LIMIT_MS = 20 * 60_000;
+
+interface StartOptions extends CommonOptions {
+  readonly dryRun?: boolean;
+  readonly wait?: boolean;
+}
+
+export function updateCommands(program: Program): void {
+  const update = program.command("update").description("Cluster-Aware Updating: update the nodes without downtime");
+  const starting = (verb: "scan" | "run"): Program =>
+    asking(update.command(verb).description(namedCommands.get(`update ${verb}`)!.declaration.words))
+      .argument("[options...]", "NAME=VALUE, for this time only; muster update show lists them")
+      .option("--no-wait", "return as soon as it has started");
+  starting("scan").action((words: string[], options: StartOptions) => start("scan", words, options));
+  starting("run")
+    .option("--dry-run", "the same as muster update scan")
+    .action((words: string[], options: StartOptions) => start(options.dryRun ? "scan" : "run", words, options));
+  asking(update.command("status").description("the run in progress or the last one, and the schedule"))
+    .option("-w, --wait", "follow the run; the exit code says whether it has succeeded")
+    .action(status);
+  asking(update.command("report").argument("[id]", "of the run; default: the last one"))
+    .description("what a run has installed and restarted on each node")
+    .option("--csv", "one row for each package of each node")
+    .action(report);
+  asking(update.command("list").description("the runs that are kept")).action(list);
+  asking(update.command("show").description("the stored options and the schedule")).action(show);
+  declaredCommands(update, ["scan", "run"]);
+}
+
+async function start(verb: "scan" | "run", words: readonly string[], options: StartOptions): Promise<void> {
+  const [command] = commandsFor(namedCommands.get(`update ${verb}`)!, words, {});
+  const client = await connect(options);
+  await client.command(command!, { timeoutMs: COMMAND_LIMIT_MS });
+  const { id } = (await client.ask("update list")).at(-1)!;
+  if (options.wait === false) {
+    const run = await client.ask("update report", String(id));
+    return print(options, run, () => `${statusText(run)}\n\nFollow it with: muster update status --wait`);
+  }
+  if (verb === "run")
+    talk(
+      `Update run ${id} has started. It continues without this command, for example when this node reboots.\n` +
+        "Follow it from any node: muster update status --wait\nStop it: muster update stop",
+    );
+  await follow(client, id, options, verb === "scan" ? reportText : statusText);
+}
+
+/** @throws MusterError MUSTER_UPDATE_FAILED after the run has been printed */
+async function follow(client: ClusterClient, id: number, options: CommonOptions, text: typeof statusText) {
+  const said = new Map<string, { readonly step: string; readonly line: string; readonly atMs: number }>();
+  for (; ; await sleepMs(ASK_MS)) {
+    const run = await askPatiently(client, id);
+    if (run.status !== "running") {
+      print(options, run, () => `${said.size === 0 ? "" : "\n"}${text(run)}`);
+      if (run.status === "succeeded") return;
+      throw new MusterError("MUSTER_UPDATE_FAILED", { what: run.isPreview ? "Scan" : "Update run", id });
+    }
+    for (const node of run.nodes) {
+      const [step, line] = [`${node.phase} ${node.sinceWallMs}`, `${node.name}: ${node.phase}: ${detailsOf(node)}`];
+      const last = said.get(node.name);
+      if (last?.line === line || (last?.step === step && monotonicMs() < last.atMs + ACTIVITY_MS)) continue;
+      said.set(node.name, { step, line, atMs: monotonicMs() });
+      talk(`${clock(Date.now()).slice(0, 8)}  ${line.replace(/: $/, "")}`);
+    }
+  }
+}
+
+async function askPatiently(client: ClusterClient, id: number): Promise<UpdateRunView> {
+  const untilMs = monotonicMs() + SILENCE_LIMIT_MS;
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await client.ask("update report", String(id));
+    } catch (caught) {
+      const error = MusterError.from(caught);
+      if (!PASSING.has(error.code) || monotonicMs() > untilMs) throw error;
+      if (attempt === 0) talk("The node that this command asks does not answer. Waiting for it to return.");
+      await sleepMs(2 * ASK_MS);
+    }
+  }
+}
+
+const PASSING: ReadonlySet<string> = new Set(["MUSTER_NOT_REACHABLE", "MUSTER_NO_QUORUM", "MUSTER_TIMEOUT"]);
+
+function scheduleText({ nextRunAtWallMs }: UpdateStatus): string {
+  return nextRunAtWallMs === null
+    ? "There is no schedule."
+    : `The next scheduled run starts at ${moment(nextRunAtWallMs).slice(0, 16)}.`;
+}
+
+async function status(options: StartOptions): Promise<void> {
+  const client = await connect(options);
+  const answer = await client.ask("update status");
+  const { run } = answer;
+  if (options.wait === true && run !== null) return follow(client, run.id, options, statusText);
+  const text = run === null ? "There has been no update run. Preview one with: muster update scan" : statusText(run);
+  print(options, answer, () => `${text}\n\n${scheduleText(answer)}`);
+}
+
+async function report(id: string | undefined, options: CommonOptions & { readonly csv?: boolean }): Promise<void> {
+  const client = await connect(options);
+  const run = id === undefined ? (await client.ask("update status")).run : await client.ask("update report", id);
+  if (run === null) throw new MusterError("MUSTER_NO_UPDATE_RUN", { what: "There has been no update run" });
+  if (options.csv === true) data(reportCsv(run));
+  else print(options, run, () => reportText(run));
+}
+
+async function list(options: CommonOptions): Promise<void> {
+  const all = await (await connect(options)).ask("update list");
+  const rows = all.map((run) => [
+    String(run.id),
+    run.isPreview ? "scan" : run.isScheduled ? "scheduled" : "run",
+    moment(run.beganAtWallMs).slice(0, 16),
+    run.status,
+    run.result,
+  ]);
+  print(
+    options,
+    all,
+    () => (all.length === 0 ? "There are no update runs." : table(["ID", "KIND", "BEGAN", "STATUS", "RESULT"], rows)),
+    () => all.map(({ id }) => String(id)),
+  );
+}
+
+async function show(options: CommonOptions): Promise<void> {
+  const answer = await (await connect(options)).ask("update status");
+  const { properties, nextRunAtWallMs } = answer;
+  const rows = updateProperties.map((one) => [one.name, writeValue(properties[one.name]!, one), one.description]);
+  print(
+    options,
+    { properties, nextRunAtWallMs },
+    () => `${table(["OPTION", "VALUE", "MEANING"], rows)}\n\n${scheduleText(answer)}`,
+  );
+}

@@ -1,0 +1,82 @@
+import { UPDATE_TEXT_MAX } from "../update-tasks.ts";
+import type { UpdateTaskResult } from "../update-tasks.ts";
+import { UPDATE_PHASES } from "../updates.ts";
+import type { NodeUpdate, PlannedPlace, UpdateStop } from "../updates.ts";
+import { command } from "./declaration.ts";
+import { choice, data, flag, optional, properties, text } from "./field.ts";
+
+const options = optional(properties("update", "options for this time only, as NAME=VALUE"));
+const run = data<number>("the id of the run", { type: "integer" });
+const ofStep = {
+  run,
+  node: data<number>("the id of the node", { type: "integer" }),
+  step: data<number>("the step that the node must be in", { type: "integer" }),
+};
+
+/** Cluster-Aware Updating (docs/updating.md). */
+export const updateCommands = {
+  "update.scan": command({
+    names: [{ name: "update scan", said: "The nodes are scanning for updates." }],
+    api: "POST /updates/scans",
+    words: "Preview an update run: what would be installed and restarted, and where roles would be meanwhile",
+    fields: { properties: options },
+  }),
+  "update.run": command({
+    names: [{ name: "update run", said: "The update run has started." }],
+    api: "POST /updates/runs",
+    words: "Update the nodes one after the other, while their roles run on the others",
+    fields: { properties: options },
+  }),
+  "update.stop": command({
+    names: [{ name: "update stop", said: "The run is stopping." }],
+    api: "POST /updates/stop",
+    words: "Stop the update run; a node that has begun to install is finished first",
+    fields: {},
+  }),
+  "update.set": command({
+    names: [{ name: "update set", said: "Changed the options of update runs." }],
+    api: "PATCH /updates",
+    words: "Set the options of all later update runs, and their schedule",
+    fields: { properties: optional(properties("update")) },
+  }),
+  "update.due": command({
+    names: [],
+    api: null,
+    words: "Start the update run that the schedule has for this time, unless that time was handled",
+    fields: { atWallMs: data<number>("the time in the schedule", { type: "integer" }) },
+  }),
+  "update.record": command({
+    names: [],
+    api: null,
+    words: "Record facts about an update run, unless it has them",
+    fields: {
+      run,
+      tolerated: optional(data<readonly string[]>("the roles that were unhealthy at its start", { type: "array" })),
+      stop: optional(data<UpdateStop>("why it takes no further node", { type: "object" })),
+      warn: optional(flag("it has exceeded WarnAfter")),
+    },
+  }),
+  "update.advance": command({
+    names: [],
+    api: null,
+    words: "Move a node of an update run to its next phase, and pause or resume it as that phase needs",
+    fields: {
+      ...ofStep,
+      phase: choice("the next phase", UPDATE_PHASES),
+      isRetry: optional(flag("it counts against MaxRetriesPerNode")),
+      stopsRun: optional(flag("no further node may be updated, whatever MaxFailedNodes says")),
+      note: optional(text("why", 4 * UPDATE_TEXT_MAX)),
+      places: optional(data<readonly PlannedPlace[]>("where its roles are meanwhile", { type: "array" })),
+    },
+  }),
+  "update.report": command({
+    names: [],
+    api: null,
+    words: "Record the result of what a node had to do in a step of an update run",
+    fields: {
+      ...ofStep,
+      result: data<UpdateTaskResult>("the result", { type: "object" }),
+      marks: data<NonNullable<NodeUpdate["marks"]>>("identify the starts of service and machine", { type: "object" }),
+    },
+  }),
+};

@@ -1,0 +1,96 @@
+import { nextNodeStep, nextUpdateCommand, nodesOfRun, notRestarted } from "../core/index.ts";
+import { runningUpdate, updateSettings } from "../core/index.ts";
+import type { ClusterState, NodeStep } from "../core/index.ts";
+import type { Command } from "../model/inputs.ts";
+import { NO_RESTARTS } from "../model/update-tasks.ts";
+import type { UpdateTask, UpdateTaskResult } from "../model/update-tasks.ts";
+import type { RestartKind, UpdateRun, UpdateSettings } from "../model/updates.ts";
+
+/** What the driver needs of its node. Callbacks are never called before the function has returned. */
+export interface UpdateEnvironment {
+  readonly self: number;
+  /** null = the node is in no active view. */
+  state(): ClusterState | null;
+  isOrderer(): boolean;
+  hasLease(): boolean;
+  /** @param done when the command was carried out or refused, or when that can no longer be known */
+  send(command: Command, done: () => void): void;
+  /** @see UpdatedMachine in src/updating/contract.ts, also for the next two */
+  run(task: UpdateTask, done: (result: UpdateTaskResult) => void): void;
+  startMark(kind: RestartKind): string;
+  restart(kind: RestartKind, onRefused: (why: string) => void): void;
+  /** The first time in the schedule after `dueUntilWallMs`; null = there is none. */
+  nextDueWallMs(settings: UpdateSettings): number | null;
+}
+
+interface Work {
+  /** The run and the step of this node that it belongs to. */
+  readonly key: string;
+  result: UpdateTaskResult | null;
+}
+
+/**
+ * One node's part in update runs, for as long as its service runs. The node carries out its own steps and reports
+ * them; the orderer also records what follows for the run (core/updating). Nothing here has to survive a restart.
+ */
+export class UpdateDriver {
+  readonly #environment: UpdateEnvironment;
+  #work: Work | null = null;
+  #isSending = false;
+
+  constructor(environment: UpdateEnvironment) {
+    this.#environment = environment;
+  }
+
+  /** Sends at most one command, and none while one is on its way. */
+  look(nowWallMs: number): void {
+    const state = this.#environment.state();
+    if (state === null || this.#isSending) return;
+    const report = this.#ownStep(state, nowWallMs);
+    const command = report ?? (this.#environment.isOrderer() ? this.#duty(state, nowWallMs) : null);
+    if (command === null) return;
+    this.#isSending = true;
+    this.#environment.send(command, () => (this.#isSending = false));
+  }
+
+  #duty(state: ClusterState, nowWallMs: number): Command | null {
+    const run = runningUpdate(state);
+    // A scheduled run waits for a preview, which takes little time.
+    const atWallMs = run?.isPreview === true ? null : this.#environment.nextDueWallMs(updateSettings(state));
+    if (atWallMs !== null && atWallMs <= nowWallMs) return { verb: "update.due", atWallMs };
+    return run === null ? null : nextUpdateCommand(state, run, nowWallMs);
+  }
+
+  /** @returns the report, when there is one to send */
+  #ownStep(state: ClusterState, nowWallMs: number): Command | null {
+    const environment = this.#environment;
+    const run = runningUpdate(state);
+    const node = run && nodesOfRun(state, run).find(({ id }) => id === environment.self);
+    // Without a lease the node could serve no role, so it does not count as back, and its state may be out of date.
+    if (!run || !node || node.outcome !== null || !environment.hasLease()) return null;
+    const key = `${run.id} ${node.sinceWallMs} ${node.step}`;
+    if (this.#work?.key !== key) this.#work = this.#begin(key, nextNodeStep({ state, run, node, nowWallMs }), run);
+    const result = this.#work?.result ?? null;
+    if (result === null) return null;
+    const marks = { service: environment.startMark("service"), reboot: environment.startMark("reboot") };
+    return { verb: "update.report", run: run.id, node: node.id, step: node.step, result, marks };
+  }
+
+  /** @returns null = the node has nothing to do yet */
+  #begin(key: string, step: NodeStep, run: UpdateRun): Work | null {
+    const environment = this.#environment;
+    const work: Work = { key, result: null };
+    if (step.kind === "task") environment.run(step.task, (result) => (work.result = result));
+    else if (step.kind !== "restart") return null;
+    else if (environment.startMark(step.how) !== step.mark) work.result = resultOf(null);
+    else if (step.obstacle === null) environment.restart(step.how, (why) => (work.result = resultOf(why)));
+    // Only this node knows that it has not begun to restart, so only it can give the restart up.
+    else if (run.stop?.cause === "failure") work.result = resultOf(notRestarted(step.obstacle));
+    else return null;
+    return work;
+  }
+}
+
+function resultOf(error: string | null): UpdateTaskResult {
+  return { error, updates: [], count: 0, restarts: NO_RESTARTS, warnings: [] };
+}

@@ -1,0 +1,95 @@
+import { join } from "node:path";
+import { runningUpdate } from "../core/index.ts";
+import type { UpdateSettings } from "../model/updates.ts";
+import { UpdateDriver } from "../node/update-driver.ts";
+import type { UpdatedMachine } from "../updating/contract.ts";
+import { nextScheduledWallMs } from "../updating/schedule.ts";
+import type { ServiceFacade } from "./facade.ts";
+import type { Incarnation } from "./incarnation.ts";
+
+const LOOK_MS = 1_000;
+const LOOK_IN_RUN_MS = 100;
+const COMMAND_LIMIT_MS = 10_000;
+
+export interface UpdateKeeperOptions {
+  readonly service: Pick<ServiceFacade, "nodeName" | "directory" | "configuration" | "status" | "state" | "command">;
+  readonly self: () => number;
+  readonly incarnation: () => Incarnation | null;
+  readonly log: (line: string) => void;
+}
+
+/** Joins the driver of update runs to this service, its machine and the clock. */
+export class UpdateKeeper {
+  readonly #options: UpdateKeeperOptions;
+  #driver: UpdateDriver | null = null;
+  /** Loaded with the first run: an idle node needs none of it. */
+  #machine: UpdatedMachine | null = null;
+  #isLoading = false;
+  #lookAtMs = 0;
+  #due: { readonly settings: UpdateSettings; readonly atWallMs: number | null } | null = null;
+
+  constructor(options: UpdateKeeperOptions) {
+    this.#options = options;
+  }
+
+  tick(nowMs: number): void {
+    const { service } = this.#options;
+    if (nowMs < this.#lookAtMs || service.status.phase !== "active") return;
+    const isInRun = runningUpdate(service.state()) !== null;
+    this.#lookAtMs = nowMs + (isInRun ? LOOK_IN_RUN_MS : LOOK_MS);
+    if (isInRun && this.#machine === null) return void this.#load();
+    (this.#driver ??= this.#createDriver()).look(Date.now());
+  }
+
+  /** The last line of the task that is running on this node. */
+  activity(): string | null {
+    return this.#machine?.activity() ?? null;
+  }
+
+  async #load(): Promise<void> {
+    if (this.#isLoading) return;
+    this.#isLoading = true;
+    const { service, log } = this.#options;
+    const { nodeName, configuration } = service;
+    const { createUpdatedMachine } = await import("../updating/machine.ts");
+    const directory = join(service.directory, "updates");
+    this.#machine = createUpdatedMachine({ directory, nodeName, clusterId: configuration.clusterId, log });
+  }
+
+  #createDriver(): UpdateDriver {
+    const { service, self, incarnation, log } = this.#options;
+    let waiting = new AbortController();
+    return new UpdateDriver({
+      self: self(),
+      state: () => service.state(),
+      isOrderer: () => incarnation()?.node.replica.isOrderer === true,
+      hasLease: () => incarnation()?.lease?.isHeld === true,
+      // A command that is lost is sent again after the next look.
+      send: (command, done) => void service.command(command, COMMAND_LIMIT_MS).then(done, done),
+      run: (task, done) => {
+        waiting.abort();
+        waiting = new AbortController();
+        void this.#machine!.run(task, waiting.signal).then(done);
+      },
+      startMark: (kind) => this.#machine!.startMark(kind),
+      restart: (kind, onRefused) => {
+        log(kind === "reboot" ? "reboots the machine for an update run" : "restarts for an update run");
+        this.#machine!.restart(kind).catch((error: Error) => onRefused(error.message));
+      },
+      nextDueWallMs: (settings) => this.#nextDue(settings),
+    });
+  }
+
+  #nextDue(settings: UpdateSettings): number | null {
+    if (settings.properties["Schedule"] === undefined) return null;
+    if (this.#due?.settings !== settings) {
+      this.#due = { settings, atWallMs: null };
+      try {
+        this.#due = { settings, atWallMs: nextScheduledWallMs(settings.properties, settings.dueUntilWallMs) };
+      } catch (error) {
+        this.#options.log(`cannot follow the schedule of update runs: ${(error as Error).message}`);
+      }
+    }
+    return this.#due.atWallMs;
+  }
+}

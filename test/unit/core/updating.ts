@@ -1,0 +1,157 @@
+import * as core from "../../../src/core/index.ts";
+import type { Command } from "../../../src/model/inputs.ts";
+import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { NO_RESTARTS } from "../../../src/model/update-tasks.ts";
+import type { UpdateTask, UpdateTaskResult } from "../../../src/model/update-tasks.ts";
+import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../../../src/model/updates.ts";
+import { UpdateDriver } from "../../../src/node/update-driver.ts";
+import { nextScheduledWallMs } from "../../../src/updating/schedule.ts";
+import { Driver } from "./driver.ts";
+
+const SECOND_MS = 1_000;
+const LOOKS_MAX = 20_000;
+
+/** A cluster whose nodes have the real driver of update runs, and machines with one update that needs a reboot. */
+export class Updating {
+  readonly driver: Driver;
+  /** What the machines did, in order: "node1 install". */
+  readonly done: string[] = [];
+  readonly pending: Set<number>;
+  readonly unbooted = new Set<number>();
+  /** Replaces parts of the result of a task; "hang" = there is no result. */
+  onTask: (node: number, task: UpdateTask) => Partial<UpdateTaskResult> | "hang" | undefined = () => undefined;
+  /** Nodes that stay off when they reboot. */
+  readonly dead = new Set<number>();
+  readonly withoutLease = new Set<number>();
+  readonly #drivers = new Map<number, UpdateDriver>();
+  readonly #boots = new Map<number, number>();
+  #later: (() => void)[] = [];
+
+  /** Each node has one role, with its number: role1. */
+  constructor(nodes = 3) {
+    this.driver = Driver.started(nodes);
+    this.pending = new Set(this.driver.up);
+    for (const node of this.driver.up) this.driver.role(`role${node}`, { preferred: [`node${node}`] });
+    this.driver.followVotes();
+  }
+
+  get run(): UpdateRunView {
+    const { state, now } = this.driver;
+    return core.describeUpdateRun(state, String(core.describeUpdateRuns(state).at(-1)!.id), now);
+  }
+
+  node(id: number): NodeUpdateView {
+    return this.run.nodes.find(({ name }) => name === `node${id}`)!;
+  }
+
+  get phases(): UpdatePhase[] {
+    return this.run.nodes.map(({ phase }) => phase);
+  }
+
+  get paused(): string[] {
+    const { nodes } = this.driver.state.tables;
+    return nodes.keys().flatMap((key) => (nodes.get(key)!.paused ? nodes.get(key)!.name : []));
+  }
+
+  start(properties: PropertyBag = {}, verb: "update.run" | "update.scan" = "update.run"): this {
+    this.driver.do({ verb, properties });
+    return this;
+  }
+
+  /** Lets the nodes look, a second apart, until the condition holds. */
+  until(condition: () => boolean): this {
+    for (let looks = 0; !condition(); looks++) {
+      if (looks > LOOKS_MAX) throw new Error(`it does not come to that: ${JSON.stringify(this.run)}`);
+      for (const action of this.#later.splice(0)) action();
+      if (condition()) break;
+      this.driver.wait(SECOND_MS);
+      for (const node of this.driver.up) this.#driverOf(node).look(this.driver.now);
+    }
+    return this;
+  }
+
+  untilPhase(node: number, phase: UpdatePhase): this {
+    return this.until(() => this.node(node).phase === phase);
+  }
+
+  finish(): UpdateRunView {
+    return this.until(() => this.run.status !== "running").run;
+  }
+
+  powerOff(node: number): void {
+    this.#drivers.delete(node);
+    this.#boots.set(node, (this.#boots.get(node) ?? 0) + 1);
+    this.unbooted.delete(node);
+    this.driver.down(node);
+    this.#reportRunning();
+  }
+
+  powerOn(node: number): void {
+    this.driver.up.add(node);
+    this.driver.view({ inventories: false });
+    this.#reportRunning();
+  }
+
+  #reportRunning(): void {
+    const { driver } = this;
+    for (const node of driver.up) {
+      const running = core.describeResources(driver.state).flatMap(({ id, state, group }) => {
+        const { ownerNode, generation } = core.describeGroup(driver.state, group);
+        const item = { resource: id, generation, state: "online", processId: null, effect: null } as const;
+        return state === "Online" && ownerNode === `node${node}` ? item : [];
+      });
+      driver.inventory(node, running);
+    }
+    driver.settle();
+    driver.followVotes();
+  }
+
+  #driverOf(self: number): UpdateDriver {
+    const { driver } = this;
+    const later = (action: () => void): void => void this.#later.push(() => driver.up.has(self) && action());
+    const send = (command: Command, done: () => void): void => later(() => (driver.do(command), done()));
+    const created = new UpdateDriver({
+      self,
+      state: () => driver.state,
+      isOrderer: () => self === Math.min(...driver.up),
+      hasLease: () => !this.withoutLease.has(self),
+      send,
+      run: (task, done) => later(() => this.#carryOut(self, task, done)),
+      startMark: () => String(this.#boots.get(self) ?? 0),
+      restart: (kind) => later(() => this.#reboot(self, kind)),
+      nextDueWallMs: ({ properties, dueUntilWallMs }) => nextScheduledWallMs(properties, dueUntilWallMs),
+    });
+    if (!this.#drivers.has(self)) this.#drivers.set(self, created);
+    return this.#drivers.get(self)!;
+  }
+
+  #carryOut(node: number, task: UpdateTask, done: (result: UpdateTaskResult) => void): void {
+    if (task.kind !== "scan") this.done.push(`node${node} ${task.kind === "script" ? task.path : task.kind}`);
+    const other = this.onTask(node, task);
+    if (other === "hang") return;
+    const updates = this.pending.has(node) && task.kind !== "download" ? [{ name: "linux", from: "1", to: "2" }] : [];
+    if (task.kind === "install" && other === undefined && this.pending.delete(node)) this.unbooted.add(node);
+    const reboot = this.pending.has(node) || this.unbooted.has(node) ? "a newer kernel is installed" : null;
+    done({ error: null, updates, count: updates.length, restarts: { ...NO_RESTARTS, reboot }, warnings: [], ...other });
+  }
+
+  #reboot(node: number, kind: string): void {
+    this.done.push(`node${node} ${kind}`);
+    this.driver.do({ verb: "node.shutdown", node: `node${node}`, final: true });
+    this.driver.followVotes();
+    if (this.driver.up.size > 1) this.powerOff(node);
+    else this.#restartAlone(node);
+    if (!this.dead.has(node)) this.#later.push(() => this.powerOn(node));
+  }
+
+  /** No node remembers what was running. */
+  #restartAlone(node: number): void {
+    const { driver } = this;
+    driver.state = core.loadState(core.durableRows(driver.state));
+    driver.incarnations.set(node, driver.incarnations.get(node)! + 1);
+    this.#drivers.delete(node);
+    this.#boots.set(node, (this.#boots.get(node) ?? 0) + 1);
+    this.unbooted.delete(node);
+    driver.up.delete(node);
+  }
+}
