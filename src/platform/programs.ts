@@ -15,6 +15,7 @@ export const programs = {
   diskRelease: "storage/release-main",
   reservationIoctl: "storage/drivers/nvme/ioctl-main",
   supportCollector: "support/collector-main",
+  updateWorker: "updating/worker-main",
   databaseWorker: "database/worker",
   historyWorker: "history/worker",
   leaseWorker: "lease/thread/worker",

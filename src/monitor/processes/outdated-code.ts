@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import type { ResourceId } from "../../model/identifiers.ts";
 import { readProcesses, readVariable } from "../../platform/process-table.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken } from "./token.ts";
@@ -17,21 +18,28 @@ export function outdatedCode(clusterId: string): ReadonlyMap<ResourceId, string>
   for (const { processId } of readProcesses()) {
     const token = parseRoleToken(readVariable(processId, ROLE_TOKEN_VARIABLE) ?? "");
     if (token === null || token.clusterId !== clusterId || found.has(token.resource)) continue;
-    const file = replacedFile(processId);
-    if (file !== null) found.set(token.resource, file);
+    const file = mappedCode(processId).find(({ isReplaced }) => isReplaced);
+    if (file !== undefined) found.set(token.resource, file.path);
   }
   return found;
 }
 
-function replacedFile(processId: number): string | null {
+/** The program and the libraries that a process has loaded, and whether an update has replaced each since. */
+export function mappedCode(processId: number): { readonly path: string; readonly isReplaced: boolean }[] {
   let maps: string;
   try {
     maps = readFileSync(`/proc/${processId}/maps`, "utf8");
   } catch {
-    // It has ended, or belongs to somebody else.
-    return null;
+    // It has exited, or belongs to another user.
+    return [];
   }
-  for (const [, file = ""] of maps.matchAll(/^\S+ ..x. \S+ \S+ \d+ +(\/.*) \(deleted\)$/gm))
-    if (INSTALLED.test(file)) return file;
-  return null;
+  return [...maps.matchAll(/^\S+ ..x. \S+ \S+ \d+ +(\/.*?)( \(deleted\))?$/gm)].map(([, path = "", deleted]) => ({
+    path,
+    isReplaced: deleted !== undefined && INSTALLED.test(path) && !isTemporary(path),
+  }));
+}
+
+/** Applications under /opt unpack a library there, load it and delete it, at every start. */
+function isTemporary(path: string): boolean {
+  return path.startsWith("/opt/") && !existsSync(path) && existsSync(dirname(path));
 }

@@ -1,0 +1,67 @@
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { hasSystemd } from "../monitor/processes/role-units.ts";
+import { SYSTEM_PATH } from "../platform/executables.ts";
+import { programPath } from "../platform/programs.ts";
+import { SERVICE_UNIT, WORKER_UNIT_PREFIX, unitOf } from "./outdated.ts";
+import type { TaskFiles } from "./task-files.ts";
+
+/** What the service asks of the system: to start a worker, to restart the service, and to reboot. */
+
+const CALL_LIMIT_MS = 30_000;
+
+/** Starts a worker that outlasts this process. Of several workers for one task, only the first does anything. */
+export async function startWorker(files: TaskFiles): Promise<void> {
+  const words = ["--disable-warning=ExperimentalWarning", programPath("updateWorker"), files.directory];
+  const log = openSync(files.log, "a", 0o600);
+  try {
+    if (hasSystemd() && process.getuid?.() === 0) {
+      // Stopping muster.service kills its whole control group. A daemon that a script starts may outlast the worker.
+      const properties = ["KillMode=process", `StandardError=append:${files.log}`];
+      const unit = `--unit=${WORKER_UNIT_PREFIX}${process.hrtime.bigint()}`;
+      const options = [unit, "--description=Muster update task", "--collect", "--quiet"];
+      await call("systemd-run", [
+        ...options,
+        ...properties.map((one) => `--property=${one}`),
+        process.execPath,
+        ...words,
+      ]);
+      return;
+    }
+    const env = { PATH: SYSTEM_PATH };
+    const child = spawn(process.execPath, words, { cwd: "/", env, detached: true, stdio: ["ignore", "ignore", log] });
+    child.unref();
+    await once(child, "spawn");
+  } finally {
+    closeSync(log);
+  }
+}
+
+/** Why the service would not come back after a restart of this kind, as whole sentences; null = it would. */
+export async function whyNoRestart(kind: "service" | "reboot"): Promise<string | null> {
+  const action = kind === "service" ? "restart its service" : "reboot this node";
+  if (unitOf(process.pid) !== SERVICE_UNIT)
+    return `Muster cannot ${action} because systemd does not run it as ${SERVICE_UNIT}. Do that by hand.`;
+  if (kind === "service") return null;
+  const state = await call("systemctl", ["show", "--property=UnitFileState", "--value", SERVICE_UNIT]);
+  if (!/^(disabled|masked|linked|enabled-runtime)/.test(state)) return null;
+  return `Muster cannot ${action} because the service would not start again. Run: systemctl enable ${SERVICE_UNIT}`;
+}
+
+/** See `UpdatedMachine.restart`. */
+export async function requestRestart(kind: "service" | "reboot"): Promise<void> {
+  const obstacle = await whyNoRestart(kind);
+  if (obstacle !== null) throw new Error(obstacle);
+  await call("systemctl", ["--no-block", ...(kind === "service" ? ["restart", SERVICE_UNIT] : ["reboot"])]);
+}
+
+function call(program: string, words: readonly string[]): Promise<string> {
+  const options = { env: { PATH: SYSTEM_PATH }, timeout: CALL_LIMIT_MS };
+  return new Promise((resolve, reject) => {
+    execFile(program, ["--no-ask-password", ...words], options, (error, output, errors) => {
+      if (error === null) resolve(output);
+      else reject(new Error(`${program} failed: "${errors.trim() || error.message.trim()}".`));
+    });
+  });
+}
