@@ -1,5 +1,5 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { DOMAIN, FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
+import { DOMAIN, FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, UPDATING, WIRE } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -47,6 +47,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   metrics: null,
   console: { files: ["pages"], needs: ["chromium"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },
+  updating: { files: ["restarts", "tasks"], needs: UPDATING },
   "end to end": {
     files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "restore", "secrets"],
     needs: [],

@@ -84,6 +84,7 @@ const LAB_PROGRAMS = [
 ];
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
 export const WIRE = ["ip", "nft", "openssl", "ping"];
+export const UPDATING = ["apt-ftparchive", "dbus-daemon", "ip", "python3", "systemctl"];
 const SIMULATION = "test/simulation";
 
 /** `npm test`. */
@@ -330,6 +331,12 @@ export const SUITES: readonly Suite[] = [
     covers: "the Debian package on a fresh root",
     command: nodeTest(1, "test/packaging/*.test.ts"),
     needs: ["mmdebstrap", "ip"],
+  },
+  {
+    name: "updating",
+    covers: "the update plug-ins with real apt, dnf and systemd, on an overlay of the root",
+    command: nodeTest(2, "test/updating/*.test.ts"),
+    needs: [...UPDATING, "chattr", "dnf", "rpmbuild", "createrepo_c"],
   },
   {
     name: "end to end",

@@ -39,5 +39,7 @@ export function systemReboot(pending: readonly PackageUpdate[], warn: (text: str
 
 function hasChangedSinceBoot(path: string): boolean {
   const bootedMs = Date.now() - uptime() * 1_000 + (readProcess(1)?.startTicks ?? 0) * TICK_MS;
-  return (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0) > bootedMs;
+  const changedMs = statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0;
+  // With a clock that is far behind, every file would seem new after every reboot.
+  return changedMs > bootedMs && changedMs < Date.now() + 1_000;
 }

@@ -60,8 +60,12 @@ export function outdatedProcesses({ clusterId, serviceProcessId, files, untilTic
 export function unitOf(processId: number): string | null {
   if (!hasSystemd()) return null;
   try {
-    const group = /^(?:0:|\d+:name=systemd):(.*)$/m.exec(readFileSync(`/proc/${processId}/cgroup`, "utf8"))?.[1] ?? "";
-    const unit = group.split("/").find((part) => /\.(service|scope)$/.test(part));
+    // With both versions of control groups mounted, systemd may use either.
+    const groups = readFileSync(`/proc/${processId}/cgroup`, "utf8").match(/^(0:|\d+:name=systemd):.*$/gm) ?? [];
+    const unit = groups
+      .toReversed()
+      .flatMap((group) => group.split("/"))
+      .find((part) => /\.(service|scope)$/.test(part));
     return unit === INIT_UNIT ? (processId === 1 ? unit : null) : unit?.endsWith(".service") ? unit : null;
   } catch {
     return null;
