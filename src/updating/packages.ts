@@ -59,7 +59,7 @@ export function repositoryPlugin(context: Context, manager: PackageManager, argu
   });
 }
 
-/** Installs the package files in a folder, and in its subfolder for this node, that are newer than what is installed. */
+/** Installs the files in a folder, and in its subfolder for this node, that are newer than the installed package. */
 export function folderPlugin(context: Context, manager: PackageManager, folder: string): Plugin {
   return packagePlugin(manager, async () => {
     const installed = await manager.installed();

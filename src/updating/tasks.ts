@@ -113,7 +113,8 @@ function watchMountPoints({ warn }: Context, mountPoints: readonly string[]): ()
       const added = files === null ? [] : [...(uncoveredFiles(path) ?? [])].filter((file) => !files.has(file));
       if (added.length === 0) continue;
       warn(
-        `The update created files in ${path}, where a cluster disk is not mounted now (${added.slice(0, 3).join(", ")}). ` +
+        `The update created files in ${path}, where a cluster disk is not mounted now ` +
+          `(${added.slice(0, 3).join(", ")}). ` +
           "A server that is started without the disk would use them. " +
           `Remove them while the disk is on another node. See: ls -lA ${quoted(path)}`,
       );

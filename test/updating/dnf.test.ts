@@ -28,7 +28,8 @@ function repository(machine: TestMachine, url: string): void {
 /** A package with the program /usr/bin/NAME. */
 async function build(machine: TestMachine, folder: string, name: string, version: string, fields = "", post = "true") {
   const head = `Name: ${name}\nVersion: ${version}\nRelease: 1\nSummary: test\nLicense: MIT\nAutoReqProv: no\n${fields}`;
-  const body = `%install\ninstall -D /bin/sleep %{buildroot}/usr/bin/${name}\n%post\n${post}\n%files\n/usr/bin/${name}`;
+  const file = `/usr/bin/${name}`;
+  const body = `%install\ninstall -D /bin/sleep %{buildroot}${file}\n%post\n${post}\n%files\n${file}`;
   machine.write("/tmp/test.spec", `${head}\n%description\ntest\n${body}\n`);
   const macros = [
     `_rpmdir ${folder}`,

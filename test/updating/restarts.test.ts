@@ -34,7 +34,8 @@ test("old code is predicted and classified; only units without a role are restar
   );
   await machine.sh(`
     systemctl daemon-reload; systemctl enable standby corosync; systemctl start web db db@main plain orphans getty@x
-    inside() { sh -c 'echo $$ > /sys/fs/cgroup/system.slice/muster.service/cgroup.procs; exec "$@"' - "$@" >/dev/null 2>&1 & }
+    cd /sys/fs/cgroup/system.slice/muster.service
+    inside() { sh -c 'echo $$ > cgroup.procs; exec "$@"' - "$@" >/dev/null 2>&1 & }
     inside shared 600
     inside env MUSTER_ROLE_TOKEN=c1:app:1 shared 600`);
   const processes = (): Promise<string[]> =>

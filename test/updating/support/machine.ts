@@ -26,7 +26,8 @@ set -eu
 mount -n -t tmpfs -o mode=0755 updating "$STAGE"
 cd "$STAGE"
 mkdir upper work root
-for empty in var/lib/dpkg var/lib/apt var/cache/apt var/lib/muster etc/apt etc/dpkg etc/dnf etc/yum.repos.d root boot srv; do
+for empty in var/lib/dpkg var/lib/apt var/cache/apt var/lib/muster \\
+    etc/apt etc/dpkg etc/dnf etc/yum.repos.d root boot srv; do
   mkdir -p "upper/$empty"
   python3 -c 'import os, sys; os.setxattr(sys.argv[1], "trusted.overlay.opaque", b"y")' "upper/$empty"
 done
@@ -48,7 +49,10 @@ for directory in run tmp; do mount -n -t tmpfs -o mode=0755 updating $directory;
 chmod 1777 tmp
 for directory in dev proc sys; do mount -n --rbind /$directory $directory; done
 mount -n -t tmpfs updating dev/shm
-echo "$VISIBLE" | while read -r directory; do mkdir -p ".$directory"; mount -n --bind -o ro "$directory" ".$directory"; done
+echo "$VISIBLE" | while read -r directory; do
+  mkdir -p ".$directory"
+  mount -n --bind -o ro "$directory" ".$directory"
+done
 mkdir run/old
 pivot_root . run/old
 cd /
