@@ -4,7 +4,7 @@
 export const UPDATE_PLUGINS = ["system", "apt", "dnf", "folder", "script"] as const;
 export type UpdatePluginName = (typeof UPDATE_PLUGINS)[number];
 
-/** Written as `NAME` or `NAME:ARGUMENT`: `apt`, `apt:libssl3,nginx`, `folder:/srv/hotfixes`, `script:/root/firmware`. */
+/** Written as `NAME` or `NAME:ARGUMENT`: `apt`, `apt:nginx`, `folder:/srv/hotfixes`, `script:/root/firmware`. */
 export interface PluginChoice {
   readonly name: UpdatePluginName;
   /** An absolute path for `folder` and `script`. For the others, the only packages to update; null = all. */
