@@ -35,8 +35,6 @@ const WINDOWS = "It is about Windows alone.";
 const ONE_BY_SSH = "The second one on the new machine. Over ssh both at once:";
 const OF_PRIMARY = "resource create RESOURCE --role ROLE --type TYPE --primary";
 const PRIMARY = "One instance is the primary, and has this resource. Agents of OCF are not promoted.";
-const UPDATING = "Updating without downtime comes with a later release. Until then, for each node:";
-const BY_HAND = "Updating by itself comes with a later release.";
 const WHOLE_LIST = "Each option replaces its whole list.";
 const OF_TASK = "resource create RESOURCE --role ROLE --type 'Scheduled Task'";
 
@@ -232,23 +230,23 @@ Set-IscsiServerTarget | iscsi target set NAME --add-initiators IQNS --chap-user 
   table(
     "Cluster-Aware Updating (PowerShell)",
     `
-Add-CauClusterRole | node drain NODE; node resume NODE | ${UPDATING}
-Get-CauClusterRole | - | ${BY_HAND}
-Set-CauClusterRole | - | ${BY_HAND}
-Enable-CauClusterRole | - | ${BY_HAND}
-Disable-CauClusterRole | - | ${BY_HAND}
-Remove-CauClusterRole | - | ${BY_HAND}
-Invoke-CauRun | node drain NODE; node resume NODE | ${UPDATING}
-Invoke-CauScan | - | ${BY_HAND} On each node: apt list --upgradable
-Get-CauRun | node list
-Get-CauReport | events --since 1d
-Export-CauReport | events --since 1d --json
-Stop-CauRun | node resume NODE
-Test-CauSetup | status | Says whether the cluster can spare a node now.
-Get-CauPlugin | - | The package manager of the machine updates it.
-Register-CauPlugin | - | The package manager of the machine updates it.
-Unregister-CauPlugin | - | The package manager of the machine updates it.
-Save-CauDebugTrace | events --since 1d; history list
+Add-CauClusterRole | update set NAME=VALUE | No role is needed. Set Schedule, as in a crontab: '0 3 * * TUE#3'.
+Get-CauClusterRole | update show
+Set-CauClusterRole | update set NAME=VALUE | For -UpdateNow: muster update run
+Enable-CauClusterRole | update set NAME=VALUE | Set Schedule again.
+Disable-CauClusterRole | update set Schedule=
+Remove-CauClusterRole | update set Schedule=
+Invoke-CauRun | update run NAME=VALUE | -ForceRecovery is not needed: a run leaves no lock behind.
+Invoke-CauScan | update scan
+Get-CauRun | update status; update status --wait
+Get-CauReport | update list; update report
+Export-CauReport | update report --csv; update report --json
+Stop-CauRun | update stop
+Test-CauSetup | validate; update scan
+Get-CauPlugin | update show | The plug-ins are system, apt, dnf, folder and script.
+Register-CauPlugin | update set CauPluginName=script:/PATH | A plug-in of your own is a script.
+Unregister-CauPlugin | update set CauPluginName=system
+Save-CauDebugTrace | support-bundle
 Get-CauDeviceInfoForFeatureUpdates | - | ${WINDOWS}
 Invoke-ClusterlessCauRun | - | Without a cluster, use the tool that updates your other machines.
 Get-ClusterlessCauRun | - | Without a cluster, use the tool that updates your other machines.

@@ -46,7 +46,7 @@ export class UpdateDriver {
   look(nowWallMs: number): void {
     const state = this.#environment.state();
     if (state === null || this.#isSending) return;
-    const report = this.#ownStep(state, nowWallMs);
+    const report = this.#ownStep(state);
     const command = report ?? (this.#environment.isOrderer() ? this.#duty(state, nowWallMs) : null);
     if (command === null) return;
     this.#isSending = true;
@@ -62,13 +62,15 @@ export class UpdateDriver {
   }
 
   /** @returns the report, when there is one to send */
-  #ownStep(state: ClusterState, nowWallMs: number): Command | null {
+  #ownStep(state: ClusterState): Command | null {
     const environment = this.#environment;
     const run = runningUpdate(state);
     const node = run && nodesOfRun(state, run).find(({ id }) => id === environment.self);
     // Without a lease the node could serve no role, so it does not count as back, and its state may be out of date.
     if (!run || !node || node.outcome !== null || !environment.hasLease()) return null;
     const key = `${run.id} ${node.sinceWallMs} ${node.step}`;
+    // Time limits are for the orderer to enforce. A node whose clock is ahead must not give up by itself.
+    const nowWallMs = node.sinceWallMs;
     if (this.#work?.key !== key) this.#work = this.#begin(key, nextNodeStep({ state, run, node, nowWallMs }), run);
     const result = this.#work?.result ?? null;
     if (result === null) return null;

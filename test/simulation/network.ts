@@ -41,6 +41,8 @@ export class SimulatedNetwork {
   datagramLoss = 0;
   /** Longest time until a node hears of a change. */
   membershipDelayMaxMs = 150;
+  /** A node may first be told of only some who joined, as when their hellos are late. That can exclude a healthy one. */
+  hasPartialMemberships = true;
   /** Longest way of a fetch there, and back. */
   fetchDelayMaxMs = 20;
   /** Until then nothing is delivered to others: what carries the messages stands still, and nobody notices. */
@@ -206,7 +208,7 @@ export class SimulatedNetwork {
     )
       return;
     let next = reachable;
-    if (this.#random.chance(0.5)) {
+    if (this.hasPartialMemberships && this.#random.chance(0.5)) {
       // One step on the way: some of those who left are gone, some of those who joined are in.
       const steps = new Map<number, Member>();
       for (const member of known ?? [attached.station.member])

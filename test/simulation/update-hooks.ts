@@ -142,6 +142,7 @@ function mustUpdateAll(world: World, cluster: SimulatedCluster, machines: Update
   const properties = { MaxRetriesPerNode: 64 };
   askAnybody(world, cluster, [{ verb: "update.run", properties }]);
   let run = finishRun(world, cluster, watch);
+  if (run?.options["MaxRetriesPerNode"] !== 64) throw new BrokenInvariant(`the last run was refused: ${summary(run)}`);
   if (run?.nodes.some(({ note }) => note.includes("would lose its quorum")) === true) {
     // Only a fixed number of votes can depend on one node.
     if (world.mode.dynamicQuorum) throw new BrokenInvariant(`a run fears for the quorum: ${summary(run)}`);
@@ -184,6 +185,7 @@ export function updateHooks(clusterOf: (world: World) => SimulatedCluster): RunH
       heal(world, cluster);
       if (cluster.machine.disks.mayNeedHelp) return;
       machines.isIdle = false;
+      world.network.hasPartialMemberships = false;
       const run = finishRun(world, cluster);
       if (run !== null) world.coverage.count(`update: a disturbed run has ${run.status}`);
       askAnybody(world, cluster, [{ verb: "node.resume", node: BY_HAND }]);

@@ -138,7 +138,7 @@ export class UpdatedMachines {
     world.trace.add(world.scheduler.nowMs, slot.node, "update", kind);
     machine.isStopping = true;
     // Its vote would go to a copy that is lost, and is not known to be.
-    if (!world.slots.some(({ lostCopy }) => lostCopy))
+    if (!world.slots.some(({ lostCopy, process }) => lostCopy && process?.storeIsAdmitted !== true))
       world.scheduler.after(0, () =>
         this.#cluster.command(slot.node, { verb: "node.shutdown", node: name, final: true }),
       );

@@ -2,12 +2,14 @@ import { healthOf } from "../../model/health.ts";
 import type { HealthLine, HealthView, Risks } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { hasTurn } from "../../model/updates.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { quote } from "../context/words.ts";
 import { allNetworks } from "../networks/networks.ts";
 import { hasInstances, instancesOf, primaryOf } from "../state/instances.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
+import { nodesOfRun, runningUpdate } from "../state/updates.ts";
 import { witnessState } from "../votes/votes.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
@@ -29,7 +31,12 @@ export function describeHealth(
 ): HealthView {
   return {
     ...healthOf(brokenThings(state, nodes, groups), risks),
-    maintenance: [...nodesInMaintenance(nodes), ...armedDisks(state), ...rotationReminder(state)],
+    maintenance: [
+      ...updateInProgress(state),
+      ...nodesInMaintenance(state, nodes),
+      ...armedDisks(state),
+      ...rotationReminder(state),
+    ],
   };
 }
 
@@ -73,13 +80,26 @@ export function brokenThings(
   ];
 }
 
+function updateInProgress(state: ClusterState): HealthLine[] {
+  const run = runningUpdate(state);
+  if (run === null || run.isPreview) return [];
+  const node = nodesOfRun(state, run).find(({ phase }) => hasTurn(phase));
+  const where = node === undefined ? "" : `: ${node.name} is in the phase ${node.phase}`;
+  return [{ text: `Update run ${run.id} is in progress${where}.`, command: "muster update status" }];
+}
+
 /** Paused or drained as an administrator asked. What that leaves without a node, or at risk, says so itself. */
-function nodesInMaintenance(nodes: readonly NodeView[]): HealthLine[] {
-  return nodes.filter(isInMaintenance).map(({ name, reason }) => ({
-    // How it came says nothing about why it is paused.
-    text: `Node ${name} is Paused: ${reason.rule === "drain" ? reason.text : "it takes no further roles."}`,
-    command: `muster node resume ${name}`,
-  }));
+function nodesInMaintenance(state: ClusterState, nodes: readonly NodeView[]): HealthLine[] {
+  const run = runningUpdate(state);
+  // Resuming the node of an update run would stop that run, so it is not suggested.
+  const ofRun = run === null ? undefined : nodesOfRun(state, run).find(({ isPausedByRun }) => isPausedByRun);
+  return nodes
+    .filter((node) => isInMaintenance(node) && node.id !== ofRun?.id)
+    .map(({ name, reason }) => ({
+      // How it came says nothing about why it is paused.
+      text: `Node ${name} is Paused: ${reason.rule === "drain" ? reason.text : "it takes no further roles."}`,
+      command: `muster node resume ${name}`,
+    }));
 }
 
 function isInMaintenance({ state, stopping, drainStatus }: NodeView): boolean {

@@ -177,7 +177,8 @@ function verifying(now: Situation): NodeStep {
   const scanned = (): NodeStep => {
     if (!needsWork(now)) return go("Finishing");
     const { pending, restarts } = node;
-    const what = pending[0]?.name ?? restarts.reboot ?? restarts.service ?? restarts.units[0] ?? "a role runs old code";
+    const other = restarts.resources.length > 0 ? "a role runs old code" : "Reboot=always";
+    const what = pending[0]?.name ?? restarts.reboot ?? restarts.service ?? restarts.units[0] ?? other;
     const note = `It still needs an update or a restart after the installation: ${what}.`;
     return mayRetry(now) ? go("Installing", { isRetry: true, note }) : fail(note);
   };

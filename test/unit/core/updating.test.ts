@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
+import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { readPlugins, UPDATE_RUNS_KEPT, UPDATE_TURN_PHASES } from "../../../src/model/updates.ts";
 import { nextScheduledWallMs } from "../../../src/updating/schedule.ts";
 import { Updating } from "./updating.ts";
@@ -272,7 +273,7 @@ test("wrong options are refused by name, and so are a second run and a run on ho
     { PreUpdateScript: "pre.sh" },
     { WarnAfter: 9_000, StopAfter: 5_000 },
     { Schedule: "0 3 * * *" },
-  ])
+  ] as PropertyBag[])
     assert.equal(driver.command({ verb: "update.run", properties }).outcome!.error?.field, Object.keys(properties)[0]);
   driver.do({ verb: "update.scan" });
   driver.refused({ verb: "update.run" }, "MUSTER_UPDATE_RUNNING");
