@@ -27,10 +27,10 @@ function repository(machine: TestMachine, url: string): void {
 
 /** A package with the program /usr/bin/NAME. */
 async function build(machine: TestMachine, folder: string, name: string, version: string, fields = "", post = "true") {
-  const head = `Name: ${name}\nVersion: ${version}\nRelease: 1\nSummary: test\nLicense: MIT\nAutoReqProv: no\n${fields}`;
+  const head = `Name: ${name}\nVersion: ${version}\nRelease: 1\nSummary: test\nLicense: MIT\nAutoReqProv: no`;
   const file = `/usr/bin/${name}`;
   const body = `%install\ninstall -D /bin/sleep %{buildroot}${file}\n%post\n${post}\n%files\n${file}`;
-  machine.write("/tmp/test.spec", `${head}\n%description\ntest\n${body}\n`);
+  machine.write("/tmp/test.spec", `${head}\n${fields}\n%description\ntest\n${body}\n`);
   const macros = [
     `_rpmdir ${folder}`,
     "_rpmfilename %%{NAME}-%%{VERSION}.rpm",
