@@ -1,9 +1,7 @@
-import { fileURLToPath } from "node:url";
 import type { CommandResult } from "../lab/commands.ts";
 import type { Lab } from "../lab/lab.ts";
 import { ErrorCatalogue, MusterError } from "../model/errors.ts";
 import { sleepMs } from "../platform/clock.ts";
-import { packageUrl } from "../platform/programs.ts";
 import { talk } from "./output.ts";
 
 /** The cluster in a lab: made on its hosts as an administrator makes it on machines, with the command. */
@@ -45,11 +43,8 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
 }
 
 async function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
-  const main = fileURLToPath(packageUrl("bin/muster.js"));
   const run = (): Promise<CommandResult> =>
-    lab.host(host).run([process.execPath, "--disable-warning=ExperimentalWarning", main, ...words], {
-      timeoutMs: COMMAND_LIMIT_MS,
-    });
+    lab.host(host).run([...lab.host(host).musterCommand, ...words], { timeoutMs: COMMAND_LIMIT_MS });
   let result = await run();
   // On slow hosts, the view may still be forming after the previous join.
   for (let attempt = 1; attempt < ATTEMPTS_MAX && NO_VIEW.includes(result.code); attempt++) {

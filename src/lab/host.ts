@@ -11,7 +11,7 @@ import { withProcessNamespaceOf } from "./namespaces.ts";
 import type { HostAddress, HostPlan } from "./plan.ts";
 import { LAB_VARIABLE, commandLine, isAlive, processState, processesBeside, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { labPaths, readCables, readProcess, writeJson } from "./record.ts";
+import { hasOwnRoot, labPaths, readCables, readProcess, writeJson } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { startHost } from "./start.ts";
@@ -67,6 +67,16 @@ export class LabHost {
 
   get isPaused(): boolean {
     return this.isOn && existsSync(labPaths.paused(this.record.name, this.name));
+  }
+
+  get hasOwnRoot(): boolean {
+    return hasOwnRoot(this.record, this.name);
+  }
+
+  /** The words that run `muster` in the host: its installed package, or else this program. */
+  get musterCommand(): readonly string[] {
+    if (this.hasOwnRoot) return ["/usr/bin/muster"];
+    return [process.execPath, "--disable-warning=ExperimentalWarning", fileURLToPath(packageUrl("bin/muster.js"))];
   }
 
   /** The host's /var/lib/muster, as seen from outside; it stays when the host is off. */
@@ -143,9 +153,10 @@ export class LabHost {
   ): { readonly words: readonly string[]; readonly environment: Readonly<Record<string, string>> } {
     if (argv.length === 0) throw new TypeError("there must be a program to run");
     const words = workingDirectory === undefined ? argv : ["env", `--chdir=${workingDirectory}`, "--", ...argv];
+    const commands = this.hasOwnRoot ? [] : [fileURLToPath(packageUrl("bin"))];
     const env = {
       // The same Node as outside comes first: the machine's own may be older than what Muster needs.
-      PATH: [dirname(process.execPath), fileURLToPath(packageUrl("bin")), SYSTEM_PATH].join(":"),
+      PATH: [dirname(process.execPath), ...commands, SYSTEM_PATH].join(":"),
       HOME: "/root",
       LANG: "C.UTF-8",
       // A bash whose input is a socket, as Node makes them, takes itself for a remote login and reads .bashrc, unless
@@ -273,6 +284,12 @@ export class LabHost {
       if (address !== undefined)
         await new Switch(switchProcess.processId, this.record.hosts).setQueue(address, init.processId, state);
     }
+  }
+
+  /** Waits while another process starts the host after a reboot. @throws MusterError MUSTER_TIMEOUT */
+  async untilNotRebooting(): Promise<void> {
+    const path = labPaths.rebooter(this.record.name, this.name);
+    await until(() => (readProcess(path)?.processId ?? process.pid) === process.pid, BOOT_LIMIT_MS);
   }
 
   /** Returns when the host, whose namespaces exist, can run programs. */

@@ -13,6 +13,8 @@ import { KernelHost } from "./kernel/host.ts";
 import { checkKernelOptions, createDisks, prepareKernel } from "./kernel/options.ts";
 import type { KernelOptions } from "./kernel/options.ts";
 import { InitiatorHost, StorageHost } from "./kernel/storage.ts";
+import { checkOwnRoot, installMuster } from "./own-root.ts";
+import type { OwnRootOptions } from "./own-root.ts";
 import {
   CLIENT_NAME,
   CONTROLLER_NAME,
@@ -62,6 +64,8 @@ export interface LabOptions {
   readonly visible?: readonly string[];
   /** The first process of each host is systemd, with the units of this machine's packages; none starts by itself. */
   readonly hasSystemd?: boolean;
+  /** Each host has its own root file system with Muster's Debian package, and can reboot. Needs `hasSystemd`. */
+  readonly ownRoot?: OwnRootOptions;
   /** Each host but the client boots its own kernel. Not together with `hasSystemd`. */
   readonly kernel?: KernelOptions;
   /** Adds the host `dc`, the controller of an Active Directory domain and the name server of all hosts. */
@@ -128,11 +132,13 @@ export class Lab {
       visible = [],
       hasSystemd = false,
       hasDomain = false,
+      ownRoot,
     } = options;
     checkLabName(name);
     checkNetworks(networks);
     const plans = [...planHosts(hosts, networks)];
     if (options.kernel !== undefined) checkKernelOptions(options.kernel, hasSystemd, stateBytesMax);
+    if (ownRoot !== undefined) checkOwnRoot(ownRoot, hasSystemd);
     const storage = options.kernel?.storage;
     if (storage === "iscsi" || storage === "ceph") plans.splice(-1, 0, planStorage(plans, networks));
     if (hasDomain) plans.splice(-1, 0, planController(plans, networks));
@@ -155,6 +161,7 @@ export class Lab {
       stateBytesMax,
       visible: [...new Set(shown)],
       hasSystemd,
+      hasOwnRoots: ownRoot !== undefined,
       hasDomain,
       kernel,
     };
@@ -166,6 +173,7 @@ export class Lab {
       writeJson(labPaths.switchProcess(name), await startSwitch(record));
       options.kernel?.progress?.("Booting the hosts ...");
       await lab.powerOnAll();
+      if (ownRoot !== undefined) await settleAll(lab.hosts.map((host) => installMuster(host, ownRoot)));
       return lab;
     } catch (error) {
       await lab.down();
@@ -334,6 +342,7 @@ export class Lab {
 
   async #powerOff(hosts: readonly LabHost[]): Promise<void> {
     const lan = this.#switch();
+    await settleAll(hosts.map((host) => host.untilNotRebooting()));
     await lan.removePorts(hosts.flatMap((host) => host.addresses.map((address) => address.port)));
     await settleAll(hosts.map((host) => host.end()));
   }

@@ -12,6 +12,7 @@ import {
 import { dirname, join } from "node:path";
 import { labExists, labNotFound } from "./errors.ts";
 import type { Kit } from "./kernel/kit.ts";
+import { CLIENT_NAME, CONTROLLER_NAME } from "./plan.ts";
 import type { HostPlan, NetworkOptions } from "./plan.ts";
 import { isAlive } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
@@ -37,6 +38,8 @@ export interface LabRecord {
   readonly visible: readonly string[];
   /** The first process of each host is systemd. */
   readonly hasSystemd?: boolean;
+  /** Each host but the client and the domain controller has its own root file system. */
+  readonly hasOwnRoots?: boolean;
   /** The host `dc` is a domain controller. */
   readonly hasDomain?: boolean;
   /** Each host but the client has its own kernel. */
@@ -54,6 +57,11 @@ export interface KernelRecord {
 
 /** `error`: every read and write fails. `hang`: none completes. */
 export type DiskFault = "error" | "hang";
+
+/** Whether this host of the lab has its own root file system (own-root.ts). */
+export function hasOwnRoot({ hasOwnRoots, hasDomain }: LabRecord, host: string): boolean {
+  return hasOwnRoots === true && host !== CLIENT_NAME && !(hasDomain === true && host === CONTROLLER_NAME);
+}
 
 /** disk1, disk2 and so on. */
 export function diskNames({ kernel }: LabRecord): readonly string[] {
@@ -89,6 +97,8 @@ export const labPaths = {
   host: (name: string, host: string): string => join(ROOT, name, "hosts", host),
   init: (name: string, host: string): string => join(ROOT, name, "hosts", host, "init.json"),
   cables: (name: string, host: string): string => join(ROOT, name, "hosts", host, "cables.json"),
+  rebooter: (name: string, host: string): string => join(ROOT, name, "hosts", host, "rebooter.json"),
+  rebootLog: (name: string, host: string): string => join(ROOT, name, "hosts", host, "reboot.log"),
   paused: (name: string, host: string): string => join(ROOT, name, "hosts", host, "paused"),
 };
 

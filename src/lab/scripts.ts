@@ -1,3 +1,5 @@
+import { OWN_ROOT_SCRIPT } from "./own-root.ts";
+
 /**
  * The shell scripts that become the processes of a lab. Each sets up its namespaces, says "ready" and its number
  * on descriptor 3, and then sleeps for ever. Their parameters are environment variables, so that nothing is quoted.
@@ -35,7 +37,8 @@ exec sleep infinity
  *
  * HOST: its name; SWITCH: the switch's process; SCRATCH; STATE: its state directory; HOSTS_FILE, RESOLVER: texts;
  * VISIBLE: directories, one a line, that stay visible below the private ones; LAB: the lab's name; INIT: the next
- * script; PORTS, DEVICES: commands of ip, @HOST@ stands for this process.
+ * script; PORTS, DEVICES: commands of ip, @HOST@ stands for this process; OWN_ROOT: not empty for a host with its own
+ * root file system.
  */
 export const HOST_SCRIPT = `
 set -eu
@@ -48,7 +51,12 @@ echo 0 > /proc/sys/net/ipv4/ip_forward
 echo "$HOST" > /proc/sys/kernel/hostname
 
 # What a program writes to these is the host's own: the machine never sees it, and it stays when the host is off.
-for directory in /etc /var/lib /var/log; do
+private="/etc /var/lib /var/log"
+if [ -n "$OWN_ROOT" ]; then
+  private=
+  ${OWN_ROOT_SCRIPT}
+fi
+for directory in $private; do
   mkdir -p "$stage/upper$directory" "$stage/work$directory"
   layers="lowerdir=$directory,upperdir=$stage/upper$directory,workdir=$stage/work$directory"
   mount -n -t overlay -o "index=off,$layers" muster-lab "$directory"

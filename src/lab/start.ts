@@ -1,12 +1,14 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
+import { programPath } from "../platform/programs.ts";
 import { LabError } from "./errors.ts";
+import { SUPERVISOR_SCRIPT } from "./own-root.ts";
 import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { LAB_VARIABLE, identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { labPaths, readCables } from "./record.ts";
+import { hasOwnRoot, labPaths, readCables } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
@@ -72,11 +74,13 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
   ];
   const controller = record.hasDomain === true ? findHost(record.hosts, CONTROLLER_NAME) : null;
   const hasKernel = record.kernel !== undefined && host.name !== CLIENT_NAME && host.name !== controller?.name;
+  const isOwnRoot = hasOwnRoot(record, host.name);
   const namespaces = ["unshare", "--mount", "--net", "--uts", "--ipc", "--propagation", "private"];
   return start(
     record,
     `the host '${host.name}'`,
     [
+      ...(isOwnRoot ? ["sh", "-c", SUPERVISOR_SCRIPT, "muster-lab"] : []),
       "nsenter",
       `--mount=/proc/${switchProcessId}/ns/mnt`,
       ...namespaces,
@@ -105,6 +109,10 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       INIT: record.hasSystemd === true ? SYSTEMD_SCRIPT : hasKernel ? CHASSIS_INIT_SCRIPT : INIT_SCRIPT,
       SYSTEMD: SYSTEMD_BOOT_SCRIPT,
       GROUP: groupOf(record.name, host.name),
+      OWN_ROOT: isOwnRoot ? "yes" : "",
+      NODE: process.execPath,
+      REBOOT: programPath("labReboot"),
+      REBOOT_LOG: labPaths.rebootLog(record.name, host.name),
     },
   );
 }

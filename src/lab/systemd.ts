@@ -29,20 +29,27 @@ mount -n -t cgroup2 muster-lab /sys/fs/cgroup
 
 # Devices of its own: systemd sets them up as it likes.
 mkdir /run/devices
-mount -n -t tmpfs -o mode=0755 muster-lab /run/devices
+if [ -n "$OWN_ROOT" ]; then
+  # Device files that were added stay, as the disks of a machine do. Programs recognize a reboot by the boot id.
+  mount -n --bind /var/lib/muster-lab/dev /run/devices
+  cat /proc/sys/kernel/random/uuid > /run/boot-id
+  mount -n --bind /run/boot-id /proc/sys/kernel/random/boot_id
+else
+  mount -n -t tmpfs -o mode=0755 muster-lab /run/devices
+  : > /etc/machine-id
+fi
 for device in null zero full random urandom tty; do
   : > "/run/devices/$device"
   mount -n --bind "/dev/$device" "/run/devices/$device"
 done
-mkdir /run/devices/pts /run/devices/shm
+mkdir -p /run/devices/pts /run/devices/shm
 mount -n -t devpts -o newinstance,ptmxmode=0666,mode=0620 muster-lab /run/devices/pts
-ln -s pts/ptmx /run/devices/ptmx
-ln -s /proc/self/fd /run/devices/fd
+ln -sfn pts/ptmx /run/devices/ptmx
+ln -sfn /proc/self/fd /run/devices/fd
 mount -n --move /dev/shm /run/devices/shm
 mount -n --move /run/devices /dev
 
 # Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
-: > /etc/machine-id
 : > /etc/fstab
 [ -e /etc/systemd/system/.muster-lab ] || rm -rf /etc/systemd/system /etc/tmpfiles.d
 mkdir -p /etc/systemd/system /etc/tmpfiles.d
@@ -52,6 +59,7 @@ for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local
   case "\${unit##*/}" in
     systemd-journald.service | dbus.service | systemd-logind.service | systemd-user-sessions.service) ;;
     \\*) ;;
+    systemd-journal-flush.service) [ -n "$OWN_ROOT" ] || ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
     *) ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
   esac
 done

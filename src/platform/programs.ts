@@ -23,6 +23,7 @@ export const programs = {
   corosyncWorker: "engine/corosync/worker",
   corosyncReload: "engine/corosync/cfg-main",
   labAgent: "lab/kernel/agent-main",
+  labReboot: "lab/reboot-main",
   labRelay: "lab/kernel/relay-main",
   balancerWorker: "nlb/host/worker",
 } as const;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { LAST_KNOWN_EXIT_CODE } from "../../../src/cli/connect.ts";
 import { ApiClient } from "../../../src/client/api-client.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
@@ -10,7 +9,6 @@ import type { ClusterView, GroupView, NodeView } from "../../../src/model/views.
 import { noteAdvice } from "../../support/advice.ts";
 import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
 
-const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
 const NOT_REACHABLE = ErrorCatalogue.MUSTER_NOT_REACHABLE.exitCode;
 const STILL_STARTING = ErrorCatalogue.MUSTER_TIMEOUT.exitCode;
 const LOOK_MS = 150;
@@ -78,9 +76,7 @@ export class LabCluster {
 
   try(host: string, ...words: readonly string[]): ReturnType<LabHost["run"]> {
     return this.host(host)
-      .run([process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...words], {
-        timeoutMs: PATIENCE_MS,
-      })
+      .run([...this.host(host).musterCommand, ...words], { timeoutMs: PATIENCE_MS })
       .then(noteAdvice);
   }
 

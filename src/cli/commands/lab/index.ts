@@ -25,6 +25,8 @@ interface UpOptions extends LabCommandOptions {
   readonly storage?: "iscsi" | "ceph" | "drbd";
   readonly disks?: string;
   readonly domain?: boolean;
+  readonly ownRoot?: boolean;
+  readonly package?: string;
   readonly cluster: boolean;
   readonly systemd: boolean;
 }
@@ -106,6 +108,12 @@ function upCommand(lab: Program): void {
     )
     .option("--disks <sizes>", "the disks for iscsi or drbd, as 1G,512M; default: 1G")
     .option("--domain", "add the host dc: Samba as the controller of the Active Directory domain lab.test")
+    .option("--own-root", "each host has its own root file system with Muster's Debian package, and can reboot")
+    .addOption(
+      new Option("--package <file>", "that package; default: the installed one; implies --own-root").implies({
+        ownRoot: true,
+      }),
+    )
     .option("--no-cluster", "hosts alone: they form no cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
@@ -149,6 +157,7 @@ async function up(options: UpOptions): Promise<void> {
   const kernel = kernelOf(options);
   const wantsSystemd = options.systemd && kernel === undefined;
   const obstacle = wantsSystemd ? whyNoSystemd() : null;
+  if (options.ownRoot === true && obstacle !== null) throw invalid("--own-root", `it needs systemd: ${obstacle}`);
   const names = options.names ?? options.hosts;
   const made = await Lab.up({
     name: options.name,
@@ -157,6 +166,7 @@ async function up(options: UpOptions): Promise<void> {
     stateBytesMax: options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, SIZE),
     directory: options.directory ?? null,
     hasSystemd: wantsSystemd && obstacle === null,
+    ownRoot: options.ownRoot === true ? { packageFile: options.package } : undefined,
     hasDomain: options.domain === true,
     kernel,
   });
