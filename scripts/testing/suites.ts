@@ -55,6 +55,7 @@ export const DOMAIN = [
 const LAB_PROGRAMS = [
   ...DOMAIN,
   "fence_dummy",
+  "cc",
   "strace",
   "ssh",
   "sshd",
