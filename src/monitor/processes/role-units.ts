@@ -117,23 +117,27 @@ export type UnitsState = "none" | "ended" | "busy";
 export async function endRoleUnits(isOurs: (token: RoleToken) => boolean): Promise<UnitsState> {
   const units = claimedUnits().filter(({ token }) => isOurs(token));
   if (units.length === 0) return "none";
-  const areDown = await Promise.all(
+  const ended = await Promise.all(
     units.map(async ({ unit, lifeline }) => {
-      if (!(await isDown(lifeline))) await systemctl("stop", "--no-block", lifeline);
       // In this order: while the lifeline was there, the unit could have been started.
-      return (await isDown(lifeline)) && (await isDown(unit));
+      const [isLifelineDown, isUnitDown] = await areDown(lifeline, unit);
+      if (isLifelineDown === true) return isUnitDown === true;
+      await systemctl("stop", "--no-block", lifeline);
+      return (await areDown(lifeline, unit)).every(Boolean);
     }),
   );
-  if (areDown.includes(false)) return "busy";
+  if (ended.includes(false)) return "busy";
   for (const unit of units) releaseUnit(unit);
   // Nobody waits for it: what comes next for these units reaches systemd later.
   void forget(units);
   return "ended";
 }
 
-async function isDown(unit: string): Promise<boolean> {
-  const text = await systemctl("show", "--property=ActiveState,Job", unit);
-  return /^ActiveState=(inactive|failed)$/m.test(text) && !/^Job=[1-9]/m.test(text);
+/** Asks about one unit after the other, with one process: clients wait for this at every move. */
+async function areDown(...units: readonly string[]): Promise<boolean[]> {
+  const texts = (await systemctl("show", "--property=ActiveState,Job", ...units)).split("\n\n");
+  if (texts.length !== units.length) return units.map(() => false);
+  return texts.map((text) => /^ActiveState=(inactive|failed)$/m.test(text) && !/^Job=[1-9]/m.test(text));
 }
 
 /** systemd forgets a unit that is inactive and that no other one names. Of others it must read the files again. */

@@ -22,8 +22,8 @@ import { promisify } from "node:util";
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const CACHE = join(ROOT, ".lab-cache");
 /** A change in one of these gives another package. */
-const INPUTS = ["src", "bin", "packaging", "scripts", "package.json", "package-lock.json"];
-const OTHER_FILES = ["docs", "*.md", "LICENSE", "tsconfig*.json"];
+const INPUTS = ["src", "bin", "packaging", "scripts/*.ts", "package.json", "package-lock.json"];
+const OTHER_FILES = ["scripts", "docs", "*.md", "LICENSE", "tsconfig*.json"];
 
 /**
  * Muster's Debian package, uncompressed, from the working tree. It is kept until the sources change.

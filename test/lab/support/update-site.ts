@@ -17,7 +17,7 @@ import { UpdateWatch } from "./update-watch.ts";
 import { withLab } from "./with-lab.ts";
 
 const OWN_TIME = fileURLToPath(new URL("./programs/own-time.sh", import.meta.url));
-const LOGS = ["/var/lib/muster/output/*.log", "/var/log/apt/term.log"];
+const LOGS = ["/var/lib/muster/output/*.log"];
 const INSTALLED: readonly LabPackage[] = ["liblab1", "lab-app", "lab-service", "lab-kernel"];
 const DATA = "/srv/data";
 
