@@ -3,7 +3,7 @@ import { Lab } from "./lab.ts";
 import { identify } from "./processes.ts";
 import { labPaths, writeJson } from "./record.ts";
 
-/** Starts a host again that has shut down for a reboot (SUPERVISOR_SCRIPT in own-root.ts). Arguments: lab, host. */
+/** Starts a host again that has shut down for a reboot (SUPERVISOR_SCRIPT in scripts.ts). Arguments: lab, host. */
 
 const [name, host] = process.argv.slice(2) as [string, string];
 writeJson(labPaths.rebooter(name, host), identify(process.pid));

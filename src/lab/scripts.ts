@@ -1,5 +1,3 @@
-import { OWN_ROOT_SCRIPT } from "./own-root.ts";
-
 /**
  * The shell scripts that become the processes of a lab. Each sets up its namespaces, says "ready" and its number
  * on descriptor 3, and then sleeps for ever. Their parameters are environment variables, so that nothing is quoted.
@@ -30,6 +28,55 @@ printf '%s\\n' "$FILTER" | nft -f -
 echo "ready $$" >&3
 exec 3>&- >/dev/null 2>&1
 exec sleep infinity
+`;
+
+/**
+ * Part of HOST_SCRIPT. Replaces the root with an overlay over the machine's, in which the host's stage,
+ * its state and the visible directories keep their paths.
+ */
+const OWN_ROOT_SCRIPT = `
+root="$stage/root"
+mkdir -p "$root"
+# An overlay does not show what is mounted below its lower directory.
+for directory in / /usr /usr/local /opt /home /var /var/cache /var/lib /var/log; do
+  mountpoint -q "$directory" || continue
+  layer="$stage/layer$(echo "$directory" | tr / -)"
+  mkdir -p "$layer/upper" "$layer/work"
+  # dpkg renames directories, which needs redirect_dir.
+  layers="lowerdir=$directory,upperdir=$layer/upper,workdir=$layer/work"
+  mount -n -t overlay -o "index=off,redirect_dir=on,$layers" muster-lab "$root$directory"
+done
+for directory in /proc /sys /dev; do mount -n --rbind "$directory" "$root$directory"; done
+mount -n -t tmpfs muster-lab "$root/run"
+printf '%s\\n' "$stage" "$STATE" "$VISIBLE" | while read -r directory; do
+  # The installed package must be the host's own.
+  case "$directory" in /usr/*) continue ;; esac
+  mkdir -p "$root$directory"
+  mount -n --bind "$directory" "$root$directory"
+done
+cd "$root"
+pivot_root . .
+umount -n -l .
+cd /
+if [ ! -d /var/lib/muster-lab ]; then
+  mkdir -p /var/lib/muster-lab/dev /var/log/journal
+  # Containers forbid packages to start services. Indexing the manual pages takes longer than any installation.
+  rm -f /usr/sbin/policy-rc.d /var/lib/man-db/auto-update
+  tr -d - < /proc/sys/kernel/random/uuid > /etc/machine-id
+fi
+`;
+
+/**
+ * Runs its parameters, which start a host, and stays outside of it. reboot(2) in a process namespace ends the first
+ * process with SIGHUP, and a power-off with SIGINT. NODE runs the program REBOOT.
+ */
+export const SUPERVISOR_SCRIPT = `
+"$@" &
+exec 3>&- 2>/dev/null
+wait $!
+status=$?
+[ $status = 129 ] || exit $status
+exec "$NODE" --disable-warning=ExperimentalWarning "$REBOOT" "$LAB" "$HOST" >"$REBOOT_LOG" 2>&1
 `;
 
 /**

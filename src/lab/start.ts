@@ -3,7 +3,6 @@ import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
 import { programPath } from "../platform/programs.ts";
 import { LabError } from "./errors.ts";
-import { SUPERVISOR_SCRIPT } from "./own-root.ts";
 import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { LAB_VARIABLE, identify, sendSignal } from "./processes.ts";
@@ -11,7 +10,7 @@ import type { ProcessIdentity } from "./processes.ts";
 import { hasOwnRoot, labPaths, readCables } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
-import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
+import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SUPERVISOR_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
 import { SYSTEMD_BOOT_SCRIPT, SYSTEMD_SCRIPT, groupOf } from "./systemd.ts";
 
 /** Starts the processes that keep the namespaces of a lab. */
