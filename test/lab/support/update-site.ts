@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { whenInterrupted } from "../../support/interrupted.ts";
 import { LabCluster } from "./cluster.ts";
 import { APPLICATION, SERVICE_PORTS } from "./lab-packages.ts";
 import type { LabPackage } from "./lab-packages.ts";
@@ -68,6 +69,8 @@ export class UpdateSite {
     const packageFile = await musterPackage();
     const shared = mkdtempSync(join(tmpdir(), "muster-update-"));
     const disk = new SharedDisk(join(shared, "data.disk"));
+    const remove = (): void => rmSync(shared, { recursive: true, force: true });
+    const forget = whenInterrupted(remove);
     try {
       const options = { hosts: 3, hasSystemd: true, ownRoot: { packageFile }, visible: [shared], logs: LOGS };
       await withLab(options, async (lab) => {
@@ -84,7 +87,8 @@ export class UpdateSite {
       });
     } finally {
       disk.close();
-      rmSync(shared, { recursive: true, force: true });
+      remove();
+      forget();
     }
   }
 
