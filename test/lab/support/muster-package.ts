@@ -23,7 +23,7 @@ const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const CACHE = join(ROOT, ".lab-cache");
 /** A change in one of these gives another package. */
 const INPUTS = ["src", "bin", "packaging", "scripts/*.ts", "package.json", "package-lock.json"];
-const OTHER_FILES = ["scripts", "docs", "*.md", "LICENSE", "tsconfig*.json"];
+const OTHER_FILES = ["scripts", "docs", "*.md", "LICENSE", "*.json"];
 
 /**
  * Muster's Debian package, uncompressed, from the working tree. It is kept until the sources change.
@@ -38,7 +38,8 @@ export async function musterPackage(): Promise<string> {
   try {
     for (const path of globSync([...INPUTS, ...OTHER_FILES], { cwd: ROOT }))
       cpSync(join(ROOT, path), join(copy, path), { recursive: true });
-    symlinkSync(realpathSync(join(ROOT, "node_modules")), join(copy, "node_modules"));
+    for (const name of ["node_modules", ".git"].filter((one) => existsSync(join(ROOT, one))))
+      symlinkSync(realpathSync(join(ROOT, name)), join(copy, name));
     shortenBuild(copy);
     await promisify(execFile)(process.execPath, [join(copy, "scripts", "build-deb.ts"), "--compression", "none"], {
       env: { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(Date.now() / 1_000)) },
