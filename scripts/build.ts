@@ -1,13 +1,18 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import type { BuildOptions, Metafile, Plugin } from "esbuild";
-import { programs } from "../src/platform/programs.ts";
+import { PROTOCOL_VERSION, version } from "../src/model/version.ts";
+import { BUILD_FILE } from "../src/platform/installed-build.ts";
+import { PREVIOUS_CORE, programs } from "../src/platform/programs.ts";
 import { buildConsole } from "./build-console.ts";
 import { SBOM_FILE, librariesOf, noticesOf, sbomOf } from "./bundled-packages.ts";
+import { bundleCore, checkOut, recordedReleases } from "./releases.ts";
 import { withoutUnused } from "./unused-modules.ts";
 
 /**
@@ -39,11 +44,17 @@ const UNUSED: Readonly<Record<string, readonly string[]>> = {
 };
 const NOTICES = "THIRD-PARTY-NOTICES.txt";
 
+const { values: options } = parseArgs({
+  options: {
+    /** For tests: without type declarations and the console, which take most of the time. */
+    quick: { type: "boolean", default: false },
+    /** For tests: the sources of the previous release, instead of the commit in releases.json. */
+    previous: { type: "string" },
+  },
+});
+
 rmSync(output, { recursive: true, force: true });
-const { status, error } = spawnSync("tsc", ["--project", "tsconfig.build.json"], { cwd: root, stdio: "inherit" });
-if (error !== undefined) throw new Error(`tsc: ${error.message}. Run it with: npm run build`);
-if (status !== 0) process.exit(status ?? 1);
-pruneDeclarations();
+if (!options.quick) writeDeclarations();
 cpSync(join(root, "package.json"), join(output, "package.json"));
 // The program of XDP and what it is made of: its licence asks for both.
 cpSync(join(root, "src", "nlb", "filter", "xdp"), join(output, "src", "nlb", "filter", "xdp"), { recursive: true });
@@ -51,6 +62,9 @@ cpSync(
   join(root, "src", "network", "connections", "list.bpf.o"),
   join(output, "src", "network", "connections", "list.bpf.o"),
 );
+const digest = sourceDigest();
+writeFileSync(join(root, BUILD_FILE), `${version}+${digest}\n`);
+const carriedLevel = await carryPreviousCore();
 const unused = withoutUnused(UNUSED);
 const OPTIONS = {
   absWorkingDir: root,
@@ -59,7 +73,7 @@ const OPTIONS = {
   target: "node24",
   external: EXTERNAL,
   legalComments: "none",
-  define: { SOURCE_DIGEST: JSON.stringify(sourceDigest()) },
+  define: { SOURCE_DIGEST: JSON.stringify(digest), CARRIED_LEVEL: String(carriedLevel) },
   plugins: [places(), unused.plugin],
   logLevel: "warning",
 } as const satisfies BuildOptions;
@@ -98,11 +112,34 @@ const quick = await build({
   banner: { js: `const moduleUrl = require("node:url").pathToFileURL(__filename).href;` },
 });
 unused.check();
-const { inputs } = await buildConsole(join(output, "console"), true);
+const { inputs } = options.quick ? { inputs: {} } : await buildConsole(join(output, "console"), true);
 const bundled = Object.keys({ ...joined, ...quick.metafile.inputs, ...inputs });
 writeFileSync(join(output, NOTICES), noticesOf(root, librariesOf(root, bundled)));
 const shipped = librariesOf(root, [...bundled, ...EXTERNAL.map((name) => `node_modules/${name}`)]);
 writeFileSync(join(output, SBOM_FILE), sbomOf(root, shipped));
+
+function writeDeclarations(): void {
+  const { status, error } = spawnSync("tsc", ["--project", "tsconfig.build.json"], { cwd: root, stdio: "inherit" });
+  if (error !== undefined) throw new Error(`tsc: ${error.message}. Run it with: npm run build`);
+  if (status !== 0) process.exit(status ?? 1);
+  pruneDeclarations();
+}
+
+/** Adds the core of the last release of the level below. @returns that level; undefined = none is recorded */
+async function carryPreviousCore(): Promise<number | undefined> {
+  const level = PROTOCOL_VERSION - 1;
+  const bundle = (directory: string) => bundleCore(directory, level, join(root, PREVIOUS_CORE)).then(() => level);
+  if (options.previous !== undefined) return bundle(options.previous);
+  const release = recordedReleases(root).findLast((one) => one.level === level);
+  if (release === undefined) return undefined;
+  const directory = mkdtempSync(join(tmpdir(), "muster-previous-"));
+  try {
+    checkOut(root, release, directory);
+    return await bundle(directory);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
 
 /** Identifies the build (`build` in src/model/version.ts). Equal sources and dependencies give equal digests. */
 function sourceDigest(): string {

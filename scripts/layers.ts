@@ -229,7 +229,17 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "checks of a command before it enters the log",
   },
   "service/events": {
-    uses: ["model", "platform", "core", "log", "history", "monitor/runtime", "node", "service/peers"],
+    uses: [
+      "model",
+      "platform",
+      "core",
+      "log",
+      "history",
+      "monitor/runtime",
+      "node",
+      "service/directory",
+      "service/peers",
+    ],
     about: "events, history, changes and the output of roles",
   },
   "service/alerts": {

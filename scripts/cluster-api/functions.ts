@@ -25,7 +25,7 @@ SetClusterQuorumResource, SetClusterQuorumResourceEx | send quorum.set | The wit
 SetClusterNetworkPriorityOrder | run network set | With the property \`Metric\`.
 SetClusterServiceAccountPassword | - | Nodes know each other by certificates.
 ClusterControl, ClusterControlEx | ask cluster show; run cluster set | ${CODES}
-ClusterUpgradeFunctionalLevel | - | Not available. The level is the protocol version, which all nodes must share.
+ClusterUpgradeFunctionalLevel | run cluster upgrade
 ClusterOpenEnum, ClusterGetEnumCount, ClusterEnum, ClusterCloseEnum | ask node list; ask role list; ask resource
   list; ask type list; ask network list; ask interface list | ${ONE_ANSWER}
 ClusterOpenEnumEx, ClusterGetEnumCountEx, ClusterEnumEx, ClusterCloseEnumEx | ask node list; ask role list; ask

@@ -67,6 +67,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "sabotage",
       "shutdown",
       "support-bundle",
+      "upgrade",
       "validation",
     ],
     needs: [

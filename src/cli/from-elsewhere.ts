@@ -173,7 +173,7 @@ Test-Cluster | validate; validate --with HOSTS; disk fence-test DISK | The last 
 Test-ClusterResourceFailure | resource fail RESOURCE
 Test-WorkgroupCluster | validate --with HOSTS
 Test-WorkgroupClusterRemoting | - | ${WINDOWS}
-Update-ClusterFunctionalLevel | - | Not available. The level is the protocol version, which all nodes must share.
+Update-ClusterFunctionalLevel | cluster upgrade
 Update-ClusterIPResource | - | Addresses of roles are fixed ones, not from DHCP.
 Update-ClusterNetworkNameResource | resource restart RESOURCE
 Update-ClusterVirtualMachineConfiguration | - | ${MACHINES}

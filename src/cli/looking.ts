@@ -4,7 +4,7 @@ import type { AnswerOf, QueryName } from "../client/queries.ts";
 import { asking, print } from "./common.ts";
 import type { CommonOptions } from "./common.ts";
 import { connect } from "./connect.ts";
-import { duration, table } from "./output.ts";
+import { duration, table, talk } from "./output.ts";
 import { stateWord } from "./where.ts";
 
 /** `list` and `show`, the same for every noun. */
@@ -28,11 +28,13 @@ export function listCommand<Noun extends NounsWith<"list">>(
   description: string,
   columns: Readonly<Record<string, (one: Listed<Noun>) => string>>,
   filters: Filters<Listed<Noun>> = {},
+  notes?: (client: ClusterClient) => Promise<readonly string[]>,
 ): Program {
   const command = asking(parent.command("list").description(description));
   for (const [option, { words }] of Object.entries(filters)) command.option(`--${option} <name>`, words);
   return command.action(async (options: CommonOptions & Readonly<Record<string, unknown>>) => {
-    const all = (await (await connect(options)).ask(`${noun} list` as QueryName)) as readonly Listed<Noun>[];
+    const client = await connect(options);
+    const all = (await client.ask(`${noun} list` as QueryName)) as readonly Listed<Noun>[];
     const some = all.filter((one) =>
       Object.entries(filters).every(([option, { fits }]) => {
         const text = options[option];
@@ -49,6 +51,8 @@ export function listCommand<Noun extends NounsWith<"list">>(
         ),
       () => some.map((one) => (one as Named).name),
     );
+    if (notes !== undefined && options.json !== true && options.output !== "name")
+      for (const line of await notes(client)) talk(line);
   });
 }
 

@@ -12,6 +12,7 @@ import { askNodeItself, connectAndSee } from "./connect.ts";
 import { exitAsChecked, healthPart, LEVEL_WORDS, nextHelp } from "./health.ts";
 import type { CheckLevel } from "./health.ts";
 import { data, duration, json, list, table } from "./output.ts";
+import { upgradeLines } from "./upgrade-lines.ts";
 import { stateWord, whereIs } from "./where.ts";
 
 /** A node that is down may still have something to say. */
@@ -106,6 +107,7 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
   const parts = [
     ...holdLines(cluster.hold),
     ...stopLines(cluster),
+    ...upgradeLines(cluster),
     answeredBy.phase === "active"
       ? `Cluster ${cluster.name} ${LEVEL_WORDS[health.level]}: ${counts}.`
       : `Cluster ${cluster.name} is not healthy: ${answeredBy.node} is in no active view.`,

@@ -10,6 +10,7 @@ export {
   durableRows,
   fork,
   loadState,
+  mirrorRow,
   recomputedHashes,
   restore,
   snapshot,
@@ -17,6 +18,8 @@ export {
 } from "./state/storage.ts";
 
 export type { DurableRow, Genesis } from "./state/storage.ts";
+export { levelOf, levelOfRows, levelOfSnapshot, upgradeRow } from "./state/level.ts";
+export { checkedUpgrade } from "./answers/upgrade.ts";
 export { step } from "./step.ts";
 export type { StepOutcome, StepResult } from "./step.ts";
 export {

@@ -23,12 +23,14 @@ export class HistoryRecorder {
   /**
    * @param entry its input, and the text it was in the log
    * @param state as it is after the entry
+   * @param snapshotOf the same state as the core that decides has it, which may be the previous release's
    */
   onEntry(
     stamp: Stamp,
     { input, payload }: { readonly input: CoreInput; readonly payload: string },
     result: StepResult,
     state: ClusterState,
+    snapshotOf: () => string = () => snapshot(state),
   ): void {
     const isNewState = state !== this.#state;
     this.#state = state;
@@ -47,7 +49,7 @@ export class HistoryRecorder {
     // What was fetched from another node, or begun again, does not follow from the entries before it.
     if (isNewState || this.#sinceState >= Math.max(STATE_EVERY, Math.ceil(state.recordCount / RECORDS_PER_ENTRY))) {
       this.#sinceState = 0;
-      this.#store.keepState(snapshot(state));
+      this.#store.keepState(snapshotOf());
     }
   }
 }

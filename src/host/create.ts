@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 import type { Profile } from "../model/heartbeat.ts";
+import { PROTOCOL_VERSION } from "../model/version.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { certify, createRequest, fingerprintOfKey } from "../security/certificates.ts";
 import { createKeySet } from "../security/key-set.ts";
@@ -51,6 +52,7 @@ export async function createHostCluster(options: NewCluster): Promise<ClusterCon
   const store = randomUUID();
   const configuration: ClusterConfiguration = {
     format: 1,
+    level: PROTOCOL_VERSION,
     clusterId,
     clusterName,
     nodes: [{ id: 1, name: node, store, addresses, machine }],

@@ -1,6 +1,6 @@
 import { ApiClient } from "../client/api-client.ts";
 import { MusterError } from "../model/errors.ts";
-import { PROTOCOL_VERSION } from "../model/version.ts";
+import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../model/version.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { parseJoinToken } from "../security/join-token.ts";
 import type { JoinToken } from "../security/join-token.ts";
@@ -47,6 +47,7 @@ export async function joinCluster(options: JoinOptions): Promise<ClusterConfigur
     addresses,
     request,
     protocolVersion: PROTOCOL_VERSION,
+    lowestVersion: LOWEST_LEVEL,
     wallTimeMs: Date.now(),
   };
   const answer = await client
@@ -63,6 +64,7 @@ export async function joinCluster(options: JoinOptions): Promise<ClusterConfigur
     clusterId: answer.clusterId,
     clusterName: answer.clusterName,
     nodes: answer.founders,
+    level: answer.foundingLevel,
     host: answer.host,
   };
   const { members, certificate, generation, formerKeys, machines, engineKey, authority, authorityKey } = answer;

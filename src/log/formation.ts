@@ -32,7 +32,7 @@ import type { FetchedLog, Install, LogMessage, MemberState, RuntimePosition } fr
 const PRESENT_EVERY = 4;
 
 /** Asks for rows and entries, whatever of them is here already. */
-const WHOLE_COPY = -1;
+export const WHOLE_COPY = -1;
 
 /** The engine's membership changed or was created again. */
 export function onMembers(state: LogState, members: readonly Member[]): void {

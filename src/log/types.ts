@@ -324,7 +324,7 @@ export type LogEffect =
   /** This incarnation is over; come back as a new one. */
   | { readonly kind: "leave"; readonly reason: string; readonly cause: LeaveCause };
 
-export type LeaveCause = "leftOut" | "forced" | "diverged" | "disk" | "overflow" | "fetch";
+export type LeaveCause = "leftOut" | "forced" | "diverged" | "disk" | "overflow" | "fetch" | "level";
 
 export type LogStatus =
   | { readonly phase: "forming"; readonly reason: string }

@@ -66,6 +66,7 @@ export const EventCatalogue = {
   NetworkPartitioned: { code: 1129, level: "error", title: "a network is partitioned" },
   NetworkDown: { code: 1130, level: "error", title: "a network is down" },
   DuplicateAddress: { code: 1049, level: "error", title: "a machine has the address of a role as its own" },
+  LevelRaised: { code: 1594, level: "information", title: "the functional level of the cluster was raised" },
   NodeEvicted: { code: 1011, level: "warning", title: "a node was evicted" },
   ViewActive: { code: 20001, level: "information", title: "a view became active" },
   NodeUp: { code: 20002, level: "information", title: "a node joined the active view" },

@@ -6,7 +6,7 @@ import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { ReadinessReport } from "./readiness.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
-import type { Divergence } from "./version.ts";
+import type { Divergence, Release } from "./version.ts";
 import type { VolumesReport } from "./volumes.ts";
 import type { TakeoverWait, Weights } from "./votes.ts";
 
@@ -252,6 +252,8 @@ export interface InventoryInput {
   readonly resources: readonly InventoryItem[];
   /** The hold of which this node knows that it is over: it runs its roles under a lease again. */
   readonly holdOver?: number;
+  /** What its service runs. */
+  readonly release?: Release;
 }
 
 export interface InventoryItem {

@@ -25,6 +25,8 @@ export interface ClusterRecord {
   readonly id: string;
   readonly name: string;
   readonly properties: PropertyBag;
+  /** The functional level: which release's core decides. Absent = `FIRST_LEVEL`. */
+  readonly level?: number;
   /** Absent or null = the nodes alone decide. */
   readonly witness?: WitnessRecord | null;
   /** Wall time of the last evict: a node is added AddEvictDelay later at the earliest. */

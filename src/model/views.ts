@@ -1,5 +1,5 @@
 import type { CheckpointsView } from "./checkpoints.ts";
-import type { HealthView } from "./health.ts";
+import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./property-definition.ts";
 import type { ReasonRule } from "./reasons.ts";
@@ -67,6 +67,8 @@ export interface ClusterView {
   readonly hold: HoldView | null;
   /** After `muster cluster stop`: the roles that have not stopped yet. null = the cluster is not stopped. */
   readonly stop: { readonly running: readonly string[] } | null;
+  /** Nodes run different builds, or the functional level can be raised. null = neither. */
+  readonly upgrade: HealthLine | null;
   readonly properties: Readonly<Record<string, PropertyValue>>;
   /** How soon a silent node is missed; null or absent = the engine of this cluster does not go by these properties. */
   readonly heartbeat?: HeartbeatView | null;

@@ -13,6 +13,7 @@ import type { AdapterReader } from "../network/adapters.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
 import type { Handled } from "./core-machine.ts";
+import type { CarriedCore } from "./leveled-machine.ts";
 
 /** What one incarnation of a node needs from the world. The service gives it the real one, the simulator a model. */
 
@@ -75,6 +76,8 @@ export interface NodeEnvironment extends Pick<
   ReplicaEnvironment<Handled>,
   "clock" | "utcOffsetMinutes" | "after" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily"
 > {
+  /** Absent = this node runs only the functional level of its own release. */
+  readonly carriedCore?: CarriedCore;
   /** To this node's resource monitor. */
   order(order: MonitorOrder): void;
   inventory(): readonly InventoryItem[];

@@ -1,6 +1,7 @@
 import { sameMember } from "../model/identifiers.ts";
 import type { Member, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, InventoryItem, ReportInput } from "../model/inputs.ts";
+import { RELEASE } from "../model/version.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import { Releases } from "./releases.ts";
 
@@ -118,6 +119,7 @@ export class Levels {
         kind: "inventory",
         from: this.#self,
         resources,
+        release: RELEASE,
         ...(holdOver === null ? {} : { holdOver }),
       });
     }

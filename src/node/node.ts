@@ -14,11 +14,11 @@ import type { VolumesReport } from "../model/volumes.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import type { Witness } from "../quorum/witness.ts";
-import { CoreMachine } from "./core-machine.ts";
 import type { Handled } from "./core-machine.ts";
 import type { CommandOutcome, NodeEnvironment } from "./environment.ts";
 import { FindingsReport } from "./findings-report.ts";
 import { HoldFollower } from "./hold.ts";
+import { LeveledMachine } from "./leveled-machine.ts";
 import { Levels } from "./levels.ts";
 import { MonitorOrders } from "./monitor-orders.ts";
 import { NetworkReport } from "./network-report.ts";
@@ -34,7 +34,7 @@ import { WitnessKeeper } from "./witness-keeper.ts";
 export class ClusterNode {
   readonly #environment: NodeEnvironment;
   readonly #self: Member;
-  readonly #machine: CoreMachine;
+  readonly #machine: LeveledMachine;
   readonly #replica: Replica<Handled>;
   readonly #keeper: WitnessKeeper;
   readonly #claim = new WitnessClaim();
@@ -60,7 +60,7 @@ export class ClusterNode {
   constructor(options: LogOptions, durable: DurableState, initialWeights: Weights, environment: NodeEnvironment) {
     this.#environment = environment;
     this.#self = options.self;
-    this.#machine = new CoreMachine(durable.rows, options.profileTokenMs ?? null);
+    this.#machine = new LeveledMachine(durable.rows, options.profileTokenMs ?? null, environment.carriedCore);
     const nowMs = (): number => environment.clock().nowMs;
     const inventory = (): readonly InventoryItem[] => environment.inventory();
     this.#levels = new Levels(options.self, {
@@ -162,7 +162,7 @@ export class ClusterNode {
     return this.#environment.connectWitness?.(record) ?? null;
   }
 
-  get machine(): CoreMachine {
+  get machine(): LeveledMachine {
     return this.#machine;
   }
 

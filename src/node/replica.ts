@@ -1,5 +1,6 @@
 import type { DurableState, DurableWrite } from "../database/contract.ts";
 import { decodeMessage, encodeEntry, encodeMessage, payloadOf } from "../log/codec.ts";
+import { WHOLE_COPY } from "../log/formation.ts";
 import { Assembler, Fragmenter, senderOf } from "../log/fragments.ts";
 import { ReplicatedLog } from "../log/log.ts";
 import type {
@@ -272,6 +273,12 @@ export class Replica<Result> {
     this.#environment.onLeave(cause, reason);
   }
 
+  #leaveIfUnsupported(): boolean {
+    const reason = this.#machine.unsupported ?? null;
+    if (reason !== null) this.#leave("level", reason);
+    return reason !== null;
+  }
+
   #durableWrite(write: LogWrite): DurableWrite {
     const { append, replaceByCopy, lineage, forcedWeights, acceptedMembers, ...rest } = write;
     if (replaceByCopy !== undefined || forcedWeights !== undefined) this.#commitNotes.forget();
@@ -304,7 +311,9 @@ export class Replica<Result> {
     const { base } = effect.install;
     if (effect.state === "fetched") this.#restoreFetched(effect.position);
     this.#fetchedStates = [];
-    for (const entry of effect.replay) if (entry.sequence! > this.#applied) this.#apply(entry, true);
+    if (this.#leaveIfUnsupported()) return;
+    for (const entry of effect.replay) if (!this.#ended && entry.sequence! > this.#applied) this.#apply(entry, true);
+    if (this.#ended) return;
     // Replayed entries met no run-time state on this node but may have on another: only what is durable may remain.
     if (effect.state === "empty") this.#machine.load(this.#machine.rows());
     this.#commitNotes.forget();
@@ -321,6 +330,7 @@ export class Replica<Result> {
     if (fetched === undefined) throw new Error("no fetched state at hand");
     const before = this.#machine.rows();
     this.#machine.restore(fetched.state);
+    if (this.#leaveIfUnsupported()) return;
     this.#applied = fetched.applied;
     if (fetched.applied < this.#rowsApplied) return;
     const changes = changesBetween(before, this.#machine.rows());
@@ -340,6 +350,8 @@ export class Replica<Result> {
       wallTimeMs: entry.wallTimeMs,
     };
     const stepped = this.#machine.step(stamp, payloadOf(body));
+    // The entry has raised the level. Its rows must be written by a release that can upgrade them.
+    if (this.#leaveIfUnsupported()) return;
     if (sequence !== null && sequence > this.#rowsApplied) {
       this.#rowsApplied = sequence;
       this.#environment.writeLazily({ apply: { upTo: sequence, changes: stepped.changes }, committed: sequence });
@@ -383,7 +395,9 @@ export class Replica<Result> {
   // ---- catching up ---------------------------------------------------------
 
   #fetchLog(effect: Extract<LogEffect, { kind: "fetchLog" }>): void {
-    const { epoch, after, upTo } = effect;
+    const { epoch, upTo } = effect;
+    // Entries are of no use without the core of their level.
+    const after = (this.#machine.unsupported ?? null) === null ? effect.after : WHOLE_COPY;
     this.#ask<LogReply>(effect.from, { what: "log", epoch, after, upTo }, (reply) => {
       if (reply === null) return this.#step({ kind: "fetchFailed", epoch, what: "log" });
       if (reply.copy === null)

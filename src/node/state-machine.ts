@@ -18,6 +18,11 @@ export interface Stepped<Result> {
  * a small one. Deterministic: equal inputs give equal states everywhere.
  */
 export interface StateMachine<Result> {
+  /**
+   * Why this program cannot step the state that it has now, as a clause; null or absent = it can. After `load` it may
+   * still fetch a newer copy.
+   */
+  readonly unsupported?: string | null;
   /** Durable rows; run-time state becomes empty. */
   load(rows: readonly Row[]): void;
   rows(): readonly Row[];

@@ -27,6 +27,9 @@ export const programs = {
   balancerWorker: "nlb/host/worker",
 } as const;
 
+/** The core of the previous release in a build that carries it, from the root of the package. */
+export const PREVIOUS_CORE = "dist/previous-core.cjs";
+
 /** Sources run as they are in a clone; what was built of them lies in `dist/`. */
 export const isSource = import.meta.url.endsWith(".ts");
 

@@ -1,4 +1,4 @@
-import { clusterNumber } from "../core/index.ts";
+import { clusterNumber, levelOfRows } from "../core/index.ts";
 import type { Database } from "../database/contract.ts";
 import type { Engine } from "../engine/contract.ts";
 import type { AcceptedInstall } from "../lease/rules/ledger.ts";
@@ -26,6 +26,7 @@ import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { createResourceFiles, incarnationFiles } from "./checkpoints/setup.ts";
 import { GREETING_MARK } from "./checks/peer-watch.ts";
 import { whyNoTransfer } from "./checks/transfer-watch.ts";
+import { carriedCore } from "./directory/carried-core.ts";
 import { clusterPaths, initialWeights } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { lastIncarnation, openStore } from "./directory/store.ts";
@@ -138,7 +139,7 @@ async function runIncarnation(
     incarnation,
   );
   incarnation.monitor = createMonitor(options, incarnation);
-  incarnation.engine = engines.create(member);
+  incarnation.engine = engines.create(member, levelOfRows(durable.rows));
   incarnation.lease = createLease(options, listener, incarnation);
   incarnation.connections = new ConnectionWatch({ log, send: (datagram) => incarnation.engine.datagram?.(datagram) });
   incarnation.node = createNode(options, listener, incarnation, opened);
@@ -253,6 +254,7 @@ function environmentOf(
   return {
     clock: () => ({ nowMs: monotonicMs(), wallTimeMs: Date.now() }),
     utcOffsetMinutes,
+    carriedCore,
     after: (delayMs, action) => void setTimeout(() => incarnation.over || listener.guarded(action), delayMs),
     multicast: (payload) => engine.multicast(payload),
     ...(engine.datagram === undefined ? {} : { datagram: engine.datagram.bind(engine) }),

@@ -116,11 +116,12 @@ export class Incarnations {
     this.#options.log(`left the cluster (${cause}): ${reason}`);
     const livedMs = this.#current === incarnation ? monotonicMs() - this.#begunAtMs : 0;
     const pauseMs = this.#rejoin.after(cause, livedMs, monotonicMs());
-    if (cause === "disk" || cause === "fetch") incarnation.node.replica.sayLeaving(reason);
+    if (cause === "disk" || cause === "fetch" || cause === "level") incarnation.node.replica.sayLeaving(reason);
     this.#listener.onLeft(reason);
     await this.#end(incarnation, false, reason);
     if (incarnation.catchUp.gaveUpOn !== null) await this.#untilReachable(incarnation, incarnation.catchUp.gaveUpOn);
-    if (this.#stopping) return;
+    // Only another release can help.
+    if (this.#stopping || cause === "level") return;
     if (pauseMs !== null) this.#planRestart(pauseMs);
     else
       this.#listener.onLeft(

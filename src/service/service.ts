@@ -1,5 +1,5 @@
 import { describeReadiness, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
-import { domainMembers } from "../core/index.ts";
+import { checkedUpgrade, domainMembers } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -16,6 +16,7 @@ import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
+import { refuseAboveLevel } from "../node/leveled-machine.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
@@ -30,6 +31,7 @@ import { openCommand, openTarget, sealCommand } from "./admission/secret-values.
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
 import type { AlertSenderOptions } from "./alerts/sender.ts";
+import { carriedCore } from "./directory/carried-core.ts";
 import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { readKey } from "./directory/key-files.ts";
@@ -236,7 +238,7 @@ export class ClusterService implements ServiceFacade {
     const { input, result } = handled;
     this.#watch.onEntry(entry, result);
     this.changes.onEntry(entry, incarnation.node.machine.state, replayed);
-    this.history.onEntry(entry, handled, incarnation.node.machine.state, replayed);
+    this.history.onEntry(entry, handled, incarnation.node.machine, replayed);
     if (input.kind === "weights") this.#tellEngines(incarnation);
     this.#followConfiguration(incarnation, result);
   }
@@ -419,6 +421,7 @@ export class ClusterService implements ServiceFacade {
 
   /** @returns the command as it enters the log @throws MusterError why it must not */
   async #admit(given: Command, timeoutMs: number): Promise<Command> {
+    if (given.verb === "cluster.upgrade") return this.read(timeoutMs).then(() => checkedUpgrade(this.state()));
     const agent = this.agents.missing(given);
     if (agent !== null) await this.command(await this.agents.registration(agent), timeoutMs);
     // With a mistyped name, secrets are not recognized and would enter the log in clear text, to be refused only then.
@@ -444,7 +447,8 @@ export class ClusterService implements ServiceFacade {
     return readAfterNow(() => this.#current(), { timeoutMs, view: this.#view, reason: () => this.#reason() });
   }
 
-  async dryRun(command: Command, run: RunSliced): Promise<DryRun> {
+  async dryRun(given: Command, run: RunSliced): Promise<DryRun> {
+    const command = given.verb === "cluster.upgrade" ? checkedUpgrade(this.state()) : given;
     const agent = this.agents.missing(command);
     const registration = agent === null ? [] : [await this.agents.registration(agent)];
     this.#check(openCommand(this.state(), this.secrets, command));
@@ -461,6 +465,7 @@ export class ClusterService implements ServiceFacade {
     const proposals = new Map<Command, Proposed | null>();
     const plan = await run(
       whatIfSliced(this.state(), complete, (state, command) => {
+        refuseAboveLevel(state, command, carriedCore);
         check(state, command);
         if (!mayExamine) return;
         if (/^(alert|node|cluster|quorum)\./.test(command.verb))
@@ -488,6 +493,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   #check(command: Command, state = this.state()): void {
+    refuseAboveLevel(state, command, carriedCore);
     checkCommand(state, command, { isGated: this.configuration.host !== undefined });
   }
 

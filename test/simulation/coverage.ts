@@ -128,6 +128,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "DuplicateAddress",
   "HealthCheckFailed",
   "HealthCheckPassed",
+  "LevelRaised",
   "HeartbeatChanged",
   "NodeAdded",
   "NodeEvicted",

@@ -102,6 +102,12 @@ export const ClusterSchema = Type.Object({
   health: ref(HealthSchema),
   hold: orNull(ref(HoldSchema)),
   stop: orNull(Type.Object({ running: Type.Array(text("A role that has not stopped yet.")) })),
+  upgrade: orNull(
+    Type.Object({
+      text: text("Nodes run different builds, or the functional level can be raised."),
+      command: orNull(text("The next step.")),
+    }),
+  ),
   properties: PropertyBagSchema,
   heartbeat: Type.Optional(orNull(ref(HeartbeatSchema))),
   clusterTimeMs: Type.Number(),

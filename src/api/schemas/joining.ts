@@ -27,7 +27,8 @@ export const JoinRequestSchema = Type.Object(
     node: Type.String({ minLength: 1, maxLength: 63 }),
     addresses: Type.Array(Type.String({ maxLength: 45 }), { minItems: 1, maxItems: LINKS_MAX }),
     request: Type.String({ maxLength: 8_192, description: "PEM: the request to certify the machine's key." }),
-    protocolVersion: Type.Integer(),
+    protocolVersion: Type.Integer({ description: "The highest functional level that the machine supports." }),
+    lowestVersion: Type.Optional(Type.Integer({ description: "The lowest; default: the same." })),
     wallTimeMs: Type.Number(),
   },
   closed,
@@ -54,6 +55,7 @@ export const JoinAnswerSchema = Type.Object({
       addresses: Type.Optional(Type.Array(Type.String())),
     }),
   ),
+  foundingLevel: Type.Number(),
   members: Type.Object({ tokenMs: Type.Number(), nodes: Type.Array(MemberSchema) }),
   host: Type.Object({
     node: Type.String(),

@@ -7,6 +7,7 @@ import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { propertyTables } from "../property-tables.ts";
+import { upgradeLines } from "../upgrade-lines.ts";
 import { backupCommands } from "./cluster-backup.ts";
 import { certificateCommand } from "./cluster-certificate.ts";
 import { documentCommands } from "./cluster-document.ts";
@@ -37,7 +38,7 @@ export function clusterCommands(program: Program): Program {
 }
 
 function clusterText(one: ClusterAnswer): string {
-  return [propertyTables(clusterProperties, one.properties), ...heartbeatLines(one)].join("\n\n");
+  return [propertyTables(clusterProperties, one.properties), ...heartbeatLines(one), ...upgradeLines(one)].join("\n\n");
 }
 
 function heartbeatLines({ heartbeat }: ClusterAnswer): string[] {

@@ -5,6 +5,7 @@ import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { duration, list } from "../output.ts";
 import { takingOutText } from "../taking-out.ts";
+import { upgradeLines } from "../upgrade-lines.ts";
 import { stateWord } from "../where.ts";
 import { membershipCommands } from "./membership.ts";
 import { nodeCheckCommand } from "./node-check.ts";
@@ -12,7 +13,7 @@ import { nodeServiceCommands } from "./node-service.ts";
 
 export function nodeCommands(program: Program): void {
   const node = program.command("node").description("the nodes of the cluster").addHelpText("after", takingOutText);
-  listCommand(node, "node", "all nodes", {
+  const columns: Record<string, (one: NodeAnswer) => string> = {
     NODE: (one) => one.name,
     STATE: stateWord,
     ROLES: (one) => list(one.groups),
@@ -20,7 +21,8 @@ export function nodeCommands(program: Program): void {
     SERVICE: (one) => String(one.information?.processId ?? "-"),
     MONITORS: (one) => one.information?.monitorProcessIds.join(",") ?? "-",
     WHY: (one) => one.reason.text,
-  });
+  };
+  listCommand(node, "node", "all nodes", columns, {}, async (client) => upgradeLines(await client.ask("cluster show")));
   showCommand(node, "node", "a node, with its process ids", nodeText);
   nodeCheckCommand(node);
   membershipCommands(node);

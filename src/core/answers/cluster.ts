@@ -2,9 +2,9 @@ import { AccessPoint } from "../../model/domain.ts";
 import type { Risks } from "../../model/health.ts";
 import { clusterProperties } from "../../model/properties.ts";
 import { hideSecrets } from "../../model/secrets.ts";
-import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { ClusterView } from "../../model/views.ts";
+import { levelOf } from "../state/level.ts";
 import { isClusterStopped, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -14,6 +14,7 @@ import { accessPointOf } from "./domain.ts";
 import { describeHealth } from "./health.ts";
 import { describeHold } from "./hold.ts";
 import { describeRoles } from "./roles.ts";
+import { unfinishedUpgrade } from "./upgrade.ts";
 
 /** The cluster as a whole, and what is not as it should be. Reads only. */
 
@@ -40,10 +41,11 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
     health,
     hold: describeHold(state),
     stop: describeStop(state),
+    upgrade: unfinishedUpgrade(state),
     properties: {
       ...hideSecrets(clusterProperties, effectiveProperties(clusterProperties, cluster?.properties ?? {})),
       AdminAccessPoint: AccessPoint[accessPointOf(state)],
-      ClusterFunctionalLevel: PROTOCOL_VERSION,
+      ClusterFunctionalLevel: levelOf(state),
       FixQuorum: state.tables.quorum.get(ONLY)?.forced === true ? 1 : 0,
       WitnessDynamicWeight: knownWeights(state).witness?.votes ?? 0,
     },

@@ -16,7 +16,6 @@ import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import { NodeDrainStatus, NodeStatus } from "../../model/states.ts";
 import type { GroupState, NodeState } from "../../model/states.ts";
-import { PROTOCOL_VERSION } from "../../model/version.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { GroupView, NodeView, ReasonView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { volumeNameOf } from "../../model/volumes.ts";
@@ -98,8 +97,8 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
       FaultDomainId: node.faultDomain ?? "",
       NodeName: node.name,
       NodeDrainStatus: NodeDrainStatus[row.drainStatus],
-      NodeHighestVersion: PROTOCOL_VERSION,
-      NodeLowestVersion: PROTOCOL_VERSION,
+      NodeHighestVersion: row.release?.highest ?? 0,
+      NodeLowestVersion: row.release?.lowest ?? 0,
       DrainErrorCode: row.drainStatus === "Failed" ? EventCatalogue.DrainMoveFailed.code : 0,
       NodeDrainTarget: row.drain?.target ?? -1,
       NodeFailbackStatus: NodeDrainStatus[row.failbackStatus],

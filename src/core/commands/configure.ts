@@ -34,6 +34,7 @@ import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
+import { upgradeHandlers } from "./upgrade.ts";
 import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
@@ -61,6 +62,7 @@ const handlers: Handlers = {
   ...networkDiscoveryHandlers,
   ...networksHandlers,
   ...clusterStopHandlers,
+  ...upgradeHandlers,
   ...coreRecordHandlers,
   ...resourceTypesHandlers,
   ...databaseHandlers,

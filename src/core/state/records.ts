@@ -8,6 +8,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ReadinessProblem } from "../../model/readiness.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
+import type { Release } from "../../model/version.ts";
 
 /** The rows of the core that are nobody else's business. */
 
@@ -132,6 +133,8 @@ export interface NodeRow extends NodeRuntime {
   readonly stops?: boolean;
   /** The name it had, of a node that was evicted and has not left the view yet; null = it is configured. */
   readonly evictedName: string | null;
+  /** From its last inventory. Absent = it has not been up since the cluster started. */
+  readonly release?: Release;
 }
 
 export interface DrainOrder {

@@ -2,6 +2,8 @@ import { MusterError } from "../../model/errors.ts";
 import { printHash } from "../../model/hash.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
+import { levelOfRows, levelOfSnapshot, upgradeRow } from "./level.ts";
 import { ClusterState, ONLY, tableKinds, tableNames } from "./state.ts";
 import type { TableName } from "./state.ts";
 
@@ -11,6 +13,8 @@ import type { TableName } from "./state.ts";
 export interface Genesis {
   readonly clusterId: string;
   readonly clusterName: string;
+  /** The functional level that it is created with. Absent = that of this release. */
+  readonly level?: number;
   readonly nodes: readonly {
     readonly id: NodeId;
     readonly name: string;
@@ -33,7 +37,9 @@ export function createState(genesis: Genesis): ClusterState {
   if (genesis.nodes.length > NODES_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of nodes", limit: NODES_MAX });
   const state = ClusterState.empty();
-  state.tables.cluster.load([[ONLY, { id: genesis.clusterId, name: genesis.clusterName, properties: {} }]]);
+  const { level = PROTOCOL_VERSION } = genesis;
+  const cluster = { id: genesis.clusterId, name: genesis.clusterName, properties: {} };
+  state.tables.cluster.load([[ONLY, level === FIRST_LEVEL ? cluster : { ...cluster, level }]]);
   state.tables.nodes.load(
     genesis.nodes.map(({ id, name, addresses, machine }) => [
       String(id),
@@ -50,14 +56,20 @@ export function createState(genesis: Genesis): ClusterState {
   return state;
 }
 
-/** The state of a node that starts: the configuration from its database, nothing known of what runs. */
+/**
+ * The state of a node that starts: the configuration from its database, nothing known of what runs. Rows of a lower
+ * functional level are upgraded.
+ */
 export function loadState(rows: readonly DurableRow[]): ClusterState {
   const state = ClusterState.empty();
+  const isOlder = levelOfRows(rows) < PROTOCOL_VERSION;
   for (const row of rows) {
     const name = tableNames.find((candidate) => candidate === row.table && tableKinds[candidate] === "durable");
+    if (name === undefined && isOlder) continue;
     if (name === undefined)
       throw new MusterError("MUSTER_INTERNAL", { problem: `the database holds an unknown table "${row.table}"` });
-    state.table(name).load([[row.key, JSON.parse(row.value) as object]]);
+    const record = JSON.parse(row.value) as object;
+    state.table(name).load([[row.key, isOlder ? upgradeRow(name, record) : record]]);
   }
   return state;
 }
@@ -90,17 +102,35 @@ export function snapshot(
       return row === null ? [] : [[key, row]];
     });
   }
-  return JSON.stringify({ version: SNAPSHOT_VERSION, tables });
+  return JSON.stringify({ level: PROTOCOL_VERSION, version: SNAPSHOT_VERSION, tables });
 }
 
-/** @param rehearses for a state that is looked at and thrown away: it keeps no hash, which is half of the work */
+/**
+ * The state of a snapshot. One that the previous release's core wrote is upgraded.
+ *
+ * @param rehearses for a state that is looked at and thrown away: it keeps no hash, which is half of the work
+ */
 export function restore(text: string, rehearses = false): ClusterState {
   const stored = JSON.parse(text) as { version: number; tables: Record<string, [string, object][]> };
   if (stored.version !== SNAPSHOT_VERSION)
     throw new MusterError("MUSTER_INTERNAL", { problem: `a snapshot of version ${stored.version} cannot be read` });
   const state = ClusterState.empty(rehearses);
-  for (const name of tableNames) state.table(name).load(stored.tables[name] ?? []);
+  const isOlder = levelOfSnapshot(text) < PROTOCOL_VERSION;
+  for (const name of tableNames) {
+    const rows = stored.tables[name] ?? [];
+    state.table(name).load(isOlder ? rows.map(([key, row]) => [key, upgradeRow(name, row)]) : rows);
+  }
   return state;
+}
+
+/** Copies a record that the previous release's core has changed. `after` is undefined if it was deleted. */
+export function mirrorRow(state: ClusterState, table: string, key: string, after: object | undefined): void {
+  if (!Object.hasOwn(tableKinds, table)) return;
+  const name = table as TableName;
+  state.begin(tableKinds[name] === "durable" ? "configure" : "react");
+  if (after === undefined) state.table(name).remove(key);
+  else state.table(name).put(key, upgradeRow(name, after));
+  state.commit();
 }
 
 /** A copy for "what if": costs little, and neither side sees what the other does. */

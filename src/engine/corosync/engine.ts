@@ -18,8 +18,10 @@ export interface CorosyncEngineOptions {
   readonly clusterId: string;
   /** The node must be the nodeid that corosync has on this machine. */
   readonly self: Member;
-  /** Nodes of different versions refuse each other. */
+  /** The highest version that it speaks. Nodes that have none in common refuse each other. */
   readonly protocolVersion: number;
+  /** Absent = the same. */
+  readonly lowestVersion?: number;
   /** Null: this engine has no {@link Engine.fetch}. */
   readonly transfer: TransferOptions | null;
   /** Absent: this engine has no {@link Engine.datagram}. */
@@ -116,6 +118,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
             clusterId: options.clusterId,
             self: this.self,
             protocolVersion: options.protocolVersion,
+            lowestVersion: options.lowestVersion,
             onNotice: (text) => this.#notice(text),
           });
     const { clusterId, datagrams } = options;
@@ -209,6 +212,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
       worker: {
         self: this.self,
         protocolVersion: this.#options.protocolVersion,
+        lowestVersion: this.#options.lowestVersion,
         group: `muster-${clusterId}${purpose === undefined ? "" : `-${purpose}`}`,
       },
       linkIntervalMs,

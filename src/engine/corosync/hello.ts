@@ -2,15 +2,32 @@ import type { Member } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import { Frame, MEMBER_BYTES, readMember, writeMember } from "../local/frames.ts";
 
+/** The protocol versions that a process can speak. */
+export interface Versions {
+  /** The highest. */
+  readonly protocolVersion: number;
+  /** Absent = the same. */
+  readonly lowestVersion?: number;
+}
+
+/** Whether two processes have a version in common. Which one they speak is the functional level in their log. */
+export function shareVersion(one: Versions, other: Versions): boolean {
+  return lowestOf(one) <= other.protocolVersion && lowestOf(other) <= one.protocolVersion;
+}
+
+/** The lowest version that a process can speak. */
+export function lowestOf({ protocolVersion, lowestVersion = protocolVersion }: Versions): number {
+  return lowestVersion;
+}
+
 /**
  * What processes of a group say about themselves before anything else. Every message begins with its type:
  * `Frame.Hello` or `Frame.Multicast`. The layout of a hello never changes, so that versions can tell each other:
  *
- * type (1) magic (4) protocol version (32 bits) member (12) connection (8, chance) flags (1)
+ * type (1) magic (4) protocol version (32 bits) member (12) connection (8, chance) flags (1) lowest version (32 bits)
  */
-export interface Hello {
+export interface Hello extends Versions {
   readonly member: Member;
-  readonly protocolVersion: number;
   /** Tells a process its own hello, whatever number corosync knows it by. */
   readonly connection: string;
   /** The sender has told its service of a membership: it is one of us, not one who asks. */
@@ -19,13 +36,14 @@ export interface Hello {
   readonly wantsAnswer: boolean;
 }
 
-export const HELLO_BYTES = 1 + 4 + 4 + MEMBER_BYTES + 8 + 1;
+export const HELLO_BYTES = 1 + 4 + 4 + MEMBER_BYTES + 8 + 1 + 4;
 export const CONNECTION_BYTES = 8;
 const MAGIC = Buffer.from("MUST");
 const VERSION_AT = 5;
 const MEMBER_AT = 9;
 const CONNECTION_AT = MEMBER_AT + MEMBER_BYTES;
 const FLAGS_AT = CONNECTION_AT + CONNECTION_BYTES;
+const LOWEST_AT = FLAGS_AT + 1;
 const WELCOME = 1;
 const WANTS_ANSWER = 2;
 
@@ -37,6 +55,7 @@ export function encodeHello(hello: Hello): Buffer {
   writeMember(message, MEMBER_AT, hello.member);
   message.write(hello.connection, CONNECTION_AT, "hex");
   message[FLAGS_AT] = (hello.isWelcome ? WELCOME : 0) | (hello.wantsAnswer ? WANTS_ANSWER : 0);
+  message.writeUInt32BE(lowestOf(hello), LOWEST_AT);
   return message;
 }
 
@@ -50,6 +69,7 @@ export function decodeHello(message: Buffer): Hello | null {
   return {
     member,
     protocolVersion: message.readUInt32BE(VERSION_AT),
+    lowestVersion: message.readUInt32BE(LOWEST_AT),
     connection: message.toString("hex", CONNECTION_AT, FLAGS_AT),
     isWelcome: (flags & WELCOME) !== 0,
     wantsAnswer: (flags & WANTS_ANSWER) !== 0,

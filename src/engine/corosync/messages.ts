@@ -7,6 +7,7 @@ import type { LinkName, LinkState } from "./cmap.ts";
 export interface WorkerOptions {
   readonly self: Member;
   readonly protocolVersion: number;
+  readonly lowestVersion?: number;
   readonly group: string;
   readonly words: Int32Array;
 }

@@ -1,9 +1,10 @@
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import type { Hello } from "./hello.ts";
+import { shareVersion } from "./hello.ts";
+import type { Hello, Versions } from "./hello.ts";
 
 /**
  * Who is in the process group, and which of the processes are members: those whose hello was heard since they came,
- * of our version, of each node the highest incarnation. Pure.
+ * with a version in common with us, of each node the highest incarnation. Pure.
  */
 
 /** A process as corosync names it. */
@@ -35,7 +36,7 @@ const NOTHING: Meaning = { kind: "nothing" };
 
 export class Roster {
   readonly #self: Member;
-  readonly #protocolVersion: number;
+  readonly #versions: Versions;
   readonly #connection: string;
   readonly #processes = new Map<number, Process>();
   /** Members by process, rebuilt when it changes. */
@@ -43,9 +44,9 @@ export class Roster {
   #isJoined = false;
   #selfKey: number | null = null;
 
-  constructor(self: Member, protocolVersion: number, connection: string) {
+  constructor(self: Member, versions: Versions, connection: string) {
     this.#self = self;
-    this.#protocolVersion = protocolVersion;
+    this.#versions = versions;
     this.#connection = connection;
   }
 
@@ -121,7 +122,7 @@ export class Roster {
     }
     process.hello = hello;
     const { member, protocolVersion } = hello;
-    if (protocolVersion !== this.#protocolVersion) {
+    if (!shareVersion(hello, this.#versions)) {
       // The second one to come leaves, and only a member may send it away: two that ask do not keep each other out.
       if (process.wasThere && hello.isWelcome) return { kind: "version", node: member.node, theirs: protocolVersion };
       if (!isNews) return NOTHING;
@@ -129,7 +130,7 @@ export class Roster {
         kind: "refused",
         node: member.node,
         text:
-          `node ${member.node} uses protocol version ${protocolVersion}, this node ${this.#protocolVersion}. ` +
+          `node ${member.node} uses protocol version ${protocolVersion}, this node ${this.#versions.protocolVersion}. ` +
           "Install the same version of Muster on both",
       };
     }
@@ -160,12 +161,7 @@ export class Roster {
     const chosen = new Map<NodeId, { key: number; process: Process; member: Member }>();
     for (const [key, process] of this.#processes) {
       const { nodeid, hello } = process;
-      if (
-        process.isReplaced ||
-        hello === null ||
-        hello.protocolVersion !== this.#protocolVersion ||
-        hello.member.node !== nodeid
-      )
+      if (process.isReplaced || hello === null || !shareVersion(hello, this.#versions) || hello.member.node !== nodeid)
         continue;
       if (nodeid === this.#self.node && key !== this.#selfKey) continue;
       const other = chosen.get(nodeid);

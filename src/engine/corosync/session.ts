@@ -6,15 +6,15 @@ import { Batch } from "./batch.ts";
 import { copyMessage, CpgConnection } from "./cpg.ts";
 import type { Address, CpgCallbacks } from "./cpg.ts";
 import { CONNECTION_BYTES, decodeHello, encodeHello, HELLO_BYTES } from "./hello.ts";
+import type { Versions } from "./hello.ts";
 import { CorosyncCallError, Result } from "./native.ts";
 import { Roster } from "./roster.ts";
 import type { Meaning } from "./roster.ts";
 
 /** One connection to corosync, from joining the group until it is lost. */
 
-export interface SessionOptions {
+export interface SessionOptions extends Versions {
   readonly self: Member;
-  readonly protocolVersion: number;
   readonly group: string;
   /** Frames for the engine; the first ones are the first membership. */
   readonly onFrames: (frames: Uint8Array<ArrayBuffer>) => void;
@@ -73,8 +73,8 @@ export class Session implements CpgCallbacks {
   /** @throws CorosyncCallError while there is no corosync; MusterError when it runs as another node */
   constructor(options: SessionOptions) {
     this.#options = options;
-    const { self, protocolVersion } = options;
-    this.#roster = new Roster(self, protocolVersion, this.#connectionId);
+    const { self } = options;
+    this.#roster = new Roster(self, options, this.#connectionId);
     this.#cpg = CpgConnection.connect(this);
     if (this.#cpg.nodeid !== self.node) {
       this.close();
@@ -302,10 +302,11 @@ export class Session implements CpgCallbacks {
   }
 
   #hello(): Buffer {
-    const { self, protocolVersion } = this.#options;
+    const { self, protocolVersion, lowestVersion } = this.#options;
     return encodeHello({
       member: self,
       protocolVersion,
+      lowestVersion,
       connection: this.#connectionId,
       isWelcome: this.#isWelcome,
       wantsAnswer: this.#wantsAnswer,

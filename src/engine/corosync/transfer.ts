@@ -9,6 +9,8 @@ import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../contract.ts";
 import { Channel } from "../local/channel.ts";
 import { frame, Frame, frameHeader } from "../local/frames.ts";
 import { decodeGreeting, encodeGreeting, GREETING_BYTES_MAX } from "./greeting.ts";
+import { shareVersion } from "./hello.ts";
+import type { Versions } from "./hello.ts";
 import { peerProblem } from "./peer-certificate.ts";
 import type { KnownPeer } from "./peer-certificate.ts";
 
@@ -33,10 +35,9 @@ export interface TransferPeer extends KnownPeer {
   readonly addresses: readonly string[];
 }
 
-interface Identity {
+interface Identity extends Versions {
   readonly clusterId: string;
   readonly self: Member;
-  readonly protocolVersion: number;
   readonly onNotice: (text: string) => void;
 }
 
@@ -255,7 +256,7 @@ export class Transfer {
     if (problem !== null) {
       this.#logRefusal(socket, problem);
       refuse(channel, problem);
-    } else if (greeting.protocolVersion !== protocolVersion) refuse(channel, `${REFUSED_VERSION}${protocolVersion}`);
+    } else if (!shareVersion(greeting, this.#options)) refuse(channel, `${REFUSED_VERSION}${protocolVersion}`);
     else if (greeting.clusterId !== clusterId) refuse(channel, `this is the cluster ${clusterId}`);
     else if (!sameMember(greeting.to, self)) refuse(channel, "another member answers");
     else return greeting.from;
@@ -309,7 +310,7 @@ export class Transfer {
   }
 
   #ask(socket: TLSSocket, from: Member, request: Uint8Array, leftMs: number, timeoutMs: number): Promise<Uint8Array> {
-    const { clusterId, self, protocolVersion } = this.#options;
+    const { clusterId, self, protocolVersion, lowestVersion } = this.#options;
     const notReachable = (problem: string): MusterError =>
       new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem });
     return new Promise((resolve, reject) => {
@@ -348,7 +349,7 @@ export class Transfer {
         );
       };
       channel.send(
-        frame(Frame.Hello, encodeGreeting({ clusterId, protocolVersion, from: self, to: from })),
+        frame(Frame.Hello, encodeGreeting({ clusterId, protocolVersion, lowestVersion, from: self, to: from })),
         frame(Frame.Request, request),
       );
     });

@@ -84,6 +84,7 @@ function connect(): void {
       session = new Session({
         self: options.self,
         protocolVersion: options.protocolVersion,
+        lowestVersion: options.lowestVersion,
         group: options.group,
         onFrames: (frames) => hand(number, frames),
         onSent: (bytes) => void Atomics.add(words, Word.sent, bytes),

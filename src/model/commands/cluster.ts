@@ -31,6 +31,13 @@ export interface FoundInterface {
   readonly isLocal?: boolean;
 }
 
+/** In the view of this epoch, these nodes were up and supported this functional level. */
+export interface CheckedUpgrade {
+  readonly level: number;
+  readonly epoch: number;
+  readonly nodes: readonly NodeId[];
+}
+
 export const DATABASE_VALUE_SCHEMA = {
   type: "object",
   properties: {
@@ -94,6 +101,14 @@ export const clusterCommands = {
     api: "POST /cluster/balance",
     words: "Move roles from nodes with much to nodes with little load",
     fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=1", 1_000))) },
+  }),
+  "cluster.upgrade": command({
+    names: [{ name: "cluster upgrade", said: "Raised the functional level of the cluster." }],
+    api: "POST /cluster/upgrade",
+    words: "Raise the functional level when all nodes run the new release; afterwards no node can be downgraded",
+    fields: {
+      checked: optional(data<CheckedUpgrade>("set by the service; a given value is ignored", { type: "object" })),
+    },
   }),
   "cluster.rotateKeys": command({
     names: [],

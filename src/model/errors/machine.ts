@@ -62,6 +62,24 @@ export const machineErrors = {
     message: "Node {node} uses protocol version {theirs}, this node uses {ours}.",
     next: "Install the same version of Muster on both.",
   },
+  MUSTER_LEVEL_UNSUPPORTED: {
+    httpStatus: 500,
+    exitCode: 78,
+    message: "The cluster is at functional level {level}, and build {build} of this node supports only {levels}.",
+    next: "Install a release that supports level {level}, and start the node again.",
+  },
+  MUSTER_LEVEL_TOO_LOW: {
+    httpStatus: 409,
+    exitCode: 65,
+    message: "{what} needs functional level {needed}, and the cluster is at level {level}.",
+    next: "When all nodes run the new release, raise the level: muster cluster upgrade",
+  },
+  MUSTER_UPGRADE_NOT_READY: {
+    httpStatus: 409,
+    exitCode: 75,
+    message: "The functional level cannot be raised to {level}: {problem}.",
+    next: "All nodes must be up and run the new release. Next: muster node list",
+  },
   MUSTER_NODE_IN_USE: {
     httpStatus: 409,
     exitCode: 73,

@@ -183,8 +183,7 @@ export const clusterProperties = propertyTable([
     maximum: UNSET,
     readOnly: true,
     computed: true,
-    description:
-      "The protocol version of this release, a constant. Nodes with different versions do not form one cluster.",
+    description: "Which release's rules the cluster follows. `muster cluster upgrade` raises it.",
   },
   {
     name: "ClusterLogLevel",

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { Weights } from "../../model/votes.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { jsonCheck, readChecked } from "../../security/checked-file.ts";
@@ -22,6 +23,8 @@ export interface ClusterConfiguration {
    * the database of each: only that one has a vote from the start.
    */
   readonly nodes: readonly FoundingNode[];
+  /** The functional level that it was created with; never changed either. Absent = `FIRST_LEVEL`. */
+  readonly level?: number;
   /** What this machine is in it; absent = the embedded engine, all nodes on this machine. */
   readonly host?: HostSettings;
 }
@@ -146,6 +149,7 @@ export function createCluster(
   }
   const configuration: ClusterConfiguration = {
     format: 1,
+    level: PROTOCOL_VERSION,
     clusterId: crypto.randomUUID(),
     clusterName,
     nodes: nodeNames.map((name, position) => ({ id: position + 1, name, store: crypto.randomUUID() })),

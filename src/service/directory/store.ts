@@ -1,10 +1,13 @@
 import { renameSync, rmSync, statSync } from "node:fs";
-import { createState, durableRows } from "../../core/index.ts";
+import { levelOfRows } from "../../core/index.ts";
 import type { Database, DurableState } from "../../database/contract.ts";
 import { createSqliteDatabase } from "../../database/sqlite.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Member } from "../../model/identifiers.ts";
+import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
+import { genesisRows, unsupportedLevel } from "../../node/leveled-machine.ts";
 import { ACCEPTED_MEMBERS_KEY } from "../../node/recovery.ts";
+import { carriedCore } from "./carried-core.ts";
 import { clusterPaths, forgetInitialStore, readInitialStore, readMembers } from "./cluster-files.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";
 
@@ -27,7 +30,8 @@ export interface OpenedStore {
  * cluster, and the vote of the node if it is the very first; a damaged one has been set
  * aside and its successor has no vote until it has caught up.
  *
- * @throws MusterError MUSTER_DATABASE_CORRUPT_ALONE when there is nobody to catch up from
+ * @throws MusterError MUSTER_DATABASE_CORRUPT_ALONE when there is nobody to catch up from; MUSTER_LEVEL_UNSUPPORTED
+ *   when the copy is of a later release
  */
 export async function openStore(
   directory: string,
@@ -58,6 +62,9 @@ async function useStore(
     putBack(path, found.damage.aside);
     throw new MusterError("MUSTER_DATABASE_CORRUPT_ALONE", { path, problem: found.damage.problem });
   }
+  const { clusterId, clusterName, nodes, level = FIRST_LEVEL } = configuration;
+  const storedLevel = found.rows.length === 0 ? level : levelOfRows(found.rows);
+  if (storedLevel > PROTOCOL_VERSION) throw unsupportedLevel(storedLevel);
   const named = found.metadata[STORE_KEY];
   if (named !== undefined) {
     forgetInitialStore(directory, node);
@@ -67,12 +74,7 @@ async function useStore(
   }
   const initial = found.damage === null ? readInitialStore(directory, node) : null;
   const store = initial ?? found.storeId;
-  const genesis = createState({
-    clusterId: configuration.clusterId,
-    clusterName: configuration.clusterName,
-    nodes: configuration.nodes,
-  });
-  const rows = durableRows(genesis);
+  const rows = genesisRows({ clusterId, clusterName, nodes, level }, carriedCore);
   await new Promise<void>((resolve, reject) => {
     database.write(
       { replace: { upTo: 0, epoch: 0, rows }, metadata: { [STORE_KEY]: store, [NUMBERING_KEY]: NUMBERING } },

@@ -25,7 +25,8 @@ export interface EngineSource {
   readonly limits?: () => TimeLimits;
   /** Before the first incarnation. @throws MusterError when there can be no engine as this machine is set up */
   start(): Promise<void>;
-  create(self: Member): Engine;
+  /** @param level the functional level in this node's database; the cluster's is not lower */
+  create(self: Member, level: number): Engine;
   /**
    * Keeps the lease of an incarnation (docs/safety.md, "The lease"); absent = the machine proves that who was left out
    * serves nothing.

@@ -23,7 +23,7 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
-import { PROTOCOL_VERSION } from "../../model/version.ts";
+import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import { gateTable } from "../../network/gate-rules.ts";
@@ -240,13 +240,14 @@ export class HostEngines implements EngineSource {
       });
   }
 
-  create(self: Member): Engine {
+  create(self: Member, level: number): Engine {
     this.#hasView = false;
     this.#memberSince.clear();
     this.#engine = createCorosyncEngine({
       clusterId: this.#configuration.clusterId,
       self,
       protocolVersion: PROTOCOL_VERSION,
+      lowestVersion: Math.max(level, LOWEST_LEVEL),
       hangTimeoutMs: this.limits().hangMs,
       transfer: {
         ...this.#keys.identity,

@@ -6,10 +6,11 @@ import {
   explainQuorum,
   explainResource,
   explainRole,
+  levelOfSnapshot,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { LINES_MAX } from "../../history/contract.ts";
-import type { HistoryQuery, HistoryStore } from "../../history/contract.ts";
+import type { HistoryQuery, HistoryStore, Replayable } from "../../history/contract.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { replay } from "../../history/replay.ts";
 import { createHistory } from "../../history/store.ts";
@@ -27,8 +28,12 @@ import type { HistoryEntry, HistoryLine, PastExplanation, PastView } from "../..
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { CoreInput } from "../../model/inputs.ts";
 import { HIDDEN, hideSealed, mapSecretsOf } from "../../model/secrets.ts";
+import type { Sliced } from "../../model/sliced.ts";
+import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { Handled } from "../../node/core-machine.ts";
+import { LeveledMachine } from "../../node/leveled-machine.ts";
 import { runInSlices } from "../../platform/slices.ts";
+import { carriedCore } from "../directory/carried-core.ts";
 import { EventLog } from "./event-log.ts";
 import type { EventLogOptions } from "./event-log.ts";
 import { OwnEvents } from "./own-events.ts";
@@ -97,10 +102,11 @@ export class ServiceHistory {
   }
 
   /** @param replayed it was handled before, by this node or by others */
-  onEntry(entry: LogEntry, { input, result }: Handled, state: ClusterState, replayed: boolean): void {
+  onEntry(entry: LogEntry, { input, result }: Handled, machine: LeveledMachine, replayed: boolean): void {
+    const { state } = machine;
     const { epoch, index, clusterTimeMs, wallTimeMs, body } = entry;
     const stamp = { epoch, index, clusterTimeMs, wallTimeMs };
-    this.#recorder.onEntry(stamp, { input, payload: payloadOf(body) }, result, state);
+    this.#recorder.onEntry(stamp, { input, payload: payloadOf(body) }, result, state, () => machine.snapshot());
     this.events.onEntry(result, state, replayed);
   }
 
@@ -176,7 +182,7 @@ export class ServiceHistory {
 
   async #past({ atMs, about, of }: PastRequest): Promise<PastView> {
     const from = await this.#store.replayable(atMs);
-    const state = from === null ? null : await runInSlices(replay(from));
+    const state = from === null ? null : await runInSlices(replayAtItsLevel(from));
     const cluster = state === null ? null : describeCluster(state);
     if (state === null || cluster === null || cluster.wallTimeMs === 0)
       throw new MusterError("MUSTER_HISTORY_BEFORE", { field: "at", time: new Date(atMs).toISOString() });
@@ -241,4 +247,17 @@ export function inputWithoutSecrets(text: string): string {
   if (input.kind !== "command") return text;
   // Former releases kept that of a witness as it was.
   return hideSealed(JSON.stringify({ ...input, command: mapSecretsOf(input.command, [], () => HIDDEN) }));
+}
+
+/** By the core that decided then. null = this release does not have it. */
+function* replayAtItsLevel(from: Replayable): Sliced<ClusterState | null> {
+  if (levelOfSnapshot(from.snapshot) === PROTOCOL_VERSION) return yield* replay(from);
+  const machine = new LeveledMachine([], null, carriedCore);
+  machine.restore(from.snapshot);
+  if (machine.unsupported !== null) return null;
+  for (const { stamp, input } of from.entries) {
+    yield;
+    machine.step(stamp, input);
+  }
+  return machine.state;
 }

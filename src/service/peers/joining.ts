@@ -1,10 +1,10 @@
-import { knownWeights } from "../../core/index.ts";
+import { knownWeights, levelOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command, DatabaseOperation } from "../../model/inputs.ts";
 import { JOIN_TOKENS_PREFIX } from "../../model/keys.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
-import { PROTOCOL_VERSION } from "../../model/version.ts";
+import { FIRST_LEVEL } from "../../model/version.ts";
 import { certify, fingerprint, fingerprintOfRequest } from "../../security/certificates.ts";
 import { formatJoinToken, hashSecret, isSecretOf, newSecret } from "../../security/join-token.ts";
 import type { StoredToken } from "../../security/join-token.ts";
@@ -22,7 +22,10 @@ export interface JoinRequest {
   readonly addresses: readonly string[];
   /** PEM: the request to certify its key. */
   readonly request: string;
+  /** The highest functional level that it supports. */
   readonly protocolVersion: number;
+  /** The lowest. Absent = the same. */
+  readonly lowestVersion?: number;
   readonly wallTimeMs: number;
 }
 
@@ -31,6 +34,7 @@ export interface JoinAnswer extends KeySet {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly founders: readonly FoundingNode[];
+  readonly foundingLevel: number;
   readonly members: KnownMembers;
   readonly host: HostSettings;
   readonly certificate: string;
@@ -115,12 +119,6 @@ export class Joining {
   async #admit(request: JoinRequest): Promise<JoinAnswer> {
     this.#host();
     const { configuration, state, read, command } = this.#options;
-    if (request.protocolVersion !== PROTOCOL_VERSION)
-      throw new MusterError("MUSTER_VERSION_MISMATCH", {
-        node: request.node,
-        theirs: request.protocolVersion,
-        ours: PROTOCOL_VERSION,
-      });
     const apartMs = Math.abs(Date.now() - request.wallTimeMs);
     if (apartMs > CLOCKS_APART_MAX_MS)
       throw new MusterError("MUSTER_CLOCKS_APART", {
@@ -129,6 +127,7 @@ export class Joining {
         limit: CLOCKS_APART_MAX_MS / 1_000,
       });
     await read();
+    checkLevel(request, levelOf(state()));
     const key = `${JOIN_TOKENS_PREFIX}${request.id}`;
     const stored = this.#tokens().find(([name]) => name === key)?.[1];
     if (stored === undefined || !isSecretOf(stored, request.secret) || stored.expiresAtWallMs < Date.now())
@@ -188,6 +187,7 @@ export class Joining {
       clusterId: configuration.clusterId,
       clusterName: configuration.clusterName,
       founders: configuration.nodes,
+      foundingLevel: configuration.level ?? FIRST_LEVEL,
       members: { tokenMs: knownWeights(state()).tokenMs ?? tokenMs(), nodes },
       host: { ...this.#host(), node: self.name, id: self.id, tokenMs: tokenMs() },
       ...keys,
@@ -211,6 +211,12 @@ export class Joining {
         return stored === null ? [] : [[key, stored] as [string, StoredToken]];
       });
   }
+}
+
+function checkLevel({ node, protocolVersion, lowestVersion = protocolVersion }: JoinRequest, level: number): void {
+  if (lowestVersion <= level && level <= protocolVersion) return;
+  const next = `The cluster is at functional level ${level}. Install a release that supports it on ${node}.`;
+  throw new MusterError("MUSTER_VERSION_MISMATCH", { node, theirs: protocolVersion, ours: level, next });
 }
 
 /** A machine with a new disk has the name of the node that it was. */

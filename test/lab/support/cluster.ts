@@ -22,19 +22,23 @@ export interface LabClusterOptions {
   readonly nodes?: readonly string[];
   /** Modules that every host gets before it becomes a node. */
   readonly resourceTypes?: readonly string[];
+  /** The directory of the built release that each host has installed now; default: this tree. */
+  readonly releaseOf?: (host: string) => string;
 }
 
 /** A cluster on the hosts of a lab, spoken to as an administrator does: with the command, on one of its nodes. */
 export class LabCluster {
   readonly lab: Lab;
+  readonly #releaseOf: LabClusterOptions["releaseOf"];
 
-  constructor(lab: Lab) {
+  constructor(lab: Lab, releaseOf?: LabClusterOptions["releaseOf"]) {
     this.lab = lab;
+    this.#releaseOf = releaseOf;
   }
 
   /** The first host creates it, the others join with tokens. */
   static async create(lab: Lab, options: LabClusterOptions = {}): Promise<LabCluster> {
-    const cluster = new LabCluster(lab);
+    const cluster = new LabCluster(lab, options.releaseOf);
     for (const host of lab.hosts)
       for (const module of options.resourceTypes ?? []) cluster.#giveResourceType(host, module);
     const [first = "n1", ...others] = options.nodes ?? lab.hosts.map((host) => host.name);
@@ -77,8 +81,11 @@ export class LabCluster {
   }
 
   try(host: string, ...words: readonly string[]): ReturnType<LabHost["run"]> {
+    const release = this.#releaseOf?.(host);
+    const [environment, program] =
+      release === undefined ? [[], MUSTER] : [["env", "MUSTER_BUILT=1"], join(release, "bin", "muster.js")];
     return this.host(host)
-      .run([process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...words], {
+      .run([...environment, process.execPath, "--disable-warning=ExperimentalWarning", program, ...words], {
         timeoutMs: PATIENCE_MS,
       })
       .then(noteAdvice);

@@ -34,6 +34,8 @@ export interface SceneOptions {
   readonly hasContainers?: boolean;
   /** A directory that gets all logs and records, whole, when something is wrong. */
   readonly evidenceTo?: string;
+  /** A directory with built releases, and the one in it that each host has installed now. */
+  readonly releases?: { readonly directory: string; readonly of: (host: string) => string };
 }
 
 export const ADDRESS = "10.77.0.100";
@@ -87,7 +89,7 @@ export class Scene {
       await withLab(
         {
           hosts: options.hosts,
-          visible: [shared],
+          visible: options.releases === undefined ? [shared] : [shared, options.releases.directory],
           logs: LOGS,
           ...(evidenceTo === undefined ? {} : { logsTo: evidenceTo }),
           stateBytesMax: options.stateBytesMax ?? options.diskBytes ?? null,
@@ -100,6 +102,7 @@ export class Scene {
             profile: options.profile ?? "standard",
             nodes: names,
             resourceTypes: [HERE("gated-server.mjs")],
+            releaseOf: options.releases?.of,
           });
           const scene = new Scene(lab, cluster, shared, names, options.hasContainers === true);
           await scene.#makeRoles();

@@ -30,7 +30,7 @@ const MINE = hello(1, 5, { connection: "ffffffffffffffff" });
 
 /** Joined with the given processes already there, and heard. */
 function joined(...others: { nodeid: number; pid: number }[]): Roster {
-  const roster = new Roster(SELF, 1, "ffffffffffffffff");
+  const roster = new Roster(SELF, { protocolVersion: 1 }, "ffffffffffffffff");
   roster.change([...others, ME], [], [ME]);
   assert.equal(roster.isHeard, false);
   assert.deepEqual(roster.hear(1, 100, MINE), { kind: "members" });
@@ -38,7 +38,7 @@ function joined(...others: { nodeid: number; pid: number }[]): Roster {
 }
 
 test("only who has said who it is is a member, and only after this process has heard itself", () => {
-  const roster = new Roster(SELF, 1, "ffffffffffffffff");
+  const roster = new Roster(SELF, { protocolVersion: 1 }, "ffffffffffffffff");
   assert.deepEqual(roster.change([TWO, ME], [], [ME]), { isChanged: false, hasNew: true });
   assert.deepEqual(roster.hear(2, 200, hello(2, 7)), { kind: "nothing" });
   assert.deepEqual(roster.members, []);
