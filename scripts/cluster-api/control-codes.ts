@@ -4,7 +4,7 @@ import type { Family } from "./table.ts";
 const STORAGE = "There are no storage pools, and file servers have no control codes.";
 const ACCOUNTS = "The tokens and passwords of computer accounts are not available to programs.";
 const TYPES = "Resource types have [an interface of their own](resource-types.md).";
-const UPGRADE = "A release replaces the other one node by node; nothing is committed by hand.";
+const UPGRADE = "Nodes are upgraded one by one, and `muster cluster upgrade` commits it. Types are not notified.";
 
 /**
  * Control codes by their names without the object. An asterisk stands for any part. The first line that fits a code is

@@ -27,14 +27,9 @@ const HEADINGS: Readonly<Record<PropertyOwner, string>> = {
   groupSet: "Properties of a group set",
 };
 
-const answers = globSync(join(root, "src/core/answers/*.ts"))
-  .map((file) => readFileSync(file, "utf8"))
-  .join("\n");
-
 /** The state of a property that the code defines. */
-function stateOf({ name, stored }: { readonly name: string; readonly stored?: boolean }): string {
-  if (stored === true) return "kept";
-  return answers.includes(` ${name}: PROTOCOL_VERSION,`) ? "constant" : "works";
+function stateOf({ stored }: { readonly stored?: boolean }): string {
+  return stored === true ? "kept" : "works";
 }
 
 /** Cells of the table under a heading, without its head. */

@@ -86,6 +86,7 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   85: /cluster group/,
   86: /user.*create/,
   87: /support-bundle/,
+  88: /"cluster", "upgrade"/,
   89: /code/,
   90: /Role=/,
   91: /crypto_cipher/,

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { globSync, mkdtempSync, rmSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { TestContext } from "node:test";
 import type { NetworkInterfaceView } from "../../src/model/views.ts";
-import { sampleOf } from "../support/sample.ts";
+import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import type { LabCluster } from "./support/cluster.ts";
 import { buildReleases } from "./support/releases.ts";
 import type { Releases } from "./support/releases.ts";
@@ -63,7 +63,7 @@ async function checkMixed({ cluster }: Scene): Promise<void> {
 async function pullSpareCable({ cluster, lab }: Scene, name: string): Promise<void> {
   const untilAllUp = (areUp: boolean): Promise<void> =>
     cluster.until(`interfaces are ${areUp ? "up" : "not all up"}`, async () => {
-      const interfaces = await cluster.api("n2").get<NetworkInterfaceView[]>("/v1/network-interfaces");
+      const interfaces = await cluster.api("n2").get<NetworkInterfaceView[]>("/v1/interfaces");
       return interfaces.every(({ state }) => state === "Up") === areUp;
     });
   await untilAllUp(true);
@@ -99,9 +99,16 @@ async function underLoad(context: TestContext, scene: Scene, installed: Installe
     await rolling.install("n1", next);
     await checkMixed(scene);
     await pullSpareCable(scene, "n1");
-    for (const name of ["n2", "n3"]) await rolling.install(name, next);
-    for (const name of ["n3", "n2", "n1"]) await rolling.install(name, old);
-    for (const name of ["n2", "n3", "n1"]) await rolling.install(name, next);
+    // To save four restarts, CI takes only one node back.
+    const [up, down] = IS_SAMPLE
+      ? [["n2"], ["n1"]]
+      : [
+          ["n2", "n3"],
+          ["n3", "n2", "n1"],
+        ];
+    for (const name of up) await rolling.install(name, next);
+    for (const name of down) await rolling.install(name, old);
+    for (const name of ["n2", "n3", "n1"]) if (installed.get(name) !== next) await rolling.install(name, next);
     await raise(scene);
   } finally {
     await rolling.stop();
@@ -113,16 +120,20 @@ async function underLoad(context: TestContext, scene: Scene, installed: Installe
 async function joinsAndRestarts(_context: TestContext, scene: Scene, installed: Installed): Promise<void> {
   const { old, next, level } = releases;
   const { cluster, lab } = scene;
+  const fileOf = (name: string, ...path: string[]): string => join(lab.host(name).stateDirectory, ...path);
+  const wipe = (name: string): void => {
+    for (const file of globSync(fileOf(name, "nodes", name, "database.sqlite*"))) rmSync(file);
+  };
   const restart = async (name: string, release: string, isWiped = false): Promise<void> => {
     await cluster.try(name, "node", "stop");
-    if (isWiped)
-      for (const file of globSync(join(lab.host(name).stateDirectory, "nodes", name, "cluster.sqlite*"))) rmSync(file);
+    if (isWiped) wipe(name);
     installed.set(name, release);
     await cluster.try(name, "node", "start");
   };
-  const coldStart = async (): Promise<void> => {
+  const coldStart = async (beforeServices?: () => Promise<unknown>): Promise<void> => {
     await lab.powerOffAll();
     await lab.powerOnAll();
+    await beforeServices?.();
     await scene.untilWhole();
   };
   installed.set("n3", next);
@@ -139,7 +150,7 @@ async function joinsAndRestarts(_context: TestContext, scene: Scene, installed: 
   const pausedAt = new Date().toISOString();
   await cluster.muster("n1", "node", "resume", "n1");
   await raise(scene);
-  assert.match(await cluster.muster("n1", "status", "--at", pausedAt), /n1 +Paused/);
+  assert.match(await cluster.muster("n1", "why", "n1", "--at", pausedAt), /Paused/);
 
   installed.set("n4", old);
   const { token } = await cluster.json<{ readonly token: string }>("n1", "node", "token");
@@ -156,7 +167,13 @@ async function joinsAndRestarts(_context: TestContext, scene: Scene, installed: 
   });
   await restart("n3", next);
   await scene.untilWhole();
-  await coldStart();
+  // A cluster that was created two levels ago: n3 cannot replay its log, and no node has a state to fetch yet.
+  await coldStart(() => {
+    wipe("n3");
+    const path = fileOf("n3", "cluster.json");
+    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), level: level - 1 }));
+    return cluster.try("n3", "node", "start");
+  });
   assert.equal((await post(cluster, "n3", "/cluster/pauses")).note, "n1=2 n2=2 n3=2");
   assert.equal((await cluster.nodes("n3"))[0]!.properties["Description"], "upgraded");
 }

@@ -33,6 +33,7 @@ const NEW = "0.2.0";
 /** It takes about a minute; a machine that has other things to do may take its time. */
 const LIMIT_MS = 600_000;
 const LIBRARY = "/usr/lib/muster";
+const RELEASES = "/usr/lib/muster-releases";
 const PYTHON = `python3-muster_${NEW}_all.deb`;
 const NEEDRESTART = "/etc/needrestart/conf.d/muster.conf";
 
@@ -295,10 +296,37 @@ esac
     assert.equal((await insideWell("dpkg --verify muster")).stdout, "");
   });
 
+  test("changes no file under a running service, and keeps only the releases that are needed", async () => {
+    const { stdout } = await insideWell(`
+      # Another build: one file differs, and one is gone.
+      dpkg-deb --raw-extract /${fileOf(NEW)} /tmp/next
+      echo 9.9.9+next > /tmp/next${LIBRARY}/dist/build.txt
+      rm /tmp/next${LIBRARY}/dist/sbom.cdx.json
+      dpkg-deb -Znone --build /tmp/next /tmp/next.deb >/dev/null
+      muster witness serve --directory /tmp/witness >/tmp/witness.log 2>&1 & service=$!
+      tries=0
+      until test -s /tmp/witness.log; do tries=$((tries + 1)); test $tries -lt 240; sleep 0.5; done
+      running=$(readlink /proc/$service/exe); running=\${running%/node_modules/*}
+      sums() { (cd "$running" && find . -type f -exec md5sum {} + | sort | md5sum); }
+      before=$(sums)
+      for round in 1 2 3; do dpkg --install /tmp/next.deb >/dev/null; done
+      test "$(sums)" = "$before" && test -e "$running/dist/sbom.cdx.json" && echo "unchanged in $running"
+      echo "installed $(cat ${RELEASES}/current/dist/build.txt), kept $(ls ${RELEASES} | grep -cv current)"
+      kill $service; wait $service || true
+      dpkg --install /${fileOf(NEW)} >/dev/null
+      test -e "$running" || echo "removed, kept $(ls ${RELEASES} | grep -cv current)"
+      rm -r /tmp/next /tmp/next.deb /tmp/witness`);
+    assert.match(
+      stdout,
+      new RegExp(`^unchanged in ${RELEASES}/\\d.*\ninstalled 9.9.9\\+next, kept 3\nremoved, kept 2\n$`),
+    );
+  });
+
   test("is removed, and the membership stays; even when it is purged", async () => {
     const removed = await insideWell("dpkg --remove muster");
     assert.match(removed.stderr, /cluster/);
     assert.ok(!has(LIBRARY));
+    assert.ok(!has(RELEASES));
     assert.ok(!has("/usr/bin/muster"));
     assert.ok(!has("/var/cache/muster"));
     assert.ok(has("/var/lib/muster/cluster.json"));
@@ -321,6 +349,7 @@ esac
     await insideWell("muster node reset --force; dpkg --purge muster");
     for (const path of [
       LIBRARY,
+      RELEASES,
       "/usr/bin/muster",
       "/var/lib/muster",
       "/var/cache/muster",

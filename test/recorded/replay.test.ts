@@ -8,11 +8,12 @@ import * as core from "../../src/core/index.ts";
 import type { Genesis } from "../../src/core/index.ts";
 import type { ErrorBody } from "../../src/model/errors.ts";
 import type { CoreInput, Stamp } from "../../src/model/inputs.ts";
+import { FIRST_LEVEL } from "../../src/model/version.ts";
 
 /**
  * What an earlier release was told and what its database became: a log that was written by it must give the same
  * database here, or nodes of two releases would part in the middle of an upgrade. What *runs* may be decided
- * otherwise by a later release: that is what the functional level will be for, once a release has been given out.
+ * otherwise by a later release: that is what the functional level is for.
  */
 
 const directory = dirname(fileURLToPath(import.meta.url));
@@ -48,7 +49,7 @@ for (const file of globSync(join(directory, "*.jsonl.gz")).sort()) {
     `a log of release ${file.slice(directory.length + 1, -9)} gives the same database, entry by entry ` +
       `(${lines.length})`,
     () => {
-      const state = core.createState(genesis);
+      const state = core.createState({ ...genesis, level: FIRST_LEVEL });
       for (const { stamp, input, durableHash } of lines) {
         const { fault } = core.step(state, stamp, input);
         sayAsThen(state, input, refusals);
@@ -63,7 +64,7 @@ for (const file of globSync(join(directory, "*.jsonl.gz")).sort()) {
   );
 
   test("and so it does without the run-time state, as a node that catches up replays it", () => {
-    const state = core.createState(genesis);
+    const state = core.createState({ ...genesis, level: FIRST_LEVEL });
     for (const { stamp, input } of lines) {
       if (input.kind !== "command") continue;
       core.step(state, stamp, input);

@@ -105,6 +105,7 @@ COMMANDS = {
     "cluster stop": ["POST", "/cluster/stop", [], {}],
     "cluster start": ["POST", "/cluster/start", [], {}],
     "cluster balance": ["POST", "/cluster/balance", [], {}],
+    "cluster upgrade": ["POST", "/cluster/upgrade", [], {}],
     "network set": ["PATCH", "/networks/{network}", ["network"], {}],
     "network link": ["POST", "/networks/{network}/link", ["network"], {}],
     "network unlink": ["POST", "/networks/{network}/unlink", ["network"], {}],

@@ -45,7 +45,7 @@ export class Rolling {
         try {
           await api.send("POST", "/v1/database/batch", { body: { operations }, timeoutMs: PATIENCE_MS });
           const query = { consistent: "true" };
-          const read = await api.get<typeof value>(`/v1/database/${name}`, { query, timeoutMs: PATIENCE_MS });
+          const read = await api.get<typeof value>(`/v1/database/value/${name}`, { query, timeoutMs: PATIENCE_MS });
           assert.equal(read.value, value.value);
         } catch (error) {
           this.#failures.push(`${name}: ${MusterError.from(error).message}`);
@@ -97,7 +97,9 @@ export class Rolling {
       [],
     );
     assert.equal(new Set(own.flatMap(({ generation }) => generation ?? [])).size, this.#moves.length + 1);
-    const gapMs = Math.max(...this.#moves.map(({ fromMs, toMs }) => longestOutageMs(answers, fromMs, toMs)));
+    const gapMs = Math.max(
+      ...this.#moves.map(({ fromMs, toMs }) => longestOutageMs(this.#scene.client.answers, fromMs, toMs)),
+    );
     return (
       `${2 * this.#requests} API requests, none failed; ${own.length} requests to the role, none failed outside of ` +
       `its ${this.#moves.length} planned moves (longest gap ${gapMs.toFixed(0)} ms)`

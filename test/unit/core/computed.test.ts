@@ -49,8 +49,9 @@ test("of a node", () => {
     FaultDomain: ["Site:west"],
     FaultDomainId: core.describeFaultDomain(made.state, "west").id,
     DynamicWeight: 1,
-    NodeHighestVersion: PROTOCOL_VERSION,
-    NodeLowestVersion: PROTOCOL_VERSION,
+    // It has reported no release: see upgrade.test.ts.
+    NodeHighestVersion: 0,
+    NodeLowestVersion: 0,
   });
   shows(node(), {
     NodeDrainStatus: 0,

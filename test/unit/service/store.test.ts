@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { generationAt } from "../../../src/model/identifiers.ts";
+import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import {
   clusterPaths,
   createCluster,
@@ -38,6 +39,20 @@ describe("the first copy of a node's database", () => {
     const second = await openStore(directory, configuration, "n1");
     assert.notEqual(second.store, configuration.nodes[0]!.store);
     await second.database.close();
+  });
+
+  test("of a later functional level is refused, with what to install", async () => {
+    const later = join(directory, "later");
+    const level = PROTOCOL_VERSION + 1;
+    const created = createCluster(later, "test", ["n1"]);
+    const { database } = await openStore(later, created, "n1");
+    const rows = [{ table: "cluster", key: "-", value: JSON.stringify({ level }) }];
+    await new Promise((resolve) => database.write({ replace: { upTo: 1, epoch: 1, rows } }, resolve));
+    await database.close();
+    await assert.rejects(openStore(later, created, "n1"), {
+      code: "MUSTER_LEVEL_UNSUPPORTED",
+      next: `Install a release that supports level ${level}, and start the node again.`,
+    });
   });
 
   test("of an earlier release counts on above the generations that roles were started with then", async () => {

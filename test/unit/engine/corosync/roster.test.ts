@@ -19,6 +19,7 @@ function hello(node: number, incarnation: number, change: Partial<Hello> = {}): 
   return {
     member: { node, incarnation },
     protocolVersion: 1,
+    lowestVersion: change.protocolVersion ?? 1,
     connection: `00000000000000${String(node).padStart(2, "0")}`,
     isWelcome: true,
     wantsAnswer: false,
@@ -100,6 +101,16 @@ test("this process gives way to a newer incarnation of its node, and to an equal
   assert.equal(roster.hear(1, 101, hello(1, 5)).kind, "nothing", "it came later: it goes");
   assert.equal(roster.hear(1, 101, hello(1, 6)).kind, "replaced");
   assert.equal(joined(other).hear(1, 101, hello(1, 5)).kind, "replaced");
+});
+
+test("releases that have a version in common are members, and one below the raised level is not", () => {
+  const roster = new Roster(SELF, { protocolVersion: 2, lowestVersion: 2 }, "ffffffffffffffff");
+  const own = { ...MINE, protocolVersion: 2 };
+  roster.change([ME, TWO, THREE], [], [ME, TWO, THREE]);
+  roster.hear(1, 100, own);
+  assert.equal(roster.hear(2, 200, hello(2, 7, { protocolVersion: 3, lowestVersion: 2 })).kind, "members");
+  assert.equal(roster.hear(3, 300, hello(3, 7)).kind, "refused");
+  assert.equal(roster.members.length, 2);
 });
 
 test("another version: whoever comes second goes, and only a member sends somebody away", () => {
