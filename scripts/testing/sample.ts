@@ -69,6 +69,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "sabotage",
       "shutdown",
       "support-bundle",
+      "upgrade",
       "validation",
     ],
     needs: [

@@ -35,6 +35,7 @@ import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
 import { updatesHandlers } from "./updates.ts";
+import { upgradeHandlers } from "./upgrade.ts";
 import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
@@ -63,6 +64,7 @@ const handlers: Handlers = {
   ...networkDiscoveryHandlers,
   ...networksHandlers,
   ...clusterStopHandlers,
+  ...upgradeHandlers,
   ...coreRecordHandlers,
   ...resourceTypesHandlers,
   ...databaseHandlers,
