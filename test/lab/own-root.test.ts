@@ -12,6 +12,7 @@ import { FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-
 const NODES = ["n1", "n2", "n3"];
 /** The small variant shares the processors with other tests. The real limit needs an idle machine. */
 const BUSY_MACHINE = { beyondOwnMs: 10_000 };
+const UPGRADE_LIMIT_MS = 300_000;
 
 /** The steps of an update run, as an administrator does them. */
 async function update(site: UpdateSite): Promise<void> {
@@ -20,7 +21,12 @@ async function update(site: UpdateSite): Promise<void> {
     const [host, other] = [cluster.host(node), NODES.find((name) => name !== node)!];
     const bootId = site.bootId(node);
     await cluster.muster(other, "node", "drain", node);
-    await sh(host, "apt-get update --error-on=any && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes");
+    await sh(host, "apt-get update --error-on=any");
+    const upgrade = await host.run(["apt-get", "upgrade", "--yes"], {
+      timeoutMs: UPGRADE_LIMIT_MS,
+      environment: { DEBIAN_FRONTEND: "noninteractive" },
+    });
+    assert.equal(upgrade.code, 0, upgrade.stdout + upgrade.stderr);
     await sh(host, "test -e /run/reboot-required");
     // The shutdown may kill the command before it exits.
     await host.run(["systemctl", "reboot"]);
