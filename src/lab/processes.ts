@@ -11,9 +11,6 @@ export interface ProcessIdentity {
   readonly bootId: string;
 }
 
-/** Everything that belongs to a lab carries this in its environment, so that it is found when nothing else is known. */
-export const LAB_VARIABLE = "MUSTER_LAB";
-
 const START_TICKS_FIELD = 22;
 const STATE_FIELD = 3;
 

@@ -3,6 +3,7 @@ import { runningUpdate } from "../core/index.ts";
 import type { UpdateSettings } from "../model/updates.ts";
 import { UpdateDriver } from "../node/update-driver.ts";
 import type { UpdatedMachine } from "../updating/contract.ts";
+import { createUpdatedMachine } from "../updating/machine.ts";
 import { nextScheduledWallMs } from "../updating/schedule.ts";
 import type { ServiceFacade } from "./facade.ts";
 import type { Incarnation } from "./incarnation.ts";
@@ -22,14 +23,15 @@ export interface UpdateKeeperOptions {
 export class UpdateKeeper {
   readonly #options: UpdateKeeperOptions;
   #driver: UpdateDriver | null = null;
-  /** Loaded with the first run: an idle node needs none of it. */
-  #machine: UpdatedMachine | null = null;
-  #isLoading = false;
+  readonly #machine: UpdatedMachine;
   #lookAtMs = 0;
   #due: { readonly settings: UpdateSettings; readonly atWallMs: number | null } | null = null;
 
   constructor(options: UpdateKeeperOptions) {
     this.#options = options;
+    const { directory, nodeName, configuration } = options.service;
+    const { clusterId } = configuration;
+    this.#machine = createUpdatedMachine({ directory: join(directory, "updates"), nodeName, clusterId, log: options.log });
   }
 
   tick(nowMs: number): void {
@@ -37,23 +39,12 @@ export class UpdateKeeper {
     if (nowMs < this.#lookAtMs || service.status.phase !== "active") return;
     const isInRun = runningUpdate(service.state()) !== null;
     this.#lookAtMs = nowMs + (isInRun ? LOOK_IN_RUN_MS : LOOK_MS);
-    if (isInRun && this.#machine === null) return void this.#load();
     (this.#driver ??= this.#createDriver()).look(Date.now());
   }
 
   /** The last line of the task that is running on this node. */
   activity(): string | null {
-    return this.#machine?.activity() ?? null;
-  }
-
-  async #load(): Promise<void> {
-    if (this.#isLoading) return;
-    this.#isLoading = true;
-    const { service, log } = this.#options;
-    const { nodeName, configuration } = service;
-    const { createUpdatedMachine } = await import("../updating/machine.ts");
-    const directory = join(service.directory, "updates");
-    this.#machine = createUpdatedMachine({ directory, nodeName, clusterId: configuration.clusterId, log });
+    return this.#machine.activity();
   }
 
   #createDriver(): UpdateDriver {
@@ -69,12 +60,12 @@ export class UpdateKeeper {
       run: (task, done) => {
         waiting.abort();
         waiting = new AbortController();
-        void this.#machine!.run(task, waiting.signal).then(done);
+        void this.#machine.run(task, waiting.signal).then(done);
       },
-      startMark: (kind) => this.#machine!.startMark(kind),
+      startMark: (kind) => this.#machine.startMark(kind),
       restart: (kind, onRefused) => {
         log(kind === "reboot" ? "reboots the machine for an update run" : "restarts for an update run");
-        this.#machine!.restart(kind).catch((error: Error) => onRefused(error.message));
+        this.#machine.restart(kind).catch((error: Error) => onRefused(error.message));
       },
       nextDueWallMs: (settings) => this.#nextDue(settings),
     });

@@ -132,8 +132,8 @@ export const clusterErrors = {
   MUSTER_NOT_UPDATABLE: {
     httpStatus: 409,
     exitCode: 1,
-    message: "The nodes of this cluster share one machine, so they cannot be updated one after the other.",
-    next: "To try updating on virtual hosts: muster lab up --own-root",
+    message: "The nodes of this cluster share the files of one machine, so they cannot be updated one after the other.",
+    next: "To try updating, create a lab with --own-root: muster lab up --help",
   },
   MUSTER_CONDITION_FAILED: {
     httpStatus: 412,

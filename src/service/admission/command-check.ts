@@ -28,6 +28,7 @@ import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../mode
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
+import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
 import { readApiCertificate } from "../../security/api-certificate.ts";
@@ -78,9 +79,9 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "resource.restart": refuseLockedResource,
 };
 
-/** The nodes of `muster try` would install packages on the machine of their user, and reboot it. */
+/** The nodes of `muster try` or of a plain lab would install packages on the machine of their user, and reboot it. */
 function refuseSharedMachine(_state: ClusterState, _command: unknown, { isGated }: Surroundings): void {
-  if (!isGated) throw new MusterError("MUSTER_NOT_UPDATABLE", {});
+  if (!isGated || isLabHostWithSharedRoot()) throw new MusterError("MUSTER_NOT_UPDATABLE", {});
 }
 
 /** The core sees them only encrypted. */

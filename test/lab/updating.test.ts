@@ -1,39 +1,31 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import type { UpdateRunView } from "../../src/model/updates.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { output } from "./support/lab-packages.ts";
-import { sh } from "./support/units.ts";
+import { inHost, sh } from "./support/units.ts";
 import { checkEvidence, describeEvidence, gapsOf } from "./support/update-evidence.ts";
 import { FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-site.ts";
 
-/** A rolling update with real packages and reboots, on hosts with their own root file systems. */
+/** Update runs with real packages and reboots, on hosts with their own root file systems. */
 
 const NODES = ["n1", "n2", "n3"];
 /** The small variant shares the processors with other tests. The real limit needs an idle machine. */
 const BUSY_MACHINE = { beyondOwnMs: 10_000 };
 const UPGRADE_LIMIT_MS = 300_000;
 
-/** The steps of an update run, as an administrator does them. */
-async function update(site: UpdateSite): Promise<void> {
-  const { cluster } = site;
-  for (const node of NODES) {
-    const [host, other] = [cluster.host(node), NODES.find((name) => name !== node)!];
-    const bootId = site.bootId(node);
-    await cluster.muster(other, "node", "drain", node);
-    await sh(host, "apt-get update --error-on=any");
-    const upgrade = await host.run(["apt-get", "upgrade", "--yes"], {
-      timeoutMs: UPGRADE_LIMIT_MS,
-      environment: { DEBIAN_FRONTEND: "noninteractive" },
-    });
-    assert.equal(upgrade.code, 0, upgrade.stdout + upgrade.stderr);
-    await sh(host, "test -e /run/reboot-required");
-    // The shutdown may kill the command before it exits.
-    await host.run(["systemctl", "reboot"]);
-    await cluster.until(`${node} has rebooted`, async () => ![null, bootId].includes(site.bootId(node)));
-    await cluster.until(`${node} has joined`, async () => (await cluster.view(node))?.state === "Active");
-    await cluster.muster(other, "node", "resume", node, "--failback", "now");
+const RUN_LIMIT_MS = 900_000;
+
+/** Starts a run and follows it. The command dies with the reboot of its node, and is repeated on the next. */
+async function update({ cluster }: UpdateSite, ...options: readonly string[]): Promise<UpdateRunView> {
+  await cluster.muster("n1", "update", "run", "--no-wait", ...options);
+  for (const node of [...NODES, ...NODES]) {
+    const words = ["muster", "update", "status", "--wait", "--json"];
+    const answer = await cluster.host(node).run(words, { timeoutMs: RUN_LIMIT_MS });
+    if (answer.stdout !== "") return JSON.parse(answer.stdout) as UpdateRunView;
   }
+  throw new Error(`the run has not finished: ${await cluster.muster("n1", "update", "status")}`);
 }
 
 async function assertUpdated(site: UpdateSite, bootIds: readonly (string | null)[]): Promise<void> {
@@ -65,8 +57,14 @@ for (const roles of IS_SAMPLE ? [FEW_ROLES] : [FEW_ROLES, TEN_ROLES])
       const bootIds = NODES.map((node) => site.bootId(node));
       await site.repository.publish(2, FULL_UPDATE);
 
-      await update(site);
+      const preview = await site.cluster.muster("n2", "update", "scan");
+      assert.match(preview, /liblab1 1 -> 2[^]*Would restart: the Cluster Service[^]*the roles .*app1[^]*app1 on n[23]/);
+      assert.equal(await site.installedVersion("n1", "liblab1"), 1);
 
+      const run = await update(site);
+
+      assert.equal(run.status, "succeeded", JSON.stringify(run));
+      for (const line of (await site.cluster.muster("n3", "update", "report")).split("\n")) context.diagnostic(line);
       const evidence = await site.evidence();
       for (const line of describeEvidence(evidence).split("\n")) context.diagnostic(line);
       checkEvidence(evidence, roles === TEN_ROLES ? {} : BUSY_MACHINE);
@@ -76,23 +74,43 @@ for (const roles of IS_SAMPLE ? [FEW_ROLES] : [FEW_ROLES, TEN_ROLES])
     });
   });
 
-test("a host keeps its packages through a power-off, shares them with no other, and can lose its repository", () =>
-  UpdateSite.with([], async (site) => {
+test("a lost repository is an error; a node that loses its power in dpkg is repaired", { skip: IS_SAMPLE }, () =>
+  UpdateSite.with(FEW_ROLES.slice(0, 2), async (site) => {
     const { cluster, repository } = site;
-    const n1 = cluster.host("n1");
-    await repository.publish(2, ["liblab1"]);
-    await sh(n1, "apt-get update --error-on=any && apt-get install --yes liblab1");
-    await cluster.lab.powerOff("n1");
-    await cluster.lab.powerOn("n1");
-    assert.deepEqual(await Promise.all(NODES.map((node) => site.installedVersion(node, "liblab1"))), [2, 1, 1]);
-    await assertMachineUnchanged();
-    await cluster.untilUp("n1", 3);
-
+    await repository.publish(2, ["liblab1", "corosync"]);
     await repository.stop();
-    assert.notEqual((await n1.run(["apt-get", "update", "--error-on=any", "-o", "Acquire::Retries=0"])).code, 0);
+    const unreachable = await cluster.try("n1", "update", "run");
+    assert.equal(unreachable.code, 1);
+    assert.match(unreachable.stdout, /n1 +Failed +The package lists could not be refreshed/);
     await repository.start();
-    await sh(n1, "apt-get update --error-on=any");
-  }));
+
+    // dpkg calls this between unpacking and configuring. It waits once, for the power loss.
+    const hook = "[ -e /var/tmp/held ] || [ $DPKG_HOOK_ACTION != configure ] || { touch /var/tmp/held; sleep 600; }";
+    await sh(cluster.host("n2"), `echo 'pre-invoke=${hook}' > /etc/dpkg/dpkg.cfg.d/hold`);
+    const bootIds = NODES.map((node) => site.bootId(node));
+    const running = update(site, "NodeOrder=n2");
+    await cluster.until("dpkg has unpacked", async () => existsSync(inHost(cluster.host("n2"), "/var/tmp/held")));
+    assert.match(await sh(cluster.host("n2"), "dpkg --audit"), /liblab1|corosync/);
+    await cluster.lab.powerOff("n2");
+    await cluster.untilUp("n1", 2);
+    await cluster.lab.powerOn("n2");
+    const run = await running;
+
+    assert.equal(run.status, "succeeded", JSON.stringify(run));
+    assert.deepEqual(
+      run.nodes.map(({ retries, restarted }) => `${retries} ${restarted}`),
+      ["0 service", "1 service", "0 service"],
+    );
+    assert.deepEqual([site.bootId("n1"), site.bootId("n3")], [bootIds[0], bootIds[2]]);
+    for (const node of NODES) {
+      assert.equal(await site.installedVersion(node, "liblab1"), 2);
+      assert.equal(await sh(cluster.host(node), "dpkg --audit"), "");
+    }
+    checkEvidence(await site.evidence(), BUSY_MACHINE);
+    assert.match(await cluster.muster("n1", "update", "run"), /Up to date: n1, n2, n3/);
+    await assertMachineUnchanged();
+  }),
+);
 
 test("the checker refuses a long gap, a restart, a third move and two nodes that are down", () => {
   const check = (answers: string, downTogether = ["n1"]): void => {
