@@ -55,6 +55,7 @@ export function typescriptModel(): string {
     `import type { AnswerOf } from "../client/queries.ts";`,
     `import type { DomainOutcome } from "../model/domain.ts";`,
     `import type { ShareSession } from "../model/file-servers.ts";`,
+    `import type { ValidationReport } from "../model/validation.ts";`,
     `import type { FieldsOf } from "./requests.ts";`,
     `import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";`,
     "",

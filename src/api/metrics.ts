@@ -7,8 +7,10 @@ import { FINDING_CODES } from "../model/findings.ts";
 import type { FindingCode } from "../model/findings.ts";
 import { healthLevels } from "../model/health.ts";
 import type { HealthLevel } from "../model/health.ts";
+import type { ValidationSummary } from "../model/validation.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { LinkView, ServiceStatus } from "../service/facade.ts";
+import { validationFamilies } from "./update-metrics.ts";
 import { viewFamilies } from "./view-metrics.ts";
 import type { ViewFigures } from "./view-metrics.ts";
 
@@ -34,6 +36,8 @@ export interface ClusterFigures {
   readonly findings: readonly FindingCode[];
   /** Age of its oldest readiness check; null = it has no result yet. */
   readonly readinessAgeMs: number | null;
+  /** The newest report that it has kept; null = it has none. */
+  readonly validation: ValidationSummary | null;
   /** Of its service. */
   readonly process: { readonly memoryBytes: number; readonly processorS: number; readonly startedAtS: number };
   /** Where its files lie; null = not known. */
@@ -62,6 +66,7 @@ export function clusterMetricsText(figures: ClusterFigures): string {
       "1 for the level that muster status shows: broken, atRisk, checking or well.",
       healthLevels.map((level): Sample => [{ ...own, level }, Number(level === figures.level)]),
     ),
+    ...validationFamilies(figures.validation, own),
     family("muster_view_epoch", "gauge", "Number of its view.", status.phase === "active" ? [[own, status.epoch]] : []),
     family(
       "muster_view_members",

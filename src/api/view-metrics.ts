@@ -6,6 +6,7 @@ import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
+import type { UpdateRunSummary } from "../model/updates.ts";
 import type {
   GroupView,
   NetworkInterfaceView,
@@ -17,6 +18,7 @@ import type {
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
+import { updateFamilies } from "./update-metrics.ts";
 
 /** The cluster as all nodes of its view know it. */
 export interface ViewFigures {
@@ -28,6 +30,7 @@ export interface ViewFigures {
   readonly volumes: readonly VolumeView[];
   readonly fileServers: readonly FileServerView[];
   readonly domain: DomainView["joined"];
+  readonly updates: readonly UpdateRunSummary[];
   readonly networks: readonly NetworkView[];
   readonly interfaces: readonly NetworkInterfaceView[];
   readonly quorum: QuorumView;
@@ -47,6 +50,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...volumeFamilies(view, own),
     ...fileServerFamilies(view, own),
     domainFamily(view, own),
+    ...updateFamilies(view.updates, own),
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];

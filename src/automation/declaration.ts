@@ -82,7 +82,7 @@ export interface Method {
   /** It waits until the object's server has applied the change. */
   readonly confirms?: Confirms;
   /** It returns the answer of the API, which has this type. */
-  readonly answers?: "readonly ShareSession[]" | "DomainOutcome";
+  readonly answers?: "readonly ShareSession[]" | "DomainOutcome" | "ValidationReport";
 }
 
 /** The part of an object that must not have failed then: the list that has it, and the field with its name. */
@@ -139,6 +139,13 @@ const Cluster: ObjectDeclaration = {
     QuorumType: { words: "NodeMajority or NodeAndWitnessMajority", reads: "type", asks: "quorum show" },
     QuorumWitness: { words: "The witness", reads: "witness", asks: "quorum show", isOptional: true },
     Domain: { words: "Its domain and its account there", reads: "joined", asks: "cluster domain", isOptional: true },
+    UpdateOptions: { words: "The stored options of update runs", reads: "properties", asks: "update status" },
+    UpdateRun: {
+      words: "The update run or scan in progress, or else the last run",
+      reads: "run",
+      asks: "update status",
+      isOptional: true,
+    },
   },
   bags: {
     CommonProperties: {
@@ -184,6 +191,12 @@ const Cluster: ObjectDeclaration = {
     },
     LeaveDomain: { command: "cluster leave-domain", fields: ["force"], answers: "DomainOutcome" },
     ChangeDomainPassword: { command: "cluster change-domain-password", fields: [], answers: "DomainOutcome" },
+    Validate: { command: "cluster validate", fields: ["fix"], answers: "ValidationReport" },
+    SetUpdateOptions: { command: "update set", fields: ["properties"] },
+    StartUpdateScan: { command: "update scan", fields: ["properties"] },
+    StartUpdateRun: { command: "update run", fields: ["properties"] },
+    StopUpdateRun: { command: "update stop", fields: [] },
+    UpgradeFunctionalLevel: { command: "cluster upgrade", fields: [] },
   },
 };
 

@@ -62,6 +62,11 @@ export const requests = {
   "iscsi disk add": logged("iscsi.disk-add"),
   "iscsi disk grow": logged("iscsi.disk-grow"),
   "iscsi disk remove": logged("iscsi.disk-remove"),
+  "cluster validate": {
+    api: "POST /validations",
+    words: "Validate the cluster, and return the report",
+    fields: { fix: optional(flag("make the repairs that findings name")) },
+  },
   "cluster join-domain": {
     api: "POST /domain/join",
     words: "Give the cluster a computer account in Active Directory, or repair that account",

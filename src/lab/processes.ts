@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync, readlinkSync } from "node:fs";
+import { LAB_VARIABLE } from "../platform/lab-host.ts";
 
 /** Processes of this machine as /proc shows them. */
 

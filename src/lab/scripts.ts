@@ -1,3 +1,5 @@
+import { OWN_ROOT_MARK } from "../platform/lab-host.ts";
+
 /**
  * The shell scripts that become the processes of a lab. Each sets up its namespaces, says "ready" and its number
  * on descriptor 3, and then sleeps for ever. Their parameters are environment variables, so that nothing is quoted.
@@ -58,8 +60,8 @@ cd "$root"
 pivot_root . .
 umount -n -l .
 cd /
-if [ ! -d /var/lib/muster-lab ]; then
-  mkdir -p /var/lib/muster-lab/dev /var/log/journal
+if [ ! -d ${OWN_ROOT_MARK} ]; then
+  mkdir -p ${OWN_ROOT_MARK}/dev /var/log/journal
   # Containers forbid packages to start services. Indexing the manual pages takes longer than any installation.
   rm -f /usr/sbin/policy-rc.d /var/lib/man-db/auto-update
   tr -d - < /proc/sys/kernel/random/uuid > /etc/machine-id

@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
+import { LAB_VARIABLE } from "../platform/lab-host.ts";
 import { programPath } from "../platform/programs.ts";
 import { LabError } from "./errors.ts";
 import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
-import { LAB_VARIABLE, identify, sendSignal } from "./processes.ts";
+import { identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
 import { hasOwnRoot, labPaths, readCables } from "./record.ts";
 import type { LabRecord } from "./record.ts";

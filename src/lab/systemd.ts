@@ -1,5 +1,6 @@
 import { accessSync, constants, existsSync, readFileSync, readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
+import { OWN_ROOT_MARK } from "../platform/lab-host.ts";
 import { until } from "./commands.ts";
 import { INIT_PRELUDE } from "./scripts.ts";
 
@@ -31,7 +32,7 @@ mount -n -t cgroup2 muster-lab /sys/fs/cgroup
 mkdir /run/devices
 if [ -n "$OWN_ROOT" ]; then
   # Device files that were added stay, as the disks of a machine do. Programs recognize a reboot by the boot id.
-  mount -n --bind /var/lib/muster-lab/dev /run/devices
+  mount -n --bind ${OWN_ROOT_MARK}/dev /run/devices
   cat /proc/sys/kernel/random/uuid > /run/boot-id
   mount -n --bind /run/boot-id /proc/sys/kernel/random/boot_id
 else

@@ -16,6 +16,7 @@ import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
 import type { Reports } from "../validation/reports.ts";
+import type { Reports } from "../validation/reports.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";
@@ -56,6 +57,8 @@ export interface ServiceFacade {
   readonly output: Pick<OutputOfNodes, "list" | "follow">;
   readonly alerts: Pick<AlertSender, "test">;
   readonly secrets: Secrets;
+  /** Those of the validations that this node has led. */
+  readonly validationReports: Reports;
   /** Hands the keys of a rotation to other nodes; null = all nodes are on this machine. */
   readonly keyKeeper: Pick<KeyKeeper, "offerTo"> | null;
   /** OCF agents that can become resource types. */

@@ -20,6 +20,7 @@ import { refuseAboveLevel } from "../node/leveled-machine.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
+import { Reports } from "../validation/reports.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
@@ -109,6 +110,7 @@ export class ClusterService implements ServiceFacade {
   readonly #batches = new JoinedBatches((batch, timeoutMs) => this.#send(batch, timeoutMs));
   #status: ServiceStatus = { phase: "starting", reason: "the service is starting" };
   #evicted = false;
+  readonly validationReports: Reports;
   #validation: Promise<ClusterValidation> | null = null;
 
   constructor(options: ServiceOptions) {
@@ -158,6 +160,7 @@ export class ClusterService implements ServiceFacade {
     this.alerts = this.#createAlerts(self, state);
     const isShared = configuration.host === undefined;
     this.output = new OutputOfNodes({ rpc, directory, node: options.node, isShared });
+    this.validationReports = new Reports(clusterPaths.validation(clusterPaths.node(directory, options.node)));
     this.#types = new UserTypes(this, log);
     this.#updates = isShared ? null : new UpdateKeeper({ service: this, self: () => self().id, incarnation, log });
     this.#incarnations = this.#createIncarnations(self, storedKeys);

@@ -31,7 +31,12 @@ export class UpdateKeeper {
     this.#options = options;
     const { directory, nodeName, configuration } = options.service;
     const { clusterId } = configuration;
-    this.#machine = createUpdatedMachine({ directory: join(directory, "updates"), nodeName, clusterId, log: options.log });
+    this.#machine = createUpdatedMachine({
+      directory: join(directory, "updates"),
+      nodeName,
+      clusterId,
+      log: options.log,
+    });
   }
 
   tick(nowMs: number): void {

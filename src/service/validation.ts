@@ -9,18 +9,20 @@ import {
 import { describeReadiness, describeRoles, linkNumbers, machinesOf } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
+import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
+import type { FenceTest } from "../model/fence-test.ts";
 import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Examiner } from "../validation/examiner.ts";
+import { attempt } from "../validation/gather.ts";
 import type { Place } from "../validation/gather.ts";
 import type { Contact } from "../validation/observe.ts";
-import { Reports } from "../validation/reports.ts";
+import type { Reports } from "../validation/reports.ts";
 import type { ClusterFacts, Fact, Link, Machine } from "../validation/rules/facts.ts";
 import { linkOf } from "../validation/rules/links.ts";
 import type { Ports } from "../validation/rules/links.ts";
 import { validate } from "../validation/validate.ts";
-import { clusterPaths } from "./directory/cluster-files.ts";
 import type { HostSettings } from "./directory/cluster-files.ts";
 import { leasePortOf } from "./engines/lease-channels.ts";
 import type { ServiceFacade } from "./facade.ts";
@@ -31,6 +33,8 @@ const READ_LIMIT_MS = 5_000;
 const READINESS_LIMIT_MS = 20_000;
 const RISKS_LIMIT_MS = 15_000;
 const POLL_MS = 100;
+/** Each test takes seconds, and disks of one array behave alike. */
+const SPARE_DISKS_MAX = 2;
 /** Findings of these checks mean that taking a node down would cause an outage. */
 const PRECONDITIONS = ["machines", "health", "quorum", "roles", "node-loss"];
 
@@ -54,7 +58,7 @@ export class ClusterValidation {
     this.#service = service;
     this.#rpc = rpc;
     this.#risks = risks;
-    this.reports = new Reports(clusterPaths.validation(clusterPaths.node(service.directory, service.nodeName)));
+    this.reports = service.validationReports;
   }
 
   /** @throws MusterError MUSTER_NO_QUORUM, MUSTER_BUSY, or why the node cannot be taken down */
@@ -111,6 +115,7 @@ export class ClusterValidation {
       describeNodes(service.state()).map(({ name }) => name),
       READINESS_LIMIT_MS,
     );
+    const reservedDisks = await this.#testSpareDisks();
     await service.read(READ_LIMIT_MS);
     const risks = await this.#awaitRisks();
     const state = service.state();
@@ -125,10 +130,18 @@ export class ClusterValidation {
       acceptedRoles: describeRoles(state)
         .filter((role) => role.properties["AcceptedRisk"] === 1)
         .map(({ name }) => name),
-      reservedDisks: describeDisks(state)
-        .filter(({ driver }) => driver === "scsi" || driver === "nvme")
-        .map(({ name }) => name),
+      reservedDisks,
     };
+  }
+
+  /** As in Windows, only spare disks are tested: those that are offline and belong to no role. */
+  async #testSpareDisks(): Promise<ClusterFacts["reservedDisks"]> {
+    const disks = describeDisks(this.#service.state()).filter(({ driver }) => driver === "scsi" || driver === "nvme");
+    const spare = disks.filter(({ role, state }) => role === AVAILABLE_STORAGE && state === "Offline");
+    const tests = new Map<string, Fact<FenceTest>>();
+    for (const { name } of spare.slice(0, SPARE_DISKS_MAX))
+      tests.set(name, await attempt(() => this.#service.testFence(name, false)));
+    return disks.map(({ name }) => ({ name, test: tests.get(name) ?? null }));
   }
 
   async #awaitRisks(): Promise<ClusterFacts["risks"]> {

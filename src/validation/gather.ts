@@ -225,7 +225,7 @@ let measuring: Promise<MachineValues["syncLatency"]> | null = null;
 function measureSync(directory: string): Promise<MachineValues["syncLatency"]> {
   measuring ??= timeWrites(directory).finally(() => (measuring = null));
   const limitMs = 3 * SYNC_WORST_MAX_MS;
-  return withinMs(measuring, limitMs, { medianMs: limitMs, worstMs: limitMs });
+  return withinMs(measuring, limitMs, { medianMs: null, worstMs: limitMs });
 }
 
 async function timeWrites(directory: string): Promise<MachineValues["syncLatency"]> {

@@ -35,6 +35,12 @@ export class Reports {
       }));
   }
 
+  /** null = there is none, or its file is damaged. */
+  async newest(): Promise<ValidationSummary | null> {
+    const [id] = await this.#ids();
+    return id === undefined ? null : this.#read(id);
+  }
+
   /** @throws MusterError MUSTER_INVALID_ARGUMENT if it is not kept here */
   async find(id: string): Promise<ValidationReport> {
     const report = ID.test(id) ? await this.#read(id) : null;

@@ -58,7 +58,10 @@ for (const roles of IS_SAMPLE ? [FEW_ROLES] : [FEW_ROLES, TEN_ROLES])
       await site.repository.publish(2, FULL_UPDATE);
 
       const preview = await site.cluster.muster("n2", "update", "scan");
-      assert.match(preview, /liblab1 1 -> 2[^]*Would restart: the Cluster Service[^]*the roles .*app1[^]*app1 on n[23]/);
+      assert.match(
+        preview,
+        /liblab1 1 -> 2[^]*Would restart: the Cluster Service[^]*the roles .*app1[^]*app1 on n[23]/,
+      );
       assert.equal(await site.installedVersion("n1", "liblab1"), 1);
 
       const run = await update(site);

@@ -185,6 +185,8 @@ export function updateHooks(clusterOf: (world: World) => SimulatedCluster): RunH
       heal(world, cluster);
       if (cluster.machine.disks.mayNeedHelp) return;
       machines.isIdle = false;
+      // Time limits follow the wall clock, and validation fails with clocks that are hours apart.
+      for (const slot of world.slots) slot.wallOffsetMs %= 5_000;
       world.network.hasPartialMemberships = false;
       const run = finishRun(world, cluster);
       if (run !== null) world.coverage.count(`update: a disturbed run has ${run.status}`);

@@ -13,6 +13,7 @@ import {
   describeRoleResources,
   describeRoles,
   describeIscsiTargets,
+  describeUpdateRuns,
   describeVolumes,
 } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
@@ -56,6 +57,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
         events: facade.history.events.figures.levels,
         findings: facade.findings().map(({ code }) => code),
         readinessAgeMs: facade.readinessAgeMs(),
+        validation: await facade.validationReports.newest(),
         process: processFigures(),
         disk: await diskFigures(facade.directory),
         clusterDisks: view === null ? [] : await clusterDiskFigures(facade),
@@ -106,6 +108,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       volumes: describeVolumes(state),
       fileServers: describeFileServers(state),
       domain: describeDomain(state).joined,
+      updates: describeUpdateRuns(state),
       readiness: describeReadiness(state),
       isOnHold: clusterHold(state) !== null,
       outagesOf: (role) => facade.history.events.figures.outagesOf(role),

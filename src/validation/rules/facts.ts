@@ -1,3 +1,4 @@
+import type { FenceTest } from "../../model/fence-test.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 
@@ -49,8 +50,8 @@ export interface MachineValues {
     readonly restartsMuster: boolean;
   };
   readonly stateDirectory: { readonly path: string; readonly fileSystem: string; readonly freeBytes: number };
-  /** Of small synchronous writes to the state directory. */
-  readonly syncLatency: { readonly medianMs: number; readonly worstMs: number };
+  /** Of small synchronous writes to the state directory. No median = a write has not returned after `worstMs`. */
+  readonly syncLatency: { readonly medianMs: number | null; readonly worstMs: number };
   /** The device that the node property Watchdog names; null = it names none. */
   readonly watchdog: { readonly device: string; readonly isPresent: boolean } | null;
   /** How far its clock is ahead of the validating machine's, give or take `errorMs`. */
@@ -115,8 +116,8 @@ export interface ClusterFacts {
   readonly readiness: readonly Omit<ReadinessView, "ageMs">[];
   /** Roles with AcceptedRisk=1. */
   readonly acceptedRoles: readonly string[];
-  /** Cluster disks that are fenced by reservations. */
-  readonly reservedDisks: readonly string[];
+  /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */
+  readonly reservedDisks: readonly { readonly name: string; readonly test: Fact<FenceTest> | null }[];
 }
 
 export interface Observed {

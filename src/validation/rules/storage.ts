@@ -49,7 +49,10 @@ export const storageChecks: Readonly<Record<string, Check>> = {
     why: "Every change of the cluster, and so every failover, waits until a majority has written it to disk.",
     *judge(seen) {
       for (const { name, value } of yield* known(seen, "syncLatency")) {
-        const times = `${value.medianMs.toFixed(1)} ms (median), at worst ${value.worstMs.toFixed(1)} ms`;
+        const times =
+          value.medianMs === null
+            ? `more than ${value.worstMs} ms`
+            : `${value.medianMs.toFixed(1)} ms (median), at worst ${value.worstMs.toFixed(1)} ms`;
         const text = `A synchronous write on ${name} takes ${times}.`;
         const problem = {
           subject: name,
@@ -57,7 +60,7 @@ export const storageChecks: Readonly<Record<string, Check>> = {
           command: "cat /proc/pressure/io",
           on: name,
         };
-        if (value.worstMs >= SYNC_WORST_MAX_MS) yield failed(problem);
+        if (value.medianMs === null || value.worstMs >= SYNC_WORST_MAX_MS) yield failed(problem);
         else yield value.medianMs > SYNC_MEDIAN_MAX_MS ? warning(problem) : note(text);
       }
     },
@@ -83,11 +86,19 @@ export const storageChecks: Readonly<Record<string, Check>> = {
     why: "Some storage accepts reservations and does not enforce them. A failover can then destroy the data.",
     needs: "cluster",
     *judge({ cluster }) {
-      if (cluster!.reservedDisks.length === 0) yield notApplicable("No cluster disk uses reservations.");
-      for (const disk of cluster!.reservedDisks)
-        yield notChecked(
-          `The test needs '${disk}' offline. Run it separately: muster disk fence-test ${quoteWord(disk)}`,
-        );
+      const disks = cluster!.reservedDisks;
+      if (disks.length === 0) yield notApplicable("No cluster disk uses reservations.");
+      const hasSpare = disks.some(({ test }) => test !== null);
+      for (const { name, test } of disks) {
+        const command = `muster disk fence-test ${quoteWord(name)}`;
+        if (test === null) {
+          const text = `'${name}' is not a spare disk, and was not tested. While it is offline, run: ${command}`;
+          yield hasSpare ? note(text) : notChecked(text);
+        } else if ("problem" in test) yield notChecked(`'${name}' could not be tested: ${test.problem}.`);
+        else if (test.value.trials.some(({ outcome }) => outcome === "accepted"))
+          yield failed({ subject: name, text: test.value.summary, command });
+        else yield (test.value.isProven ? note : notChecked)(test.value.summary);
+      }
     },
   },
 };

@@ -81,7 +81,8 @@ export class LabCluster {
   try(host: string, ...words: readonly string[]): ReturnType<LabHost["run"]> {
     const release = this.#releaseOf?.(host);
     const node = ["env", "MUSTER_BUILT=1", process.execPath, "--disable-warning=ExperimentalWarning"];
-    const command = release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];
+    const command =
+      release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];
     return this.host(host)
       .run([...command, ...words], { timeoutMs: PATIENCE_MS })
       .then(noteAdvice);

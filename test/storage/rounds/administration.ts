@@ -5,6 +5,7 @@ import { formCluster } from "../../../src/cli/lab-cluster.ts";
 import type { KernelOptions } from "../../../src/lab/kernel/options.ts";
 import type { DiskView } from "../../../src/model/disks.ts";
 import type { OperationView } from "../../../src/model/operations.ts";
+import type { ValidationReport } from "../../../src/model/validation.ts";
 import type { GroupView, NetworkView } from "../../../src/model/views.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
@@ -92,6 +93,8 @@ async function reserved(cluster: LabCluster, muster: Muster): Promise<void> {
   const [data, witness] = lab.storage!.disks.map(({ device }) => device);
   await muster(`disk add data ${data} --timeout 3m`);
   await muster("disk fence-test data --timeout 3m");
+  const validation = JSON.parse((await cluster.try("n1", "validate", "--json")).stdout) as ValidationReport;
+  assert.equal(validation.checks.find(({ id }) => id === "reservations")!.outcome, "passed");
   await muster("resource set data DiskRunChkDsk=always");
   await muster("role create files --disk data --timeout 2m -- sleep infinity");
   await muster(`witness set disk Device=${witness} --timeout 2m`);

@@ -52,9 +52,10 @@ export class FacadeOfCore implements ServiceFacade {
     trials: [],
     summary: "",
   });
+  validationReports = new Reports("/dev/null/never-kept");
   /** It has no machines to examine, so the report has only the checks that need none. */
   validation: ServiceFacade["validation"] = async () => {
-    const reports = new Reports("/dev/null/never-kept");
+    const reports = this.validationReports;
     return {
       reports,
       run: () => validate({ contacts: [], reports, links: () => [], cluster: async () => null }, false),

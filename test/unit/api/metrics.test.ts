@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, test } from "node:test";
 import { clusterMetricsText } from "../../../src/api/metrics.ts";
 import type { ClusterFigures } from "../../../src/api/metrics.ts";
 import { createApi } from "../../../src/api/server.ts";
 import type { LeaseView } from "../../../src/model/views.ts";
+import { Reports } from "../../../src/validation/reports.ts";
 import { samplesOf } from "./exposition.ts";
 import { FacadeOfCore } from "./facade.ts";
 import { addServers, confirmChanges, DOMAIN_RECORD } from "./servers.ts";
@@ -50,6 +54,7 @@ function figures(change: Partial<ClusterFigures> = {}): ClusterFigures {
     events: new Map([["error", 3]]),
     findings: ["disk"],
     readinessAgeMs: 1_500,
+    validation: null,
     clusterDisks: [{ name: "data", freeBytes: 1, sizeBytes: 2 }],
     process: { memoryBytes: 1_000, processorS: 1.5, startedAtS: 1_700_000_000 },
     disk: { freeBytes: 10, sizeBytes: 100 },
@@ -129,6 +134,26 @@ describe("metrics of the cluster", () => {
 
   test("names of all kinds stay whole", () => {
     assert.match(clusterMetricsText(figures({ cluster: 'a "b" \\ c\nd' })), /cluster="a \\"b\\" \\\\ c\\nd"/);
+  });
+
+  test("update runs and the last validation", async (context) => {
+    const facade = new FacadeOfCore();
+    const directory = mkdtempSync(join(tmpdir(), "muster-reports-"));
+    context.after(() => rmSync(directory, { recursive: true }));
+    facade.validationReports = new Reports(directory);
+    const api = await createApi(facade, { token: TOKEN });
+    context.after(() => api.close());
+    const read = async (): Promise<(number | undefined)[]> => {
+      const { body } = await api.inject({ url: "/metrics", headers: { authorization: `Bearer ${TOKEN}` } });
+      const names = ["update_running", "update_failed"].map((name) => `muster_${name}{cluster="test"}`);
+      return [...names.map((name) => samplesOf(body).get(name)), body.match(/^muster_validation_checks/gm)?.length];
+    };
+    assert.deepEqual(await read(), [0, undefined, undefined]);
+    await facade.command({ verb: "update.run" });
+    assert.deepEqual(await read(), [1, undefined, undefined]);
+    await facade.command({ verb: "operation.finish", id: 1, status: "failed", result: "No." });
+    await (await facade.validation()).run({});
+    assert.deepEqual(await read(), [0, 1, 5]);
   });
 
   test("shares, iSCSI targets and the domain", async (context) => {

@@ -18,6 +18,11 @@ const withCluster = (facts: Partial<typeof CLUSTER>): Observed => ({
   ...observed(),
   cluster: { ...CLUSTER, ...facts },
 });
+const withSpareDisk = (outcome: "accepted" | "unknown"): Observed => {
+  const trials = [{ fenced: "n1", by: "n2", outcome, detail: "" }];
+  const value = { name: "spare", driver: "scsi", isProven: false, trials, summary: "It is not proven." };
+  return withCluster({ reservedDisks: [{ name: "spare", test: { value } }] });
+};
 const withThird = (facts: Observed["machines"][number]["facts"], seen = observed()): Observed => ({
   ...seen,
   machines: seen.machines.with(2, { name: "n3", facts }),
@@ -52,7 +57,13 @@ describe("the judge", () => {
       observed({}, { udp: { problem: "n3: receiving probes needs root" } }),
       ...["links", "firewall", "mtu", "link-quality"].map((id) => `${id} notChecked`),
     ],
-    ["a disk with reservations", withCluster({ reservedDisks: ["data"] }), "reservations notChecked"],
+    [
+      "a disk with reservations",
+      withCluster({ reservedDisks: [{ name: "data", test: null }] }),
+      "reservations notChecked",
+    ],
+    ["a spare disk whose fence does not hold", withSpareDisk("accepted"), "reservations failed"],
+    ["a spare disk whose test is incomplete", withSpareDisk("unknown"), "reservations notChecked"],
     ["a role that cannot start", withCluster({ readiness: unready(false) }), "roles failed"],
     ["the same, accepted", withCluster({ readiness: unready(false), acceptedRoles: ["web"] })],
     ["a readiness check that hangs", withCluster({ readiness: unready(true) }), "roles notChecked"],
