@@ -1,6 +1,7 @@
 import type { AnswerOf } from "../client/queries.ts";
 import type { DomainOutcome } from "../model/domain.ts";
 import type { ShareSession } from "../model/file-servers.ts";
+import type { ValidationReport } from "../model/validation.ts";
 import type { FieldsOf } from "./requests.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
 
@@ -24,6 +25,10 @@ export interface Cluster extends Everything {
   readonly QuorumWitness: Promise<AnswerOf<"quorum show">["witness"]>;
   /** Its domain and its account there; null = there is none. */
   readonly Domain: Promise<AnswerOf<"cluster domain">["joined"]>;
+  /** The stored options of update runs. */
+  readonly UpdateOptions: Promise<AnswerOf<"update status">["properties"]>;
+  /** The update run or scan in progress, or else the last run; null = there is none. */
+  readonly UpdateRun: Promise<AnswerOf<"update status">["run"]>;
   /** Properties of the cluster. */
   readonly CommonProperties: Promise<Properties>;
   /** All nodes. */
@@ -94,6 +99,24 @@ export interface Cluster extends Everything {
   LeaveDomain(force?: FieldsOf<"cluster leave-domain">["force"]): Promise<DomainOutcome>;
   /** Change the password of the cluster's computer account now. */
   ChangeDomainPassword(): Promise<DomainOutcome>;
+  /** Validate the cluster, and return the report. `fix`: make the repairs that findings name. */
+  Validate(fix?: FieldsOf<"cluster validate">["fix"]): Promise<ValidationReport>;
+  /** Set the options of all later update runs, and their schedule. `properties`: properties, as NAME=VALUE. */
+  SetUpdateOptions(properties?: FieldsOf<"update set">["properties"]): Promise<void>;
+  /**
+   * Preview an update run: what would be installed and restarted, and where roles would be meanwhile. `properties`:
+   * options for this time only, as NAME=VALUE.
+   */
+  StartUpdateScan(properties?: FieldsOf<"update scan">["properties"]): Promise<void>;
+  /**
+   * Update the nodes one after the other, while their roles run on the others. `properties`: options for this time
+   * only, as NAME=VALUE.
+   */
+  StartUpdateRun(properties?: FieldsOf<"update run">["properties"]): Promise<void>;
+  /** Stop the update run; a node that has begun to install is finished first. */
+  StopUpdateRun(): Promise<void>;
+  /** Raise the functional level when all nodes run the new release; afterwards no node can be downgraded. */
+  UpgradeFunctionalLevel(): Promise<void>;
 }
 
 /** A node. */

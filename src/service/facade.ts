@@ -16,7 +16,6 @@ import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
 import type { Reports } from "../validation/reports.ts";
-import type { Reports } from "../validation/reports.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";

@@ -13,7 +13,6 @@ import { FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-
 const NODES = ["n1", "n2", "n3"];
 /** The small variant shares the processors with other tests. The real limit needs an idle machine. */
 const BUSY_MACHINE = { beyondOwnMs: 10_000 };
-const UPGRADE_LIMIT_MS = 300_000;
 
 const RUN_LIMIT_MS = 900_000;
 

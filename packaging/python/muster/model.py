@@ -50,6 +50,16 @@ class Cluster(Root):
         return self._read("joined", "cluster domain")
 
     @property
+    def UpdateOptions(self):
+        """The stored options of update runs."""
+        return self._read("properties", "update status")
+
+    @property
+    def UpdateRun(self):
+        """The update run or scan in progress, or else the last run; None = there is none."""
+        return self._read("run", "update status")
+
+    @property
     def CommonProperties(self):
         """Properties of the cluster."""
         return self._bag("properties", ("cluster set", "properties"))
@@ -135,6 +145,35 @@ class Cluster(Root):
     def ChangeDomainPassword(self):
         """Change the password of the cluster's computer account now."""
         return self._run("cluster change-domain-password", {})
+
+    def Validate(self, fix=None):
+        """Validate the cluster, and return the report. `fix`: make the repairs that findings
+        name."""
+        return self._run("cluster validate", {"fix": fix})
+
+    def SetUpdateOptions(self, properties=None):
+        """Set the options of all later update runs, and their schedule. `properties`:
+        properties, as NAME=VALUE."""
+        self._run("update set", {"properties": properties})
+
+    def StartUpdateScan(self, properties=None):
+        """Preview an update run: what would be installed and restarted, and where roles would be
+        meanwhile. `properties`: options for this time only, as NAME=VALUE."""
+        self._run("update scan", {"properties": properties})
+
+    def StartUpdateRun(self, properties=None):
+        """Update the nodes one after the other, while their roles run on the others.
+        `properties`: options for this time only, as NAME=VALUE."""
+        self._run("update run", {"properties": properties})
+
+    def StopUpdateRun(self):
+        """Stop the update run; a node that has begun to install is finished first."""
+        self._run("update stop", {})
+
+    def UpgradeFunctionalLevel(self):
+        """Raise the functional level when all nodes run the new release; afterwards no node can
+        be downgraded."""
+        self._run("cluster upgrade", {})
 
 
 class Node(Thing):
