@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { runningUpdate } from "../core/index.ts";
 import type { UpdateSettings } from "../model/updates.ts";
 import { UpdateDriver } from "../node/update-driver.ts";
+import { monotonicMs } from "../platform/clock.ts";
 import type { UpdatedMachine } from "../updating/contract.ts";
 import { createUpdatedMachine } from "../updating/machine.ts";
 import { nextScheduledWallMs } from "../updating/schedule.ts";
@@ -59,7 +60,7 @@ export class UpdateKeeper {
       self: self(),
       state: () => service.state(),
       isOrderer: () => incarnation()?.node.replica.isOrderer === true,
-      hasLease: () => incarnation()?.lease?.isHeld === true,
+      hasLease: () => (incarnation()?.node.permitUntilMs ?? 0) > monotonicMs(),
       // A command that is lost is sent again after the next look.
       send: (command, done) => void service.command(command, COMMAND_LIMIT_MS).then(done, done),
       run: (task, done) => {

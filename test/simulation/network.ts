@@ -41,7 +41,7 @@ export class SimulatedNetwork {
   datagramLoss = 0;
   /** Longest time until a node hears of a change. */
   membershipDelayMaxMs = 150;
-  /** A node may first be told of only some who joined, as when their hellos are late. That can exclude a healthy one. */
+  /** A node may first learn of only some members, as when hellos are late. That can exclude a healthy one. */
   hasPartialMemberships = true;
   /** Longest way of a fetch there, and back. */
   fetchDelayMaxMs = 20;

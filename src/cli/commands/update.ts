@@ -56,11 +56,11 @@ async function start(verb: "scan" | "run", words: readonly string[], options: St
     const run = await client.ask("update report", String(id));
     return print(options, run, () => `${statusText(run)}\n\nFollow it with: muster update status --wait`);
   }
-  if (verb === "run")
-    talk(
-      `Update run ${id} has started. It continues without this command, for example when this node reboots.\n` +
-        "Follow it from any node: muster update status --wait\nStop it: muster update stop",
-    );
+  if (verb === "run") {
+    talk(`Update run ${id} has started. It continues without this command, for example when this node reboots.`);
+    talk("Follow it from any node: muster update status --wait");
+    talk("Stop it: muster update stop");
+  }
   await follow(client, id, options, verb === "scan" ? reportText : statusText);
 }
 
