@@ -130,8 +130,8 @@ export class Roster {
         kind: "refused",
         node: member.node,
         text:
-          `node ${member.node} uses protocol version ${protocolVersion}, this node ${this.#versions.protocolVersion}. ` +
-          "Install the same version of Muster on both",
+          `node ${member.node} uses protocol version ${protocolVersion}, ` +
+          `this node ${this.#versions.protocolVersion}. Install the same version of Muster on both`,
       };
     }
     if (member.node !== nodeid) {

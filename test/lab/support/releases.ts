@@ -33,7 +33,8 @@ const HANDLERS = `
 `;
 const COMMAND = `"cluster.pauses": command({
   names: [{ name: "cluster pauses", said: "" }], api: "POST /cluster/pauses", words: "Count pauses", fields: {} }),`;
-const ROW_UPGRADE = `if (table === "nodes") row = { ...row, properties: { ...row.properties, Description: "upgraded" } };`;
+const ROW_UPGRADE = `if (table === "nodes")
+  row = { ...row, properties: { ...row.properties, Description: "upgraded" } };`;
 
 /** A file, a place in it, and what is inserted after that place. */
 const CHANGES: readonly (readonly [file: string, after: RegExp, text: string])[] = [

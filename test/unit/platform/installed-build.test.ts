@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { BUILD_FILE, otherInstalledBuild } from "../../../src/platform/installed-build.ts";
 
-test("the installed build is the one that `current` links to, or else the one in the program's own place", (context) => {
+test("the installed build is where `current` points, or else in the program's own directory", (context) => {
   const directory = mkdtempSync(join(tmpdir(), "muster-installed-"));
   context.after(() => rmSync(directory, { recursive: true }));
   const install = (place: string, build: string): string => {
