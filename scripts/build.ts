@@ -8,7 +8,6 @@ import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import type { BuildOptions, Metafile, Plugin } from "esbuild";
 import { PROTOCOL_VERSION, version } from "../src/model/version.ts";
-import { BUILD_FILE } from "../src/platform/installed-build.ts";
 import { PREVIOUS_CORE, programs } from "../src/platform/programs.ts";
 import { buildConsole } from "./build-console.ts";
 import { SBOM_FILE, librariesOf, noticesOf, sbomOf } from "./bundled-packages.ts";
@@ -63,7 +62,8 @@ cpSync(
   join(output, "src", "network", "connections", "list.bpf.o"),
 );
 const digest = sourceDigest();
-writeFileSync(join(root, BUILD_FILE), `${version}+${digest}\n`);
+// The package names the directory of a release after it (packaging/debian/postinst).
+writeFileSync(join(root, "dist/build.txt"), `${version}+${digest}\n`);
 const carriedLevel = await carryPreviousCore();
 const unused = withoutUnused(UNUSED);
 const OPTIONS = {
