@@ -66,7 +66,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   xmllint: "libxml2-utils",
 };
 
-const INSTALL_LIMIT_MS = 300_000;
+const INSTALL_LIMIT_MS = 900_000;
 
 export function isThere(program: string): boolean {
   const directories = [...(process.env["PATH"] ?? "").split(":"), "/usr/sbin", "/sbin"];
