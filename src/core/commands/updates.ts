@@ -3,6 +3,7 @@ import { propertyOf } from "../../model/properties.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { NO_RESTARTS, UPDATE_LIST_MAX } from "../../model/update-tasks.ts";
+import type { PackageUpdate } from "../../model/update-tasks.ts";
 import { hasTurn, isFinal, readPlugins, UPDATE_HISTORY_KEPT, UPDATE_PHASES } from "../../model/updates.ts";
 import { UPDATE_RUNS_KEPT } from "../../model/updates.ts";
 import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates.ts";
@@ -262,6 +263,10 @@ function report({ state, stamp }: Configuring, command: CommandOf<"update.report
 function learned(run: UpdateRun, node: NodeUpdate, { result, marks }: CommandOf<"update.report">): Partial<NodeUpdate> {
   const { error, updates, count, restarts } = result;
   if (node.phase === "Installing") {
+    // A node that was lost after its report sends the same result again.
+    const isKnown = ({ name, to }: PackageUpdate): boolean =>
+      node.installed.some((one) => one.name === name && one.to === to);
+    if (updates.length > 0 && updates.every(isKnown)) return { restarts, marks };
     const installed = [...node.installed, ...updates].slice(0, UPDATE_LIST_MAX);
     return { installed, installedCount: node.installedCount + count, restarts, marks };
   }

@@ -95,6 +95,7 @@ test("what is still pending after the installation is installed again, MaxRetrie
   const run = cluster.start({ MaxRetriesPerNode: 2 }).finish();
   assert.equal(cluster.done.filter((line) => line === "node1 install").length, 3);
   assert.match(cluster.node(1).note, /still needs an update.*linux/);
+  assert.equal(cluster.node(1).installedCount, 1);
   assert.equal(run.result, "Updated: node2, node3. Failed: node1.");
   assert.deepEqual(cluster.paused, []);
 });
