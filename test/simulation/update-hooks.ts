@@ -121,7 +121,9 @@ function summary(run: UpdateRunView | null): string {
 function heal(world: World, cluster: SimulatedCluster): void {
   for (const monitor of cluster.monitors.values()) monitor.becomeWell();
   const online = ROLES.map((group): Command => ({ verb: "group.online", group }));
-  askAnybody(world, cluster, [{ verb: "cluster.release" }, ...online]);
+  // A hold may have refused this at first. A disk that is never started is never synchronized.
+  const move = { verb: "resource.move", resource: "drbd disk", group: "store" } as const;
+  askAnybody(world, cluster, [{ verb: "cluster.release" }, move, ...online]);
 }
 
 /** Without faults, a run updates every node, each role always has a node that is up, and none moves more than twice. */
