@@ -81,3 +81,13 @@ export function copyToReplace(
     throw invalid("--copy", `${device.device} is smaller than the other copy, which has ${writeSize(other.sizeBytes)}`);
   return { node: old.node, copy: device.copy };
 }
+
+/**
+ * As {@link copyToReplace}, but a device with the id of the old copy is checked as well, unless DRBD already uses it:
+ * on another machine, the same path is another device.
+ */
+export function copyOnNewMachine(scan: Scan, disk: DiskView, word: string, force: boolean): string {
+  const { node, problem } = findDevice(scan, word);
+  const copies = disk.copies.map((one) => (one.node === node && problem === null ? { ...one, device: "" } : one));
+  return copyToReplace(scan, { ...disk, copies }, word, undefined, force).copy;
+}

@@ -1,7 +1,9 @@
 import { spawnSync } from "node:child_process";
+import type { SpawnSyncReturns } from "node:child_process";
 import type { Command as Program } from "commander";
 import { quoteWord } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
+import type { ErrorCode } from "../model/errors.ts";
 import { talk } from "./output.ts";
 
 /** Other machines, told over ssh what to do. */
@@ -34,7 +36,7 @@ export function sshArguments(host: string, words: readonly string[], { sshOption
 /** Runs a muster command on another machine. What it prints is printed here. @throws MusterError */
 export function runOverSsh(host: string, words: readonly string[], options: SshOptions): void {
   talk(`Asking ${host} over ssh…`);
-  const status = spawnSsh(host, words, options, "");
+  const { status } = spawnSsh(host, words, options, "");
   if (status !== 0) throw failed(host, status, `muster ${words.join(" ")}`);
 }
 
@@ -45,8 +47,27 @@ export function runOverSsh(host: string, words: readonly string[], options: SshO
  */
 export function joinOverSsh({ host, token, words, byHand }: JoinOverSsh, options: SshOptions): void {
   talk(`Asking ${host} over ssh to join…`);
-  const status = spawnSsh(host, words, options, `${token}\n`);
+  const { status } = spawnSsh(host, words, options, `${token}\n`);
   if (status !== 0) throw failed(host, status, byHand);
+}
+
+/**
+ * Runs a muster command on another machine, and reads its JSON.
+ *
+ * @returns null if it fails with the error `expected` @throws MusterError
+ */
+export function askOverSsh<Answer>(
+  host: string,
+  words: readonly string[],
+  options: SshOptions,
+  expected: ErrorCode,
+): Answer | null {
+  const { status, stdout, stderr } = spawnSsh(host, words, { ...options, json: true }, "", "pipe");
+  // A login script may print other lines first.
+  if (status === 0) return JSON.parse(stdout.slice(stdout.search(/^\{/m))) as Answer;
+  if (stderr.includes(`"${expected}"`)) return null;
+  talk(stderr.trim());
+  throw failed(host, status, `muster ${words.join(" ")}`);
 }
 
 /** What ssh ends with when it did not get there; otherwise it ends with what the command did. */
@@ -65,13 +86,21 @@ function failed(host: string, status: number | null, byHand: string): MusterErro
       });
 }
 
-function spawnSsh(host: string, words: readonly string[], options: SshOptions, input: string): number | null {
-  const { status, error } = spawnSync("ssh", sshArguments(host, words, options), {
+function spawnSsh(
+  host: string,
+  words: readonly string[],
+  options: SshOptions,
+  input: string,
+  output: "inherit" | "pipe" = "inherit",
+): SpawnSyncReturns<string> {
+  const done = spawnSync("ssh", sshArguments(host, words, options), {
     input,
-    stdio: ["pipe", "inherit", "inherit"],
+    stdio: ["pipe", output, output],
+    encoding: "utf8",
   });
+  const { error } = done;
   // One that ends at once has not read its input; how it ended says more.
   if (error !== undefined && (error as NodeJS.ErrnoException).code !== "EPIPE")
     throw new MusterError("MUSTER_PROGRAM_MISSING", { program: "ssh", package: "openssh-client" }, { cause: error });
-  return status;
+  return done;
 }

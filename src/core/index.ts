@@ -109,6 +109,7 @@ export { ledgerOf, replicatedDisks } from "./state/disk-copies.ts";
 export type { ReplicatedDisk } from "./state/disk-copies.ts";
 export { isStruck, nextCopyStep } from "./storage/copy-steps.ts";
 export type { CopyStep } from "./storage/copy-steps.ts";
+export { refuseLiveMachine } from "./commands/node-replacement.ts";
 export { resourceOfDisk } from "./commands/disks.ts";
 export { describeFileServers, runningCopies } from "./answers/file-servers.ts";
 export { changeOfFileServer } from "./commands/shares.ts";

@@ -76,6 +76,8 @@ export interface NodeRecord {
   readonly links?: readonly number[];
   /** Fingerprint of the machine's key, because numbers are used again; absent = not recorded yet. */
   readonly machine?: string;
+  /** It waits for a new machine: it has no addresses, and `machine` is the one that it has lost. */
+  readonly isVacant?: true;
   /**
    * It hosts nothing until then (Windows: quarantine); null = until an administrator clears it; absent = it was never
    * quarantined.

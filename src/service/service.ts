@@ -1,5 +1,5 @@
 import { describeReadiness, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
-import { domainMembers } from "../core/index.ts";
+import { domainMembers, refuseLiveMachine } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -247,7 +247,9 @@ export class ClusterService implements ServiceFacade {
     if (result.changes.some((change) => change.table === "resources")) this.#engines.followAddresses?.(state);
     if (this.#engines.onState === undefined || !result.changes.some((change) => change.table === "nodes")) return;
     this.#tellEngines(incarnation);
-    if (state.tables.nodes.get(String(incarnation.member.node)) === undefined && !this.#evicted) {
+    const own = state.tables.nodes.get(String(incarnation.member.node));
+    const isReplaced = own?.isVacant === true && own.machine === this.keys?.machine;
+    if ((own === undefined || isReplaced) && !this.#evicted) {
       this.#evicted = true;
       this.#options.log("this node was evicted from the cluster");
       this.#options.onEvicted?.();
@@ -489,6 +491,8 @@ export class ClusterService implements ServiceFacade {
 
   #check(command: Command, state = this.state()): void {
     checkCommand(state, command, { isGated: this.configuration.host !== undefined });
+    if (command.verb === "node.replace" || command.verb === "node.add")
+      refuseLiveMachine(state, command, (node) => this.#engines.hears?.(node) ?? false);
   }
 
   /** @returns null if there is nothing to ask the nodes */

@@ -8,7 +8,8 @@ import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { json, talk } from "../output.ts";
 
-const AFTERWARDS = [
+/** What an administrator has to do after a rotation. */
+export const AFTER_ROTATION = [
   "Afterwards, take these files from /var/lib/muster of a node:",
   "  token          for clients that use the root token. Tokens of users stay valid",
   "  authority.pem  for clients that trust the cluster's own authority",
@@ -35,19 +36,19 @@ async function rotateKeys(options: ChangeOptions): Promise<void> {
     { timeoutMs: limitMs, dryRun: options.dryRun === true },
   );
   if (plan !== null) {
-    talk(AFTERWARDS);
+    talk(AFTER_ROTATION);
     return printPlan(options, plan);
   }
   if (note !== null) talk(note);
-  const view = await follow(client, options.wait === false ? null : limitMs);
+  const view = await followRotation(client, options.wait === false ? null : limitMs, "See: muster status");
   if (options.json === true) json(view);
   if (view.phase !== "done") talk("The rotation continues by itself. See: muster status");
   else if (view.behind.length > 0) talk(`Down, and fetching them at the next start: ${view.behind.join(", ")}.`);
-  talk(AFTERWARDS);
+  talk(AFTER_ROTATION);
 }
 
-/** Prints each phase. @param limitMs null = it only looks once */
-async function follow(client: ClusterClient, limitMs: number | null): Promise<KeysView> {
+/** Prints each phase. @param limitMs null = it only looks once @param advice the last sentence of an error */
+export async function followRotation(client: ClusterClient, limitMs: number | null, advice: string): Promise<KeysView> {
   let printed = "";
   const look = async (): Promise<KeysView> => {
     const view = await client.get<KeysView>("/v1/cluster/keys");
@@ -61,7 +62,7 @@ async function follow(client: ClusterClient, limitMs: number | null): Promise<Ke
   } catch (error) {
     const { code, details } = MusterError.from(error);
     const access = LOCKED_OUT.includes(code) ? "This client now needs the new token and authority.pem of a node. " : "";
-    const next = `${access}The rotation continues by itself. See: muster status`;
+    const next = `${access}The rotation continues by itself. ${advice}`;
     throw new MusterError(code, { ...details, next }, { cause: error });
   }
 }

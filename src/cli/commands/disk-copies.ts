@@ -22,7 +22,8 @@ export interface CreateReplicatedOptions extends ChangeOptions {
   readonly force?: true;
 }
 
-async function scan(client: ClusterClient): Promise<Scan> {
+/** What the nodes see now. */
+export async function scan(client: ClusterClient): Promise<Scan> {
   const [nodes, disks] = await Promise.all([discover(client), client.ask("disk list")]);
   return { nodes, disks };
 }

@@ -114,8 +114,8 @@ export async function planStart(directory: string, how: StartHow, clearQuarantin
 
 /** @throws MusterError MUSTER_NOT_MEMBER */
 export async function planStop(directory: string): Promise<MachinePlan> {
-  const { host, clusterName } = ownMembership(directory);
-  const facts = { cluster: clusterName, node: host.node };
+  const { host, clusterName, clusterId } = ownMembership(directory);
+  const facts = { cluster: clusterName, clusterId, node: host.node };
   if (!(await isServiceRunning(directory)))
     return {
       facts: { ...facts, runs: false, roles: [], plan: null },

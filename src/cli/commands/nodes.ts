@@ -8,6 +8,7 @@ import { takingOutText } from "../taking-out.ts";
 import { stateWord } from "../where.ts";
 import { membershipCommands } from "./membership.ts";
 import { nodeCheckCommand } from "./node-check.ts";
+import { nodeReplaceCommand } from "./node-replace.ts";
 import { nodeServiceCommands } from "./node-service.ts";
 
 export function nodeCommands(program: Program): void {
@@ -24,6 +25,7 @@ export function nodeCommands(program: Program): void {
   showCommand(node, "node", "a node, with its process ids", nodeText);
   nodeCheckCommand(node);
   membershipCommands(node);
+  nodeReplaceCommand(node);
   nodeServiceCommands(node, program);
   declaredCommands(node);
 }

@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import type { ClusterClient } from "../../client/cluster-client.ts";
 import { readDuration } from "../../model/durations.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { OperationView } from "../../model/operations.ts";
@@ -57,13 +58,17 @@ async function listOperations(options: CommonOptions): Promise<void> {
 async function wait(id: string, options: CommonOptions & { readonly timeout?: string }): Promise<void> {
   const timeoutMs = options.timeout === undefined ? Number.POSITIVE_INFINITY : readDuration(options.timeout);
   if (timeoutMs === null) throw invalid("--timeout", "a duration with a unit is required, such as 30s or 2h");
-  const client = await connect(options);
+  printOne(options, await followOperation(await connect(options), id, timeoutMs));
+}
+
+/** Prints its progress until it has succeeded. @throws MusterError MUSTER_OPERATION_FAILED, MUSTER_TIMEOUT */
+export async function followOperation(client: ClusterClient, id: string, timeoutMs: number): Promise<OperationView> {
   const untilMs = monotonicMs() + timeoutMs;
   let said = { text: "", atMs: Number.NEGATIVE_INFINITY };
   for (; ; await sleepMs(ASK_MS)) {
     const operation = await client.ask("operation show", id);
     const { status, title, result } = operation;
-    if (status === "succeeded") return printOne(options, operation);
+    if (status === "succeeded") return operation;
     if (status !== "running") throw new MusterError("MUSTER_OPERATION_FAILED", { id, title, result });
     if (monotonicMs() > untilMs) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
     const text = `${title}: ${progressText(operation)}`;

@@ -40,7 +40,8 @@ export function explainNode(state: ClusterState, name: string): NodeExplanation 
   for (const { text } of state.tables.findings.get(String(node.id))?.findings ?? []) facts.push(text);
   facts.push(...failedInterfaces(state, node.id), ...readinessFacts(state, node.id).slice(0, 10));
   const changes: string[] = [];
-  if (row.state === "Down")
+  if (node.isVacant === true) changes.push(`It needs a new machine: muster node replace ${node.name}`);
+  else if (row.state === "Down")
     changes.push(
       `It is a member again as soon as its service runs and reaches the others: muster node start ${node.name}`,
     );

@@ -2,6 +2,7 @@ import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { KEY_PHASE_WORDS } from "../../model/keys.ts";
 import type { KeyRotation, KeysView } from "../../model/keys.ts";
+import { machinesOf } from "../networks/links.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodeName } from "./describe.ts";
@@ -56,7 +57,9 @@ export function describeKeys(state: ClusterState): KeysView {
   const rotation = keyRotation(state);
   if (rotation === null) return { rotation: 0, phase: "done", waitingFor: [], behind: [] };
   const present = nodesInView(state);
-  const behind = state.nodeIds().filter((node) => rotation.pending.includes(node) && !present.includes(node));
+  const behind = machinesOf(state)
+    .map(({ id }) => id)
+    .filter((node) => rotation.pending.includes(node) && !present.includes(node));
   return {
     rotation: rotation.number,
     phase: rotation.phase,

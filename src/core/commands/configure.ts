@@ -23,6 +23,7 @@ import { refuseOverlappingMounts } from "./mount-points.ts";
 import { movesHandlers } from "./moves.ts";
 import { networkDiscoveryHandlers } from "./network-discovery.ts";
 import { networksHandlers } from "./networks.ts";
+import { nodeReplacementHandlers } from "./node-replacement.ts";
 import { nodesHandlers } from "./nodes.ts";
 import { onHoldHandlers } from "./on-hold.ts";
 import { operationsHandlers } from "./operations.ts";
@@ -56,6 +57,7 @@ const handlers: Handlers = {
   ...operationsHandlers,
   ...diskClaimsHandlers,
   ...nodesHandlers,
+  ...nodeReplacementHandlers,
   ...faultDomainsHandlers,
   ...affinityRulesHandlers,
   ...networkDiscoveryHandlers,

@@ -112,6 +112,20 @@ function replaceCopy(configuring: Configuring, command: CommandOf<"disk.replace"
   };
 }
 
+/** The copy is lost with its machine. A consent to initialize it must not apply to a device of the next machine. */
+export function strikeCopy(state: ClusterState, before: ReplicatedDisk, copy: string): Reaction {
+  const { complete, fresh, chosen } = before.ledger;
+  putCopies(state, before.disk.id, {
+    complete: complete.filter((one) => one !== copy),
+    fresh: fresh.filter((one) => one.copy !== copy),
+    chosen: chosen === copy ? null : chosen,
+  });
+  return (context) => {
+    followList(context, before);
+    return null;
+  };
+}
+
 function chooseCopy({ state }: Configuring, command: CommandOf<"disk.choose">): Reaction {
   const { name: node } = findNode(state, command.node);
   const before = findReplicated(state, command.resource);

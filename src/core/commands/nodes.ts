@@ -17,10 +17,13 @@ import { clusterNumber } from "../state/cluster-properties.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, findGroup, findNode, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { forgetInterfacesOf } from "./network-discovery.ts";
+import { fillVacancy, vacantNode } from "./node-replacement.ts";
+import type { Machine } from "./node-replacement.ts";
 import { accountFor } from "./on-hold.ts";
 
 /**
@@ -151,12 +154,13 @@ function shutDownNode({ state }: Configuring, command: CommandOf<"node.shutdown"
 
 function addNode({ state, stamp }: Configuring, command: CommandOf<"node.add">): Reaction {
   const name = checkName(command.name);
+  const vacant = vacantNode(state, name);
+  if (vacant !== undefined) return fillVacancy(state, vacant, machineOf(state, command));
   const ids = state.nodeIds();
   if (ids.length >= NODES_MAX) throw new MusterError("MUSTER_LIMIT", { what: "The number of nodes", limit: NODES_MAX });
   if (ids.some((id) => foldName(state.tables.nodes.get(String(id))?.name ?? "") === foldName(name)))
     throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
-  const addresses = command.addresses === undefined ? undefined : checkAddresses(state, command.addresses);
-  const links = machinesOf(state)[0]?.links;
+  const machine = machineOf(state, command);
   const cluster = state.tables.cluster.get(ONLY);
   const delay = numberPropertyOf(clusterProperties, cluster?.properties ?? {}, "AddEvictDelay");
   const ago = Math.floor((stamp.wallTimeMs - (cluster?.evictedAtWallMs ?? Number.NEGATIVE_INFINITY)) / 1_000);
@@ -164,15 +168,7 @@ function addNode({ state, stamp }: Configuring, command: CommandOf<"node.add">):
   if (ago >= 0 && ago < delay) throw new MusterError("MUSTER_EVICTED_RECENTLY", { ago, delay });
   let id = 1;
   while (ids.includes(id)) id += 1;
-  state.tables.nodes.put(String(id), {
-    id,
-    name,
-    paused: false,
-    properties: {},
-    ...(addresses === undefined ? {} : { addresses }),
-    ...(addresses === undefined || links === undefined ? {} : { links }),
-    ...(command.machine === undefined ? {} : { machine: command.machine }),
-  });
+  state.tables.nodes.put(String(id), { id, name, paused: false, properties: {}, ...machine });
   return (context) => {
     context.event("NodeAdded", {
       node: id,
@@ -180,6 +176,16 @@ function addNode({ state, stamp }: Configuring, command: CommandOf<"node.add">):
       next: "muster node list",
     });
     return null;
+  };
+}
+
+function machineOf(state: ClusterState, command: CommandOf<"node.add">): Machine {
+  const addresses = command.addresses === undefined ? undefined : checkAddresses(state, command.addresses);
+  const links = machinesOf(state)[0]?.links;
+  return {
+    ...(addresses === undefined ? {} : { addresses }),
+    ...(addresses === undefined || links === undefined ? {} : { links }),
+    ...(command.machine === undefined ? {} : { machine: command.machine }),
   };
 }
 

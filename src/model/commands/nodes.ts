@@ -120,6 +120,13 @@ export const nodeCommands = {
       ),
     },
   }),
+  /** The first step of `muster node replace`. The next machine that joins with the node's name becomes the node. */
+  "node.replace": command({
+    names: [],
+    api: "POST /nodes/:node/replace",
+    words: "Remove the machine of a lost node and replace the keys; the node keeps its settings for a new machine",
+    fields: { node },
+  }),
   "node.evict": command({
     names: [{ name: "node remove", said: "Removed node {node} from the cluster." }],
     api: "DELETE /nodes/:node",

@@ -164,6 +164,12 @@ export const clusterErrors = {
     message: "Node {name} has not been drained.",
     next: "Drain it first: muster node drain {name}. To remove it anyway, add --force.",
   },
+  MUSTER_NODE_NOT_REPLACEABLE: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "Node {name} cannot get a new machine: {problem}.",
+    next: "muster why {name}",
+  },
   MUSTER_LAST_NODE: {
     httpStatus: 409,
     exitCode: 113,

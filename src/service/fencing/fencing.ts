@@ -97,7 +97,8 @@ export class Fencing {
       pair.replace(/(?<==).*/s, this.#options.openSecret),
     );
     const known = this.#nodes.get(id);
-    if (name === "") {
+    // That the agent controlled the old machine says nothing about the new one.
+    if (name === "" || state.tables.nodes.get(String(id))?.isVacant === true) {
       this.#nodes.delete(id);
       return null;
     }

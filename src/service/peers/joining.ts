@@ -217,8 +217,8 @@ export class Joining {
 function withReplacementHint(error: MusterError, node: string): MusterError {
   if (error.code !== "MUSTER_NAME_IN_USE") return error;
   const next =
-    `If this machine replaces that node or its disk, first run this on another node: muster node remove ${node} ` +
-    "--force. Otherwise choose another name with --node.";
+    `If this machine replaces that node or its disk, run this on another node: muster node replace ${node}. ` +
+    "Otherwise choose another name with --node.";
   return new MusterError(error.code, { ...error.details, next });
 }
 

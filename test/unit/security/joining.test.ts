@@ -180,7 +180,7 @@ describe("a machine joins", () => {
     const first = await requestFor(await founder.token(), "n2", "10.0.0.2");
     await founder.joining.admit(first);
     const second = await requestFor(await founder.token(), "n2", "10.0.0.2");
-    await assert.rejects(founder.joining.admit(second), { next: /muster node remove n2 --force/ });
+    await assert.rejects(founder.joining.admit(second), { next: /muster node replace n2/ });
     founder.command({ verb: "cluster.set", properties: { AddEvictDelay: 0 } });
     founder.command({ verb: "node.evict", node: "n2", force: true });
     await assert.rejects(founder.joining.admit(first), failsWith("MUSTER_JOIN_TOKEN_USED"));

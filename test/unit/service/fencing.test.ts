@@ -96,7 +96,7 @@ describe("a real agent", { skip: SKIP }, () => {
 
   /** Three nodes, seen by the first; the third has an agent. */
   class Bench {
-    readonly driver = Driver.started();
+    readonly driver: Driver;
     readonly ended: Member[] = [];
     readonly lines: string[] = [];
     nowMs = 0;
@@ -112,7 +112,8 @@ describe("a real agent", { skip: SKIP }, () => {
       nowMs: () => this.nowMs,
     });
 
-    constructor() {
+    constructor(isOfMachines = false) {
+      this.driver = Driver.started(3, isOfMachines);
       const properties = { FenceAgent: agent.name, FenceParameters: agent.parameters, FenceDelay: 10 };
       this.driver.do({ verb: "node.set", node: "node3", properties });
     }
@@ -154,6 +155,21 @@ describe("a real agent", { skip: SKIP }, () => {
     assert.match(bench.fencing.problems().join(), /fence agent of node3 .*reports that the node is off/);
     bench.view([1, 2], [hold]);
     await bench.pass(60_000);
+    assert.deepEqual(bench.ended, []);
+  });
+
+  test("that knew the old machine of a node is not believed about the new one", async () => {
+    writeFileSync(file, "on");
+    const bench = new Bench(true);
+    await bench.pass(2_000);
+    assert.match(bench.lines.join(), /reports that it is on/);
+    for (const node of [1, 2])
+      bench.driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: "1".repeat(64) } });
+    bench.driver.do({ verb: "node.replace", node: "node3" });
+    await bench.pass(500);
+    writeFileSync(file, "off");
+    bench.view([1, 2], [hold]);
+    await bench.pass(1_000);
     assert.deepEqual(bench.ended, []);
   });
 

@@ -1,0 +1,147 @@
+import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
+import { MusterError } from "../../model/errors.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { NodeRecord } from "../../model/objects.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { forgetQuarantine } from "../nodes/quarantine.ts";
+import { replicatedDisks } from "../state/disk-copies.ts";
+import { clusterHold } from "../state/on-hold.ts";
+import { findNode } from "../state/resolve.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+import { copiesOnNode } from "../state/unmanaged-copies.ts";
+import { awaitedNodes, isAwaited } from "../storage/lost-claims.ts";
+import { strikeCopy } from "./disk-copies.ts";
+import { sayChanged } from "./handler.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { keysHandlers } from "./keys.ts";
+import { forgetInterfacesOf } from "./network-discovery.ts";
+
+/**
+ * A node keeps its record and gets another machine (docs/safety.md, "Replacing a machine"). `node.replace` makes it
+ * vacant, which for the engine and the keys is a removal. `node.add` with its name fills it again.
+ */
+
+export const nodeReplacementHandlers = {
+  "node.replace": vacateNode,
+} satisfies Partial<Handlers>;
+
+/** What a node's record says of its machine. */
+export type Machine = Pick<NodeRecord, "addresses" | "links" | "machine">;
+
+function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">): Reaction {
+  const { state, stamp } = configuring;
+  const node = findNode(state, command.node);
+  if (node.isVacant === true) return () => `${node.name} is already waiting for its new machine.`;
+  const { addresses, links: _links, quarantinedUntilWallMs: _quarantine, ...kept } = node;
+  if (addresses === undefined) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
+  const copiesFollow = giveUpMachine(state, node);
+  state.tables.nodes.put(String(node.id), { ...kept, isVacant: true });
+  const networksFollow = forgetInterfacesOf(configuring, node.id);
+  // A new value begins a rotation even if one is under way, whose keys the old machine may have.
+  const cluster = state.tables.cluster.get(ONLY)!;
+  const evictedAtWallMs = Math.max(stamp.wallTimeMs, (cluster.evictedAtWallMs ?? 0) + 1);
+  state.tables.cluster.put(ONLY, { ...cluster, evictedAtWallMs });
+  const keysFollow = keysHandlers["cluster.rotateKeys"](configuring);
+  return (context) => {
+    const text = `${node.name} is waiting for a new machine. Its old one is no longer part of the cluster.`;
+    sayChanged(context, null, text);
+    forgetQuarantine(context, node.id);
+    state.tables.readiness.remove(String(node.id));
+    const reason = context.reason("left", text, `muster node replace ${node.name}`);
+    // If the old machine has come back since the command was admitted, it leaves as a removed node does.
+    context.setNode(node.id, { reason, leaving: context.node(node.id).state !== "Down" });
+    for (const follow of [copiesFollow, networksFollow, keysFollow]) follow(context);
+    return null;
+  };
+}
+
+/** The durable half of `node.add` for a vacant node. @throws MusterError MUSTER_NODE_NOT_REPLACEABLE */
+export function fillVacancy(state: ClusterState, node: NodeRecord, machine: Machine): Reaction {
+  if (machine.addresses === undefined || machine.machine === undefined || machine.machine === node.machine)
+    throw refusal(node, "the addresses and the key of a new machine are required", `muster node replace ${node.name}`);
+  if (state.tables.cluster.get(ONLY)!.keys?.phase !== "done")
+    throw refusal(node, "the keys of its old machine are still valid", "Wait for this: muster cluster rotate-keys");
+  // A forced start may have happened since, or DRBD on the old machine may have stayed connected.
+  const copiesFollow = giveUpMachine(state, node);
+  const { isVacant: _vacant, ...kept } = node;
+  state.tables.nodes.put(String(node.id), { ...kept, ...machine });
+  return (context) => {
+    context.event("NodeAdded", { node: node.id, text: `${node.name} has a new machine.`, next: "muster node list" });
+    return copiesFollow(context);
+  };
+}
+
+/**
+ * A new machine reports that it runs nothing, and that would count as proof about the old one. So nothing may be
+ * waiting for such a proof.
+ */
+function giveUpMachine(state: ClusterState, node: NodeRecord): Reaction {
+  const { cluster, disks } = state.tables;
+  if (clusterHold(state) !== null) throw refusal(node, "the cluster is on hold", "muster cluster release");
+  if (cluster.get(ONLY)!.hold?.unheard?.includes(node.id) === true)
+    throw mayBeOn(node, "may still run the roles that it had on hold");
+  if (isAwaited(state, node.name) || disks.keys().some((id) => disks.get(id)!.holder?.node === node.id))
+    throw mayBeOn(node, "may still be writing to a disk without a fence");
+  const reactions = replicatedDisks(state).flatMap((disk) => {
+    const own = copyOn(disk.copies, node.name);
+    if (own === undefined) return [];
+    const other = disk.copies.find((copy) => copy !== own)!;
+    if (disk.ledger.complete.includes(other)) return strikeCopy(state, disk, own);
+    const { name } = disk.resource;
+    throw refusal(
+      node,
+      `it may have the only complete copy of disk '${name}'`,
+      "To continue with the other copy, and lose what that lacks: " +
+        `muster disk use-copy ${quoteWord(name)} --node ${nodeOfCopy(other)} --force`,
+    );
+  });
+  return (context) => {
+    for (const reaction of reactions) reaction(context);
+    return null;
+  };
+}
+
+/**
+ * For the service that is asked, because the durable half of a command cannot see run-time state.
+ *
+ * @param hears whether heartbeats of a node arrive @throws MusterError MUSTER_NODE_NOT_REPLACEABLE
+ */
+export function refuseLiveMachine(
+  state: ClusterState,
+  command: CommandOf<"node.replace" | "node.add">,
+  hears: (node: NodeId) => boolean,
+): void {
+  const node = command.verb === "node.add" ? vacantNode(state, command.name) : findNode(state, command.node);
+  if (node === undefined) return;
+  const { holds, nodeRuntime } = state.tables;
+  if ((nodeRuntime.get(String(node.id))?.state ?? "Down") !== "Down")
+    throw refusal(node, "it is up", `Stop it first, and power its machine off: muster node stop ${node.name}`);
+  if (hears(node.id))
+    throw refusal(
+      node,
+      "its machine still sends heartbeats",
+      `Power it off, or find the fault: muster why ${node.name}`,
+    );
+  if (holds.keys().some((key) => holds.get(key)!.node === node.id))
+    throw refusal(node, "its roles may not have stopped yet", "Try again in a few seconds.");
+  if (copiesOnNode(state, node.id).length > 0) throw mayBeOn(node, "may still run a service outside the cluster");
+  if (awaitedNodes(state).includes(node.name)) throw mayBeOn(node, "was left out by a forced start or a restore");
+}
+
+/** The vacant node with exactly this name. */
+export function vacantNode({ tables: { nodes } }: ClusterState, name: string): NodeRecord | undefined {
+  return nodes
+    .keys()
+    .map((key) => nodes.get(key)!)
+    .find((node) => node.isVacant === true && node.name === name);
+}
+
+function mayBeOn(node: NodeRecord, what: string): MusterError {
+  const next = `Check that it is powered off, then run: muster node declare-off ${node.name}`;
+  return refusal(node, `its old machine ${what}`, next);
+}
+
+function refusal({ name }: NodeRecord, problem: string, next: string): MusterError {
+  return new MusterError("MUSTER_NODE_NOT_REPLACEABLE", { field: "node", name, problem, next });
+}
