@@ -337,6 +337,10 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       record: { domain: "lab.test", workgroup: "LAB", account: "CLUS", password: "sealed:a", changedAtWallMs: 1 },
     },
   ]),
+  "node.replace": fc.constant([
+    { verb: "node.replace", node: "node3" },
+    { verb: "node.add", name: "node3", addresses: ["10.0.0.9"], machine: "9".repeat(64) },
+  ]),
   "network.unlink": fc.constantFrom("Network 1", "Network 2").map((network) => [
     { verb: "network.link", network: "Network 2" },
     { verb: "network.unlink", network },

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeView, QuorumView } from "../../src/model/views.ts";
 import { nowMs } from "./support/clock.ts";
-import type { LabCluster } from "./support/cluster.ts";
+import { LabCluster } from "./support/cluster.ts";
 import { Scene, sleep } from "./support/scene.ts";
 import { letIn } from "./support/ssh.ts";
+import { withLab } from "./support/with-lab.ts";
 
 /** Longer than corosync takes to merge with a node that it hears, and than a takeover wait. */
 const WATCH_MS = 8_000;
@@ -26,12 +27,18 @@ async function configure(cluster: LabCluster): Promise<void> {
   await api.send("PATCH", "/v1/resources/server", { body: { possibleOwners: ["n1", "n3"] } });
 }
 
+function untilReplaceable(cluster: LabCluster): Promise<void> {
+  const dryRun = (): Promise<unknown> => cluster.api("n1").send("POST", "/v1/nodes/n3/replace?dryRun=true");
+  return cluster.until("n3 may be replaced", () => dryRun().then(Boolean, () => false));
+}
+
 test("a spare machine replaces a lost node, and the old machine does no harm when it returns", async (context) => {
   await Scene.with({ hosts: 4, nodes: ["n1", "n2", "n3"] }, async (scene) => {
     const { lab, cluster, client } = scene;
     const ssh = await letIn(lab, "n1", "n4");
     const replace = ["node", "replace", "n3", "--with", ssh.address, "--ssh-option", ...ssh.options];
     replace.push("IdentityFile=/run/ssh/client");
+    const addressesOf = (host: string): string[] => lab.host(host).addresses.map(({ ipv4 }) => ipv4);
     await configure(cluster);
     await scene.moveTo("n3");
     const settings = await settingsOf(cluster);
@@ -40,20 +47,15 @@ test("a spare machine replaces a lost node, and the old machine does no harm whe
 
     await lab.powerOff("n3");
     await cluster.untilOnline("n1", "web", { on: "n1" });
-    await cluster.until("n3 may be replaced", () =>
-      cluster
-        .api("n1")
-        .send("POST", "/v1/nodes/n3/replace?dryRun=true")
-        .then(Boolean, () => false),
-    );
+    await untilReplaceable(cluster);
     assert.partialDeepStrictEqual(await cluster.json("n1", ...replace, "--dry-run"), { dryRun: true, node: "n3" });
-    assert.equal((await cluster.nodes("n1"))[2]!.addresses.length, 1, "nothing has changed so far");
+    assert.deepEqual((await cluster.nodes("n1"))[2]!.addresses, addressesOf("n3"), "nothing has changed so far");
 
     // The first attempt ends after the old machine was removed.
     assert.match((await cluster.try("n1", ...replace, "--network", "192.0.2.9")).stderr, /192\.0\.2\.9/);
     assert.deepEqual((await cluster.nodes("n1"))[2]!.addresses, []);
     const fromMs = nowMs();
-    assert.partialDeepStrictEqual(await cluster.json("n1", ...replace), { node: "n3", addresses: [ssh.address] });
+    assert.partialDeepStrictEqual(await cluster.json("n1", ...replace), { node: "n3", addresses: addressesOf("n4") });
     context.diagnostic(`the command took ${(nowMs() - fromMs).toFixed(0)} ms`);
     assert.match((await cluster.try("n1", ...replace)).stderr, /is already node n3/);
     assert.deepEqual(await settingsOf(cluster), settings);
@@ -77,5 +79,22 @@ test("a spare machine replaces a lost node, and the old machine does no harm whe
     assert.ok(!serves("n3"));
     await scene.owner();
     assert.deepEqual([(await cluster.view("n1"))!.epoch, client.lastReply!.generation], [epoch, generation]);
+  });
+});
+
+test("a reinstalled machine takes its node back at the same addresses, without ssh", async () => {
+  await withLab({ hosts: 3, logs: ["/var/lib/muster/nodes/*/service.log"] }, async (lab) => {
+    const cluster = await LabCluster.create(lab);
+    const { addresses } = (await cluster.nodes("n1"))[2]!;
+    await cluster.muster("n3", "node", "reset", "--force");
+    await untilReplaceable(cluster);
+    const [, ...words] = (await cluster.muster("n1", "node", "replace", "n3")).trim().split(" ");
+    await cluster.muster("n3", ...words);
+    await cluster.untilUp("n1", 3);
+    // It replays the entries that made its node vacant.
+    await cluster.muster("n3", "node", "stop");
+    await cluster.muster("n3", "node", "start");
+    await cluster.untilUp("n3", 3);
+    assert.partialDeepStrictEqual((await cluster.nodes("n1"))[2], { id: 3, name: "n3", state: "Up", addresses });
   });
 });
