@@ -1,5 +1,5 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { DOMAIN, FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, WIRE } from "./suites.ts";
+import { DOMAIN, FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, UPDATING, WIRE } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -27,6 +27,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of the log": { seeds: 200 },
   "simulation of disks": { seeds: 150 },
   "simulation of volumes": { seeds: 100 },
+  "simulation of updates": { seeds: 30 },
   "simulation of load balancing": { seeds: 1_000 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.
   models: { command: ["node", "test/models/check.ts", "lease", "hold"] },
@@ -47,6 +48,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   metrics: null,
   console: { files: ["pages"], needs: ["chromium"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },
+  updating: { files: ["restarts", "tasks"], needs: UPDATING },
   "end to end": {
     files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "restore", "secrets"],
     needs: [],
@@ -67,12 +69,15 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "sabotage",
       "shutdown",
       "support-bundle",
+      "updating",
+      "upgrade",
       "validation",
     ],
     needs: [
       ...MACHINES,
       "systemctl",
       "dbus-daemon",
+      "cc",
       "mkfs.xfs",
       "pg_createcluster",
       "python3",

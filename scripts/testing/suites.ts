@@ -55,6 +55,7 @@ export const DOMAIN = [
 const LAB_PROGRAMS = [
   ...DOMAIN,
   "fence_dummy",
+  "cc",
   "strace",
   "ssh",
   "sshd",
@@ -84,6 +85,7 @@ const LAB_PROGRAMS = [
 ];
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
 export const WIRE = ["ip", "nft", "openssl", "ping"];
+export const UPDATING = ["apt-ftparchive", "dbus-daemon", "ip", "python3", "systemctl"];
 const SIMULATION = "test/simulation";
 
 /** `npm test`. */
@@ -214,6 +216,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "simulation of updates",
+    covers: "2000 seeds of whole clusters with update runs",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "updates", "--seeds", "2000", "--from", "1"],
+    processorSecondsMax: 3_000,
+    isComputing: true,
+  },
+  {
     name: "simulation of the lease",
     covers: "1000 seeds, and deliberate bugs that must be found",
     command: ["node", `${SIMULATION}/lease/main.ts`, "--seeds", "1000", "--bugs", "4000"],
@@ -330,6 +339,12 @@ export const SUITES: readonly Suite[] = [
     covers: "the Debian package on a fresh root",
     command: nodeTest(1, "test/packaging/*.test.ts"),
     needs: ["mmdebstrap", "ip"],
+  },
+  {
+    name: "updating",
+    covers: "the update plug-ins with real apt, dnf and systemd, on an overlay of the root",
+    command: nodeTest(2, "test/updating/*.test.ts"),
+    needs: [...UPDATING, "chattr", "dnf", "rpmbuild", "createrepo_c"],
   },
   {
     name: "end to end",

@@ -10,6 +10,7 @@ export {
   durableRows,
   fork,
   loadState,
+  mirrorRow,
   recomputedHashes,
   restore,
   snapshot,
@@ -17,6 +18,8 @@ export {
 } from "./state/storage.ts";
 
 export type { DurableRow, Genesis } from "./state/storage.ts";
+export { levelOf, levelOfRows, levelOfSnapshot, upgradeRow } from "./state/level.ts";
+export { checkedUpgrade } from "./answers/upgrade.ts";
 export { step } from "./step.ts";
 export type { StepOutcome, StepResult } from "./step.ts";
 export {
@@ -104,7 +107,12 @@ export { versionsOf } from "./state/checkpoint-versions.ts";
 export { originalId } from "./state/instances.ts";
 export { describeDisks } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
-export { operationDuties, runningOperations } from "./operations/steps.ts";
+export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
+export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";
+export { describeLatestUpdate, describeUpdateRun, describeUpdateRuns } from "./updating/describe.ts";
+export { nextNodeStep, notRestarted } from "./updating/node-steps.ts";
+export type { NodeStep } from "./updating/node-steps.ts";
+export { nextUpdateCommand } from "./updating/run-steps.ts";
 export { ledgerOf, replicatedDisks } from "./state/disk-copies.ts";
 export type { ReplicatedDisk } from "./state/disk-copies.ts";
 export { isStruck, nextCopyStep } from "./storage/copy-steps.ts";

@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync, readlinkSync } from "node:fs";
+import { LAB_VARIABLE } from "../platform/lab-host.ts";
 
 /** Processes of this machine as /proc shows them. */
 
@@ -10,9 +11,6 @@ export interface ProcessIdentity {
   /** The run of the machine: numbers and ticks begin again with each. */
   readonly bootId: string;
 }
-
-/** Everything that belongs to a lab carries this in its environment, so that it is found when nothing else is known. */
-export const LAB_VARIABLE = "MUSTER_LAB";
 
 const START_TICKS_FIELD = 22;
 const STATE_FIELD = 3;

@@ -15,6 +15,7 @@ export const programs = {
   diskRelease: "storage/release-main",
   reservationIoctl: "storage/drivers/nvme/ioctl-main",
   supportCollector: "support/collector-main",
+  updateWorker: "updating/worker-main",
   databaseWorker: "database/worker",
   historyWorker: "history/worker",
   leaseWorker: "lease/thread/worker",
@@ -23,9 +24,13 @@ export const programs = {
   corosyncWorker: "engine/corosync/worker",
   corosyncReload: "engine/corosync/cfg-main",
   labAgent: "lab/kernel/agent-main",
+  labReboot: "lab/reboot-main",
   labRelay: "lab/kernel/relay-main",
   balancerWorker: "nlb/host/worker",
 } as const;
+
+/** The core of the previous release in a build that carries it, from the root of the package. */
+export const PREVIOUS_CORE = "dist/previous-core.cjs";
 
 /** Sources run as they are in a clone; what was built of them lies in `dist/`. */
 export const isSource = import.meta.url.endsWith(".ts");

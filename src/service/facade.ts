@@ -56,6 +56,8 @@ export interface ServiceFacade {
   readonly output: Pick<OutputOfNodes, "list" | "follow">;
   readonly alerts: Pick<AlertSender, "test">;
   readonly secrets: Secrets;
+  /** Those of the validations that this node has led. */
+  readonly validationReports: Reports;
   /** Hands the keys of a rotation to other nodes; null = all nodes are on this machine. */
   readonly keyKeeper: Pick<KeyKeeper, "offerTo"> | null;
   /** OCF agents that can become resource types. */
@@ -103,6 +105,8 @@ export interface ServiceFacade {
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
   /** How far a node is with its operations, by their ids; null when it does not answer. */
   progressOf(nodeName: string): Promise<Readonly<Record<number, OperationProgress>> | null>;
+  /** The last line of the update task that runs on a node; null = there is none, or the node does not answer. */
+  updateActivityOf(nodeName: string): Promise<string | null>;
   /** Reads the block devices of a node; null when it does not answer. */
   disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */

@@ -1,5 +1,5 @@
 import { describeReadiness, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
-import { domainMembers, refuseLiveMachine } from "../core/index.ts";
+import { checkedUpgrade, domainMembers, refuseLiveMachine } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -16,9 +16,11 @@ import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
 import type { Handled } from "../node/core-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
+import { refuseAboveLevel } from "../node/leveled-machine.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
+import { Reports } from "../validation/reports.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
@@ -30,6 +32,7 @@ import { openCommand, openTarget, sealCommand } from "./admission/secret-values.
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
 import type { AlertSenderOptions } from "./alerts/sender.ts";
+import { carriedCore } from "./directory/carried-core.ts";
 import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { readKey } from "./directory/key-files.ts";
@@ -55,6 +58,7 @@ import { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
+import { UpdateKeeper } from "./update-keeper.ts";
 import { UserTypes } from "./user-types.ts";
 import type { ClusterValidation } from "./validation.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
@@ -98,12 +102,15 @@ export class ClusterService implements ServiceFacade {
   /** null = all nodes are on this machine. */
   readonly keys: NodeKeys | null;
   readonly keyKeeper: KeyKeeper | null;
+  /** null = all nodes are on this machine. */
+  readonly #updates: UpdateKeeper | null;
   readonly #types: UserTypes;
   readonly #rpc: RpcHandlers;
   readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#incarnations.current));
   readonly #batches = new JoinedBatches((batch, timeoutMs) => this.#send(batch, timeoutMs));
   #status: ServiceStatus = { phase: "starting", reason: "the service is starting" };
   #evicted = false;
+  readonly validationReports: Reports;
   #validation: Promise<ClusterValidation> | null = null;
 
   constructor(options: ServiceOptions) {
@@ -135,6 +142,7 @@ export class ClusterService implements ServiceFacade {
       types: () => this.#types,
       history: () => this.history,
       alerts: () => this.alerts,
+      updateActivity: () => this.#updates?.activity() ?? null,
       examiner: async () => (await this.validation()).examiner,
     });
     const rpc = this.#rpc;
@@ -152,7 +160,9 @@ export class ClusterService implements ServiceFacade {
     this.alerts = this.#createAlerts(self, state);
     const isShared = configuration.host === undefined;
     this.output = new OutputOfNodes({ rpc, directory, node: options.node, isShared });
+    this.validationReports = new Reports(clusterPaths.validation(clusterPaths.node(directory, options.node)));
     this.#types = new UserTypes(this, log);
+    this.#updates = isShared ? null : new UpdateKeeper({ service: this, self: () => self().id, incarnation, log });
     this.#incarnations = this.#createIncarnations(self, storedKeys);
   }
 
@@ -169,7 +179,7 @@ export class ClusterService implements ServiceFacade {
         engines: this.#engines,
         secrets: this.secrets,
         storedKeys,
-        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer)],
+        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer), this.#updates],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,
@@ -236,7 +246,7 @@ export class ClusterService implements ServiceFacade {
     const { input, result } = handled;
     this.#watch.onEntry(entry, result);
     this.changes.onEntry(entry, incarnation.node.machine.state, replayed);
-    this.history.onEntry(entry, handled, incarnation.node.machine.state, replayed);
+    this.history.onEntry(entry, handled, incarnation.node.machine, replayed);
     if (input.kind === "weights") this.#tellEngines(incarnation);
     this.#followConfiguration(incarnation, result);
   }
@@ -341,6 +351,8 @@ export class ClusterService implements ServiceFacade {
 
   readonly progressOf: ServiceFacade["progressOf"] = (nodeName) => this.#rpc.ask(nodeName, "progress");
 
+  readonly updateActivityOf: ServiceFacade["updateActivityOf"] = (node) => this.#rpc.ask(node, "updateActivity");
+
   readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
 
   readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.#rpc, ...request);
@@ -421,6 +433,7 @@ export class ClusterService implements ServiceFacade {
 
   /** @returns the command as it enters the log @throws MusterError why it must not */
   async #admit(given: Command, timeoutMs: number): Promise<Command> {
+    if (given.verb === "cluster.upgrade") return this.read(timeoutMs).then(() => checkedUpgrade(this.state()));
     const agent = this.agents.missing(given);
     if (agent !== null) await this.command(await this.agents.registration(agent), timeoutMs);
     // With a mistyped name, secrets are not recognized and would enter the log in clear text, to be refused only then.
@@ -446,7 +459,8 @@ export class ClusterService implements ServiceFacade {
     return readAfterNow(() => this.#current(), { timeoutMs, view: this.#view, reason: () => this.#reason() });
   }
 
-  async dryRun(command: Command, run: RunSliced): Promise<DryRun> {
+  async dryRun(given: Command, run: RunSliced): Promise<DryRun> {
+    const command = given.verb === "cluster.upgrade" ? checkedUpgrade(this.state()) : given;
     const agent = this.agents.missing(command);
     const registration = agent === null ? [] : [await this.agents.registration(agent)];
     this.#check(openCommand(this.state(), this.secrets, command));
@@ -463,6 +477,7 @@ export class ClusterService implements ServiceFacade {
     const proposals = new Map<Command, Proposed | null>();
     const plan = await run(
       whatIfSliced(this.state(), complete, (state, command) => {
+        refuseAboveLevel(state, command, carriedCore);
         check(state, command);
         if (!mayExamine) return;
         if (/^(alert|node|cluster|quorum)\./.test(command.verb))
@@ -490,6 +505,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   #check(command: Command, state = this.state()): void {
+    refuseAboveLevel(state, command, carriedCore);
     checkCommand(state, command, { isGated: this.configuration.host !== undefined });
     if (command.verb === "node.replace" || command.verb === "node.add")
       refuseLiveMachine(state, command, (node) => this.#engines.hears?.(node) ?? false);

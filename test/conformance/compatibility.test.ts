@@ -16,7 +16,10 @@ import { EVENTS, FEATURES, FEATURE_WORDS, NLB_EVENTS, PROPERTIES } from "./facts
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const page = readFileSync(join(root, "docs/windows-compatibility.md"), "utf8");
 
-const HEADINGS: Readonly<Record<PropertyOwner, string>> = {
+/** The options of update runs are parameters of cmdlets in Windows; docs/updating.md compares them. */
+type Owner = Exclude<PropertyOwner, "update">;
+
+const HEADINGS: Readonly<Record<Owner, string>> = {
   cluster: "Properties of a cluster",
   node: "Properties of a node",
   group: "Properties of a group",
@@ -27,14 +30,9 @@ const HEADINGS: Readonly<Record<PropertyOwner, string>> = {
   groupSet: "Properties of a group set",
 };
 
-const answers = globSync(join(root, "src/core/answers/*.ts"))
-  .map((file) => readFileSync(file, "utf8"))
-  .join("\n");
-
 /** The state of a property that the code defines. */
-function stateOf({ name, stored }: { readonly name: string; readonly stored?: boolean }): string {
-  if (stored === true) return "kept";
-  return answers.includes(` ${name}: PROTOCOL_VERSION,`) ? "constant" : "works";
+function stateOf({ stored }: { readonly stored?: boolean }): string {
+  return stored === true ? "kept" : "works";
 }
 
 /** Cells of the table under a heading, without its head. */
@@ -84,7 +82,7 @@ test("every feature has one row, and what works names its test", () => {
   }
 });
 
-for (const owner of Object.keys(HEADINGS) as PropertyOwner[]) {
+for (const owner of Object.keys(HEADINGS) as Owner[]) {
   test(`every property: ${HEADINGS[owner].toLowerCase()}`, () => {
     const found = rows(HEADINGS[owner]);
     assert.deepEqual(
@@ -104,8 +102,8 @@ for (const owner of Object.keys(HEADINGS) as PropertyOwner[]) {
 }
 
 test("every property of ours is in the published lists, or says that it is our own", () => {
-  for (const [owner, table] of Object.entries(commonProperties)) {
-    for (const property of table)
+  for (const owner of Object.keys(HEADINGS) as Owner[]) {
+    for (const property of commonProperties[owner])
       assert.ok(
         PROPERTIES[owner]?.includes(property.name) === true || /Muster's own/i.test(property.description),
         `${owner} ${property.name}`,

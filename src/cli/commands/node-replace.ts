@@ -51,7 +51,7 @@ async function replace(word: string, options: ReplaceOptions): Promise<void> {
   const limitMs = timeoutMs(options);
   const { with: host, network = [] } = options;
   if (host === undefined && options.copy !== undefined)
-    throw invalid("--copy", "it needs --with. Without ssh, run this after the machine has joined: muster disk replace");
+    throw invalid("--copy", "it needs --with. Without ssh, rebuild the copies later. See: muster disk replace --help");
   const client = await connect(options);
   const node = await client.ask("node show", word);
   const { name } = node;
@@ -67,7 +67,7 @@ async function replace(word: string, options: ReplaceOptions): Promise<void> {
   if (joined === null) {
     const token = await vacate(client, name, limitMs);
     const words = ["--node", name, ...(network.length === 0 ? [] : ["--network", ...network])];
-    const byHand = (given: string): string => ["muster node join", given, ...words.map(quoteWord)].join(" ");
+    const byHand = (given: string): string => `muster node join ${[given, ...words].map(quoteWord).join(" ")}`;
     if (host === undefined) {
       for (const line of [...notes, "Within an hour, run this on the new machine:"]) talk(line);
       return options.json === true ? json({ node: name, token, command: byHand(token), notes }) : data(byHand(token));

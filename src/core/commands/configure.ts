@@ -35,6 +35,8 @@ import { resourcesHandlers } from "./resources.ts";
 import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
+import { updatesHandlers } from "./updates.ts";
+import { upgradeHandlers } from "./upgrade.ts";
 import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
@@ -55,6 +57,7 @@ const handlers: Handlers = {
   ...volumesHandlers,
   ...sharesHandlers,
   ...operationsHandlers,
+  ...updatesHandlers,
   ...diskClaimsHandlers,
   ...nodesHandlers,
   ...nodeReplacementHandlers,
@@ -63,6 +66,7 @@ const handlers: Handlers = {
   ...networkDiscoveryHandlers,
   ...networksHandlers,
   ...clusterStopHandlers,
+  ...upgradeHandlers,
   ...coreRecordHandlers,
   ...resourceTypesHandlers,
   ...databaseHandlers,

@@ -52,15 +52,17 @@ export class FacadeOfCore implements ServiceFacade {
     trials: [],
     summary: "",
   });
+  validationReports = new Reports("/dev/null/never-kept");
   /** It has no machines to examine, so the report has only the checks that need none. */
   validation: ServiceFacade["validation"] = async () => {
-    const reports = new Reports("/dev/null/never-kept");
+    const reports = this.validationReports;
     return {
       reports,
       run: () => validate({ contacts: [], reports, links: () => [], cluster: async () => null }, false),
     };
   };
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
+  updateActivityOf: ServiceFacade["updateActivityOf"] = async () => null;
   progressOf: ServiceFacade["progressOf"] = async () => ({});
 
   disksOf: ServiceFacade["disksOf"] = async () => [];

@@ -158,17 +158,16 @@ describe("a real agent", { skip: SKIP }, () => {
     assert.deepEqual(bench.ended, []);
   });
 
-  test("that knew the old machine of a node is not believed about the new one", async () => {
+  test("loses its trust when the machine of its node is replaced", async () => {
     writeFileSync(file, "on");
     const bench = new Bench(true);
     await bench.pass(2_000);
     assert.match(bench.lines.join(), /reports that it is on/);
     for (const node of [1, 2])
       bench.driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: "1".repeat(64) } });
-    bench.driver.do({ verb: "node.replace", node: "node3" });
-    await bench.pass(500);
-    writeFileSync(file, "off");
     bench.view([1, 2], [hold]);
+    bench.driver.do({ verb: "node.replace", node: "node3" });
+    writeFileSync(file, "off");
     await bench.pass(1_000);
     assert.deepEqual(bench.ended, []);
   });
