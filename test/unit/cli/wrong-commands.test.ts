@@ -122,6 +122,11 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "cluster balance": null,
   "cluster stop": null,
   "cluster start": null,
+  "cluster upgrade": null,
+  "update scan": ["update scan NodeOrder=n9", "MUSTER_NODE_NOT_FOUND"],
+  "update run": ["update run CauPluginName=atp", "MUSTER_INVALID_ARGUMENT"],
+  "update stop": ["update stop", "MUSTER_NO_UPDATE_RUN"],
+  "update set": ["update set WarnAfter=2h StopAfter=1h", "MUSTER_INVALID_ARGUMENT"],
   "network set": ["network set 'Network 1' Role=none", "MUSTER_ONLY_INTERNAL_NETWORK"],
   "network link": ["network link 'Network 1'", "MUSTER_NO_HOST_CLUSTER"],
   "network unlink": ["network unlink 'Network 1'", "MUSTER_INVALID_ARGUMENT"],
@@ -164,7 +169,8 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
   if (named.name === "volume add" && but !== "disk") words.push("--disk", THERE["disk"]!);
   if (named.name === "resource create") words.push("CommandLine=true");
   const canRename = fields.some(([name, field]) => optionOf(name, field) === "rename");
-  if (changes && words[1] === "set") words.push(...(canRename ? ["--rename", "another"] : ["Description=new"]));
+  const property = words[0] === "update" ? "StopAfter=2h" : "Description=new";
+  if (changes && words[1] === "set") words.push(...(canRename ? ["--rename", "another"] : [property]));
   return words;
 }
 
