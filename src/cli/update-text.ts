@@ -10,7 +10,6 @@ const DOING: Readonly<Partial<Record<UpdatePhase, string>>> = {
   Staging: "downloading",
   Checking: "checking that it may go down",
   Preparing: "before the drain",
-  Installing: "installing",
   Verifying: "checking that it is up to date",
   Finishing: "before its roles return",
 };
@@ -51,7 +50,7 @@ export function reportText(run: UpdateRunView): string {
 
 function nodeText({ isPreview }: UpdateRunView, node: NodeUpdateView): string {
   const { restarts, places, history } = node;
-  const needs = isPreview ? "Would restart" : "Still needs a restart";
+  const needs = isPreview || node.pendingCount > 0 ? "Would restart" : "Still needs a restart";
   const meanwhile = places.map((place) => `${place.role} ${place.node === null ? "stops" : `on ${place.node}`}`);
   const times = history.flatMap(({ phase, atWallMs }, at) => {
     const ms = (history[at + 1]?.atWallMs ?? atWallMs) - atWallMs;

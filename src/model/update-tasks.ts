@@ -38,7 +38,12 @@ export const NO_RESTARTS: Restarts = { reboot: null, service: null, units: [], r
 
 export type UpdateWork =
   /** Installs nothing. Result: the pending updates, and what needs a restart now or after them. */
-  | { readonly kind: "scan"; readonly plugins: readonly PluginChoice[] }
+  | {
+      readonly kind: "scan";
+      readonly plugins: readonly PluginChoice[];
+      /** The run will start these later, so the scan fails if one may not run. */
+      readonly scripts?: readonly string[];
+    }
   /** Fetches packages while the node still has its roles. */
   | { readonly kind: "download"; readonly plugins: readonly PluginChoice[] }
   /** Installs, and restarts outdated units. Result: what was installed, and what still needs a restart. */

@@ -4,6 +4,7 @@ import type { ClusterState, NodeStep } from "../core/index.ts";
 import type { Command } from "../model/inputs.ts";
 import { NO_RESTARTS } from "../model/update-tasks.ts";
 import type { UpdateTask, UpdateTaskResult } from "../model/update-tasks.ts";
+import { isFinal } from "../model/updates.ts";
 import type { RestartKind, UpdateRun, UpdateSettings } from "../model/updates.ts";
 
 /** What the driver needs of its node. Callbacks are never called before the function has returned. */
@@ -15,8 +16,9 @@ export interface UpdateEnvironment {
   hasLease(): boolean;
   /** @param done when the command was carried out or refused, or when that can no longer be known */
   send(command: Command, done: () => void): void;
-  /** @see UpdatedMachine in src/updating/contract.ts, also for the next two */
+  /** @see UpdatedMachine in src/updating/contract.ts, also for the next three */
   run(task: UpdateTask, done: (result: UpdateTaskResult) => void): void;
+  cancel(): void;
   startMark(kind: RestartKind): string;
   restart(kind: RestartKind, onRefused: (why: string) => void): void;
   /** The first time in the schedule after `dueUntilWallMs`; null = there is none. */
@@ -66,6 +68,10 @@ export class UpdateDriver {
     const environment = this.#environment;
     const run = runningUpdate(state);
     const node = run && nodesOfRun(state, run).find(({ id }) => id === environment.self);
+    if (this.#work?.result === null && (!node || isFinal(node.phase))) {
+      this.#work = null;
+      environment.cancel();
+    }
     // Without a lease the node could serve no role, so it does not count as back, and its state may be out of date.
     if (!run || !node || node.outcome !== null || !environment.hasLease()) return null;
     const key = `${run.id} ${node.sinceWallMs} ${node.step}`;

@@ -68,6 +68,13 @@ export class UpdateKeeper {
         waiting = new AbortController();
         void this.#machine.run(task, waiting.signal).then(done);
       },
+      cancel: () => {
+        try {
+          this.#machine.cancel();
+        } catch (error) {
+          log(`cannot cancel the task of an update run: ${(error as Error).message}`);
+        }
+      },
       startMark: (kind) => this.#machine.startMark(kind),
       restart: (kind, onRefused) => {
         log(kind === "reboot" ? "reboots the machine for an update run" : "restarts for an update run");

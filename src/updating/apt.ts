@@ -54,7 +54,8 @@ export class Apt implements PackageManager {
     const names = (await this.#incomplete()).slice(0, 5).join(", ");
     throw new Error(
       `An installation by dpkg is incomplete${names === "" ? "" : ` (${names})`}. ` +
-        "Run: dpkg --configure -a; apt-get --fix-broken install; dpkg --audit",
+        "If a package keeps failing, install a corrected one with dpkg, or remove it. " +
+        "First run: dpkg --configure -a; apt-get --fix-broken install; dpkg --audit",
     );
   }
 

@@ -9,6 +9,8 @@ export interface UpdatedMachine {
    * @param signal stops the waiting, not the task
    */
   run(task: UpdateTask, signal: AbortSignal): Promise<UpdateTaskResult>;
+  /** Kills the running task, unless it is an installation. `run` does that too before it starts another. */
+  cancel(): void;
   /** The last line that the running task has printed; null = none is running. */
   activity(): string | null;
   /** Changes with each start of the service (`service`), or of the machine (`reboot`). */

@@ -53,6 +53,7 @@ export function createUpdatedMachine(options: UpdatedMachineOptions): UpdatedMac
         return failure(`The task could not be carried out: ${(error as Error).message}`);
       }
     },
+    cancel: () => tasks.cancel(),
     activity: () => tasks.activity(),
     startMark: (kind) => (kind === "reboot" ? bootMark() : processMark(process.pid)!),
     restart: requestRestart,
@@ -74,6 +75,7 @@ class Tasks {
     const deadlineMs = monotonicMs() + task.limitMs;
     while (!existsSync(files.order)) {
       signal.throwIfAborted();
+      this.cancel();
       const other = this.#unfinished();
       if (other === undefined) this.#create(files, task, deadlineMs);
       else if (monotonicMs() < deadlineMs) await sleepMs(POLL_MS, signal);
@@ -86,6 +88,15 @@ class Tasks {
       signal.throwIfAborted();
       await sleepMs(POLL_MS, signal);
     }
+  }
+
+  cancel(): void {
+    const files = this.#unfinished();
+    // Killing an installation would leave the package database broken.
+    if (files === undefined || readJson<Order>(files.order)!.task.kind === "install") return;
+    const worker = claimTask(files, "none") ? null : markedProcess(claimant(files) ?? "");
+    if (worker !== null) killTree(worker);
+    this.#fail(files, "The task was cancelled.");
   }
 
   activity(): string | null {

@@ -46,15 +46,17 @@ export interface PackageManager {
 }
 
 /** Updates from the node's repositories. @param argument names with commas between; null = all packages */
-export function repositoryPlugin(context: Context, manager: PackageManager, argument: string | null): Plugin {
-  return packagePlugin(manager, async () => {
+export function repositoryPlugin(manager: PackageManager, argument: string | null): Plugin {
+  return packagePlugin(manager, async (isPreview) => {
     await manager.refresh();
     if (argument === null) return { kind: "all" };
     const names = argument.split(",").map((name) => name.trim());
     const invalid = names.find((name) => !/^\w[\w.+:-]*$/.test(name));
     if (invalid !== undefined) throw new Error(`'${invalid}' is not the name of a package.`);
     const installed = await manager.installed();
-    for (const name of names) if (!installed.has(name)) context.warn(`The package ${name} is not installed.`);
+    // A mistyped name must not look like "up to date". An installation may find a package incomplete, and repairs it.
+    const absent = names.find((name) => isPreview && !installed.has(name));
+    if (absent !== undefined) throw new Error(`The package ${absent} is not installed, so it cannot be updated.`);
     return { kind: "names", names: names.filter((name) => installed.has(name)) };
   });
 }
@@ -86,9 +88,11 @@ function packageFiles(context: Context, folder: string, extension: string): stri
   return chosen;
 }
 
-function packagePlugin(manager: PackageManager, select: () => Promise<Selection>): Plugin {
-  const prepare = async (): Promise<{ selection: Selection; updates: readonly PackageUpdate[]; files: string[] }> => {
-    const selection = await select();
+function packagePlugin(manager: PackageManager, select: (isPreview: boolean) => Promise<Selection>): Plugin {
+  const prepare = async (
+    isPreview: boolean,
+  ): Promise<{ selection: Selection; updates: readonly PackageUpdate[]; files: string[] }> => {
+    const selection = await select(isPreview);
     const { updates, space } = await manager.plan(selection);
     if (updates.length === 0) return { selection, updates, files: [] };
     checkSpace(updates.some((update) => kernelOf(update) !== null) ? { ...space, "/boot": kernelBytes() } : space);
@@ -99,7 +103,7 @@ function packagePlugin(manager: PackageManager, select: () => Promise<Selection>
   const preview = async (): ReturnType<typeof prepare> => {
     await manager.checkPolicy();
     await manager.checkComplete();
-    return prepare();
+    return prepare(true);
   };
   return {
     scan: preview,
@@ -111,7 +115,7 @@ function packagePlugin(manager: PackageManager, select: () => Promise<Selection>
       await manager.checkPolicy();
       const before = await manager.installed();
       const repaired = await manager.repair();
-      const { selection, updates: planned } = await prepare();
+      const { selection, updates: planned } = await prepare(false);
       if (planned.length > 0 || repaired.length > 0) await manager.install(selection);
       await manager.checkComplete();
       const after = await manager.installed();

@@ -36,6 +36,7 @@ export async function carryOut(order: Order, shell: Shell): Promise<UpdateTaskRe
       const outcome = await shell.attempt([trustedProgram(task.path)]);
       if (outcome.code !== 0) throw shell.failed(`${task.path} failed`, outcome);
     } else {
+      if (task.kind === "scan") for (const path of task.scripts ?? []) trustedProgram(path);
       const plugins = task.plugins.map((choice) => pluginFor(context, choice));
       if (task.kind === "download") for (const plugin of plugins) await plugin.download();
       else await (task.kind === "scan" ? scan : install)(context, order, plugins, progress);
@@ -86,9 +87,9 @@ async function install(context: Context, order: Order, plugins: readonly Plugin[
 }
 
 function pluginFor(context: Context, { name, argument }: PluginChoice): Plugin {
-  if (name === "apt") return repositoryPlugin(context, new Apt(context), argument);
-  if (name === "dnf") return repositoryPlugin(context, new Dnf(context), argument);
-  if (name === "system") return repositoryPlugin(context, systemManager(context), argument);
+  if (name === "apt") return repositoryPlugin(new Apt(context), argument);
+  if (name === "dnf") return repositoryPlugin(new Dnf(context), argument);
+  if (name === "system") return repositoryPlugin(systemManager(context), argument);
   if (argument === null) throw new Error(`The plug-in ${name} needs a path, as in ${name}:/srv/updates.`);
   return name === "script" ? scriptPlugin(context, argument) : folderPlugin(context, systemManager(context), argument);
 }

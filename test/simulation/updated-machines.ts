@@ -94,6 +94,7 @@ export class UpdatedMachines {
         scheduler.after(0, () => this.#cluster.command(slot.node, command, once));
       },
       run: (task, done) => this.#run(machine, task, done),
+      cancel: () => this.#world.coverage.count("update: a task is cancelled"),
       startMark: (kind) => String(machine.starts[kind]),
       restart: (kind) => this.#restart(slot, machine, kind),
       nextDueWallMs: () => null,
@@ -166,7 +167,7 @@ export class UpdatedMachines {
     machine.restartingFor = run.id;
     if (describeNode(state, name).state !== "Paused") throw new BrokenInvariant(`${name} restarts and is not paused`);
     for (const node of nodesOfRun(state, run))
-      if (node.phase !== "Skipped" && !["Up", "Paused"].includes(describeNode(state, node.name).state))
+      if (node.note !== "It is down." && !["Up", "Paused"].includes(describeNode(state, node.name).state))
         throw new BrokenInvariant(`${name} restarts while ${node.name} is no member`);
     if (run.options["AllowDowntime"] === 1) return;
     const role = describeGroups(state).find((one) => one.ownerNode === name && one.state.includes("Online"));

@@ -30,8 +30,8 @@ test("apt takes new dependencies, removes nothing, keeps configuration, and then
 test("apt updates only the packages that are named", async (t) => {
   const machine = await debianMachine(t);
   await offerUpdates(machine, { name: "one" }, { name: "two" });
-  const result = await machine.succeeds("install", "apt:one,absent");
-  assert.deepEqual([listed(result), result.warnings], [["one 1 2"], ["The package absent is not installed."]]);
+  await machine.fails(/absent is not installed/, "scan", "apt:one,absent");
+  assert.deepEqual(listed(await machine.succeeds("install", "apt:one")), ["one 1 2"]);
   await machine.fails(/not the name of a package/, "scan", "apt:--purge");
 });
 

@@ -4,17 +4,18 @@ import { NO_RESTARTS, UPDATE_LIST_MAX } from "../../src/model/update-tasks.ts";
 import { TASKS_KEPT } from "../../src/updating/machine.ts";
 import { LOG_BYTES_MAX } from "../../src/updating/shell.ts";
 import { debianMachine, offerUpdates } from "./support/debs.ts";
-import { eventually, listed } from "./support/machine.ts";
+import { eventually, listed, work } from "./support/machine.ts";
 
 const TASKS = "/var/lib/muster/updating/tasks";
 const script = (path: string) => ({ kind: "script", path }) as const;
 
-test("a task runs once, outlasts the service, and holds up the next one", async (t) => {
+test("an installation runs once, outlasts the service, and holds up the next one", async (t) => {
   const machine = await debianMachine(t);
   const wait = "echo waiting; until [ -e /run/go ]; do sleep 0.05; done";
-  machine.write("/root/first", `#!/bin/sh\n${wait}; echo "first $MUSTER_NODE" >> /run/calls\n`, 0o755);
+  const scan = "[ $1 = install ] || { [ -e /run/calls ] || echo 'update: bios 2'; exit 0; }";
+  machine.write("/root/first", `#!/bin/sh\n${scan}\n${wait}; echo "first $MUSTER_NODE" >> /run/calls\n`, 0o755);
   machine.write("/root/second", "#!/bin/sh\necho second >> /run/calls\n", 0o755);
-  const task = machine.task(script("/root/first"));
+  const task = machine.task(work("install", "script:/root/first"));
   assert.match((await machine.run(task, 1)).error!, /stopped waiting/);
   await machine.restartService();
   await eventually(async () => (await machine.ask({ call: "activity" })) === "waiting");
@@ -34,6 +35,18 @@ test("a task runs once, outlasts the service, and holds up the next one", async 
   );
   assert.equal(await machine.sh("cat /run/calls"), "first n1\nsecond");
   assert.equal(await machine.ask({ call: "activity" }), null);
+});
+
+test("a script that no run waits for is killed by the next task, and a scan checks the scripts of its run", async (t) => {
+  const machine = await debianMachine(t);
+  machine.write("/root/hangs", "#!/bin/sh\necho waiting; sleep 602\n", 0o755);
+  const abandoned = machine.task(script("/root/hangs"));
+  await machine.run(abandoned, 1);
+  await eventually(async () => (await machine.ask({ call: "activity" })) === "waiting");
+  const scan = { kind: "scan", plugins: [], scripts: ["/root/hangs", "/etc/passwd"] } as const;
+  assert.match((await machine.run(machine.task(scan, { limitMs: 60_000 }))).error!, /passwd.*chmod u\+x/);
+  assert.match((await machine.run(abandoned)).error!, /was cancelled/);
+  await eventually(async () => (await machine.sh("grep -la '^sleep.602' /proc/[0-9]*/cmdline || true")) === "");
 });
 
 test("time, logs and old tasks are bounded, and a killed worker fails its task", async (t) => {

@@ -1,8 +1,9 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { namedCommands } from "../../model/commands/words.ts";
-import { MusterError } from "../../model/errors.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import { updateProperties } from "../../model/properties/update.ts";
+import type { PropertyBag, PropertyDefinition } from "../../model/property-definition.ts";
 import { writeValue } from "../../model/property-text.ts";
 import type { UpdateRunView, UpdateStatus } from "../../model/updates.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -29,7 +30,7 @@ export function updateCommands(program: Program): void {
   const update = program.command("update").description("Cluster-Aware Updating: update the nodes without downtime");
   const starting = (verb: "scan" | "run"): Program =>
     asking(update.command(verb).description(namedCommands.get(`update ${verb}`)!.declaration.words))
-      .argument("[options...]", "NAME=VALUE, for this time only; muster update show lists them")
+      .argument("[options...]", "NAME=VALUE, for this time only")
       .option("--no-wait", "return as soon as it has started");
   starting("scan").action((words: string[], options: StartOptions) => start("scan", words, options));
   starting("run")
@@ -45,6 +46,8 @@ export function updateCommands(program: Program): void {
   asking(update.command("list").description("the runs that are kept")).action(list);
   asking(update.command("show").description("the stored options and the schedule")).action(show);
   declaredCommands(update, ["scan", "run"]);
+  for (const command of update.commands.filter((one) => ["scan", "run", "set"].includes(one.name())))
+    command.addHelpText("after", () => `\n${optionTable({}, "DEFAULT")}`);
 }
 
 async function start(verb: "scan" | "run", words: readonly string[], options: StartOptions): Promise<void> {
@@ -116,6 +119,7 @@ async function status(options: StartOptions): Promise<void> {
 }
 
 async function report(id: string | undefined, options: CommonOptions & { readonly csv?: boolean }): Promise<void> {
+  if (options.csv === true && options.json === true) throw invalid("--csv", "it does not go with --json");
   const client = await connect(options);
   const run = id === undefined ? (await client.ask("update status")).run : await client.ask("update report", id);
   if (run === null) throw new MusterError("MUSTER_NO_UPDATE_RUN", { what: "There has been no update run" });
@@ -143,10 +147,17 @@ async function list(options: CommonOptions): Promise<void> {
 async function show(options: CommonOptions): Promise<void> {
   const answer = await (await connect(options)).ask("update status");
   const { properties, nextRunAtWallMs } = answer;
-  const rows = updateProperties.map((one) => [one.name, writeValue(properties[one.name]!, one), one.description]);
   print(
     options,
     { properties, nextRunAtWallMs },
-    () => `${table(["OPTION", "VALUE", "MEANING"], rows)}\n\n${scheduleText(answer)}`,
+    () => `${optionTable(properties, "VALUE")}\n\n${scheduleText(answer)}`,
+  );
+}
+
+function optionTable(values: PropertyBag, heading: string): string {
+  const cells = (one: PropertyDefinition) => [one.name, writeValue(values[one.name] ?? one.default, one)];
+  return table(
+    ["OPTION", heading, "MEANING"],
+    updateProperties.map((one) => [...cells(one), one.description]),
   );
 }

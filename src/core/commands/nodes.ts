@@ -1,5 +1,6 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
 import { ResumeFailback } from "../../model/states.ts";
@@ -18,6 +19,7 @@ import { foldName } from "../state/order.ts";
 import { checkName, findGroup, findNode, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { nodeUpdateKey, runningUpdate } from "../state/updates.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -50,6 +52,7 @@ function pauseNode({ state }: Configuring, command: CommandOf<"node.pause">): Re
   if (node.paused && command.drain !== true)
     throw new MusterError("MUSTER_NODE_ALREADY_PAUSED", { field: "node", name: node.name });
   if (!node.paused) state.tables.nodes.put(String(node.id), { ...node, paused: true });
+  takePauseFromUpdate(state, node.id);
   return (context) => {
     const cause = node.paused
       ? context.entry
@@ -69,6 +72,13 @@ function pauseNode({ state }: Configuring, command: CommandOf<"node.pause">): Re
     );
     return null;
   };
+}
+
+/** An administrator drains the node that an update run has paused: the run no longer resumes it. */
+function takePauseFromUpdate(state: ClusterState, id: NodeId): void {
+  const key = nodeUpdateKey(runningUpdate(state)?.id ?? 0, id);
+  const row = state.tables.nodeUpdates.get(key);
+  if (row?.isPausedByRun === true) state.tables.nodeUpdates.put(key, { ...row, isPausedByRun: false });
 }
 
 /** Whatever keeps the node from hosting roles: it was paused, is quarantined, or was prepared for a stop. */
@@ -103,7 +113,8 @@ function resumeNode({ state }: Configuring, command: CommandOf<"node.resume">): 
       drainStatus: "NotInitiated",
       drain: null,
       failbackStatus: "NotInitiated",
-      reason: context.reason("resumed", "It takes roles."),
+      // A node that is down keeps the reason for that.
+      ...(context.node(node.id).state !== "Down" && { reason: context.reason("resumed", "It takes roles.") }),
     });
     for (const id of [...state.groupIdsOwnedBy(null), ...state.groupIdsOwnedBy(node.id)]) context.touched.add(id);
     // Roles that lie idle on other paused nodes may start here.

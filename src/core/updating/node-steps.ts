@@ -1,14 +1,17 @@
 import type { CommandOf } from "../../model/commands/index.ts";
+import { typedLine } from "../../model/commands/words.ts";
 import { diskOf } from "../../model/disks.ts";
+import { updateProperties } from "../../model/properties/update.ts";
 import type { UpdateOption } from "../../model/properties/update.ts";
 import type { UpdateTask, UpdateWork } from "../../model/update-tasks.ts";
 import { readPlugins } from "../../model/updates.ts";
 import type { NodeUpdate, RestartKind, UpdatePhase, UpdateRun } from "../../model/updates.ts";
 import { groupStateOf, nodeRow } from "../answers/describe.ts";
+import { changedProperties } from "../answers/document-values.ts";
 import { quote } from "../context/words.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
-import { listOption, nodesOfRun, numberOption, restartOf, textOption } from "../state/updates.ts";
+import { listOption, nodesOfRun, numberOption, restartOf, textOption, updateSettings } from "../state/updates.ts";
 import { isUp, mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go-down.ts";
 import type { Verdict } from "./may-go-down.ts";
 
@@ -59,7 +62,15 @@ export function nextNodeStep(situation: Situation): NodeStep {
   if (phase === undefined) return wait(null);
   if (state.tables.nodes.get(String(node.id))?.name !== node.name) return skip("It was removed from the cluster.");
   if (node.step > STEPS_MAX) return failRun("It has left and returned too often.");
-  return phase(situation);
+  return withScriptNote(situation, phase(situation));
+}
+
+/** PostUpdateScript often undoes what PreUpdateScript has done. */
+function withScriptNote({ run, node }: Situation, step: NodeStep): NodeStep {
+  if (step.kind !== "advance" || (step.to.phase !== "Failed" && step.to.phase !== "Skipped")) return step;
+  const hasBeen = (one: UpdatePhase): boolean => node.history.some(({ phase }) => phase === one);
+  if (textOption(run, "PostUpdateScript") === "" || !hasBeen("Preparing") || hasBeen("Finishing")) return step;
+  return { ...step, to: { ...step.to, note: `PostUpdateScript has not run. ${step.to.note}` } };
 }
 
 const phases: Readonly<Partial<Record<UpdatePhase, (situation: Situation) => NodeStep>>> = {
@@ -89,7 +100,8 @@ function scanning(now: Situation): NodeStep {
   const { state, run, node } = now;
   if (run.stop !== null) return STOPPED;
   if (!isUp(state, node.id)) return skip("It is down.");
-  return work(now, { kind: "scan", plugins: pluginsOf(now) }, () => {
+  const scripts = [textOption(run, "PreUpdateScript"), textOption(run, "PostUpdateScript")].filter(Boolean);
+  return work(now, { kind: "scan", plugins: pluginsOf(now), scripts }, () => {
     if (!needsWork(now)) return go("UpToDate");
     if (!run.isPreview) return go("Waiting");
     const { why, places } = verdictOf(now);
@@ -251,16 +263,27 @@ function whenMayGoDown(now: Situation, sinceWallMs: number, then: (verdict: Verd
     ? Math.abs(waitedMs) > LASTING_AFTER_MS
     : waitedMs > limitMs(now, "SuspendClusterNodeTimeoutMinutes");
   if (!isOver) return wait(verdict.why);
-  return fail(`It cannot go down: ${verdict.why}. To update it anyway: muster update run AllowDowntime=1`);
+  return fail(`It cannot go down: ${verdict.why}. To update it anyway: ${withDowntime(now)}`);
+}
+
+/** The command for the same run with AllowDowntime. Without its other options it might install much more. */
+function withDowntime({ state, run }: Situation): string {
+  const given = changedProperties(updateProperties, updateSettings(state).properties, run.options);
+  return typedLine({ verb: "update.run", properties: { ...given, AllowDowntime: 1 } })!;
 }
 
 function verdictOf({ state, run, node }: Situation): Verdict {
   // Nodes that were down at the start are not waited for. The rehearsal shows whether the cluster can do without them.
-  const isCounted = ({ id, phase }: NodeUpdate): boolean =>
-    isUp(state, id) || (phase !== "Skipped" && phase !== "Scanning" && state.tables.nodes.has(String(id)));
+  const isCounted = (one: NodeUpdate): boolean =>
+    isUp(state, one.id) || (!wasDownAtStart(one) && state.tables.nodes.has(String(one.id)));
   const members = nodesOfRun(state, run).filter(isCounted);
   const ids = members.map(({ id }) => id);
   return mayGoDown(state, node.id, ids, numberOption(run, "AllowDowntime") === 1);
+}
+
+/** For a node that is down. One that is skipped later, because the run stops, has had more steps. */
+export function wasDownAtStart({ phase, step }: NodeUpdate): boolean {
+  return phase === "Scanning" || (phase === "Skipped" && step === 1);
 }
 
 function waitAtMost(now: Situation, limit: UpdateOption, why: string): NodeStep {

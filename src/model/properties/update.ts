@@ -11,7 +11,7 @@ export const updateProperties = propertyTable([
   {
     name: "AllowDowntime",
     ...flag,
-    description: "1 = also restart a node whose roles cannot leave, or without which the cluster has no quorum.",
+    description: "Also restart a node whose roles cannot leave, or without which the cluster has no quorum.",
   },
   {
     name: "CauPluginName",
@@ -26,7 +26,7 @@ export const updateProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { nofailback: 0, immediate: 1, policy: 2 },
-    description: "Whether roles return to an updated node: 0 no, 1 immediately, 2 as their failback settings say.",
+    description: "Whether roles return to an updated node: nofailback, immediate, or as their own policy says.",
   },
   {
     name: "InstallTimeoutMinutes",
@@ -41,7 +41,7 @@ export const updateProperties = propertyTable([
     minimum: 0,
     maximum: 63,
     unset: UNSET,
-    unsetWord: "auto",
+    words: { auto: UNSET },
     description: "The run stops when more nodes than this could not be updated; auto = a third of the nodes.",
   },
   {
@@ -77,7 +77,7 @@ export const updateProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { never: 0, "if-needed": 1, always: 2 },
-    description: "When a node reboots: 0 never, 1 if an update needs it, 2 always, even without updates.",
+    description: "When a node reboots: never, if-needed by an update, or always, even without updates.",
   },
   {
     name: "RebootTimeoutMinutes",
@@ -85,7 +85,7 @@ export const updateProperties = propertyTable([
     default: 15,
     description: "Longest time for a node to return. Then the run stops.",
   },
-  { name: "RequireAllNodesOnline", ...flag, description: "1 = update no node if one is down at the start." },
+  { name: "RequireAllNodesOnline", ...flag, description: "Update no node if one is down at the start." },
   {
     name: "Schedule",
     type: "string",

@@ -1,3 +1,4 @@
+import { quoteWord } from "../../model/quote.ts";
 import { failed, known, listed, MIB, twins, warning } from "./check.ts";
 import type { Check } from "./check.ts";
 
@@ -14,7 +15,9 @@ export const inventoryChecks: Readonly<Record<string, Check>> = {
           yield failed({
             subject: name,
             text: `${name} could not be examined: ${facts.problem}.`,
-            ...(cluster === null ? { command: "muster version", on: name } : { command: `muster why ${name}` }),
+            ...(cluster === null
+              ? { command: `ssh ${quoteWord(name)} muster version` }
+              : { command: `muster why ${name}` }),
           });
     },
   },

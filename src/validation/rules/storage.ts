@@ -73,12 +73,13 @@ export const storageChecks: Readonly<Record<string, Check>> = {
       const all = yield* known(seen, "identities");
       for (const { key, what, command } of INITIATORS)
         for (const names of twins(all, (identities) => identities[key]))
-          yield failed({
-            subject: `${key}/${names.join()}`,
-            text: `${listed(names)} have the same ${what}. Change it, allow it on the storage, and log in again.`,
-            command,
-            on: names.at(-1)!,
-          });
+          for (const name of names.slice(1))
+            yield failed({
+              subject: `${key}/${names[0]},${name}`,
+              text: `${listed(names)} have the same ${what}. Change it, allow it on the storage, and log in again.`,
+              command,
+              on: name,
+            });
     },
   },
   reservations: {

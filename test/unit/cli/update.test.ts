@@ -12,7 +12,10 @@ test("options are stored and shown, and a run is started, refused twice and stop
   assert.match(await muster("update report"), /There has been no update run/);
   assert.match(await muster("update set StopAftr=2h"), /StopAfter/);
   await muster("update set StopAfter=2h Reboot=never 'Schedule=0 3 * * TUE#3'");
-  assert.match(await muster("update show"), /Reboot +never[^]*StopAfter +2h[^]*The next scheduled run starts at/);
+  assert.match(
+    await muster("update show"),
+    /MaxFailedNodes +auto[^]*Reboot +never[^]*StopAfter +2h[^]*The next scheduled run starts at/,
+  );
   assert.match(await muster("update run --no-wait NodeOrder=n2"), /Update run 1 .* is running[^]*n1 +Scanning/);
   assert.match(await muster("update scan"), /1 is in progress/);
   assert.match(await muster("status"), /Update run 1 is in progress/);

@@ -111,8 +111,8 @@ test("the run stops when more than MaxFailedNodes have failed, and no role retur
 test("the node of a cluster of one, and both nodes of two, reboot without an error", () => {
   assert.equal(new Updating(2).start().finish().status, "succeeded");
   const alone = new Updating(1);
-  assert.equal(alone.start().finish().status, "failed");
-  assert.match(alone.node(1).note, /AllowDowntime=1/);
+  assert.equal(alone.start({ CauPluginName: ["apt:linux"] }).finish().status, "failed");
+  assert.match(alone.node(1).note, /muster update run CauPluginName=apt:linux AllowDowntime=yes$/);
   assert.equal(alone.start({ AllowDowntime: 1 }).finish().status, "succeeded");
   assert.equal(alone.driver.groupState("role1"), "Online node1");
 });
@@ -149,6 +149,7 @@ test("a node that does not return stops the run after RebootTimeoutMinutes, and 
   assert.equal(cluster.start({ RebootTimeoutMinutes: 2, MaxFailedNodes: 4 }).finish().status, "failed");
   assert.match(cluster.node(1).note, /After 2 min \(RebootTimeoutMinutes\), node1 has not returned/);
   assert.deepEqual([cluster.done, cluster.paused], [turn(1), []]);
+  assert.match(core.describeNode(cluster.driver.state, "node1").reason.text, /stopped/);
   assert.match(cluster.start({ RequireAllNodesOnline: 1 }).finish().result, /node1 is down, and RequireAllNodesOnline/);
   assert.deepEqual(cluster.done, turn(1));
   assert.equal(cluster.start().finish().result, "Updated: node2, node3, node4, node5. Not updated: node1.");
@@ -211,6 +212,35 @@ test("a node is not restarted when another has failed since its drain, and the n
   assert.match(cluster.node(1).note, /installed, but it was not restarted: node4 is down/);
   assert.deepEqual(cluster.done, ["node1 download", "node1 install"]);
   assert.equal(cluster.start().finish().nodes[0]!.restarted, "reboot");
+});
+
+test("a node that fails during an installation keeps the installing one from its restart", () => {
+  const cluster = new Updating(5);
+  const finishes: (() => void)[] = [];
+  cluster.delay = (_node, { kind }, finish) => kind === "install" && finishes.push(finish) > 0;
+  cluster.start().until(() => finishes.length > 0);
+  cluster.powerOff(4);
+  cluster.untilPhase(4, "Skipped");
+  finishes[0]!();
+  cluster.finish();
+  assert.match(cluster.node(1).note, /not restarted: node4 is down/);
+});
+
+test("stop kills a script that hangs, and says that PostUpdateScript has not run", () => {
+  const cluster = new Updating();
+  cluster.onTask = (_node, { kind }) => (kind === "script" ? "hang" : undefined);
+  cluster.start({ PreUpdateScript: "/pre", PostUpdateScript: "/post" });
+  cluster.until(() => cluster.done.includes("node1 /pre")).driver.do({ verb: "update.stop" });
+  cluster.finish();
+  assert.deepEqual(cluster.done, ["node1 download", "node1 /pre", "node1 cancel"]);
+  assert.match(cluster.node(1).note, /PostUpdateScript has not run/);
+  assert.doesNotMatch(cluster.node(2).note, /PostUpdateScript/);
+});
+
+test("a node that an administrator drains during its turn stays paused", () => {
+  const cluster = new Updating().start().untilPhase(1, "Installing");
+  cluster.driver.do({ verb: "node.pause", node: "node1", drain: true });
+  assert.deepEqual([cluster.finish().status, cluster.paused], ["succeeded", ["node1"]]);
 });
 
 test("what an administrator has paused stays paused, and what one resumes is not restarted", () => {

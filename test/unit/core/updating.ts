@@ -20,6 +20,8 @@ export class Updating {
   readonly unbooted = new Set<number>();
   /** Replaces parts of the result of a task; "hang" = there is no result. */
   onTask: (node: number, task: UpdateTask) => Partial<UpdateTaskResult> | "hang" | undefined = () => undefined;
+  /** true = the task finishes only when `finish` is called. */
+  delay: (node: number, task: UpdateTask, finish: () => void) => boolean = () => false;
   /** Nodes that stay off when they reboot. */
   readonly dead = new Set<number>();
   readonly withoutLease = new Set<number>();
@@ -116,7 +118,11 @@ export class Updating {
       isOrderer: () => self === Math.min(...driver.up),
       hasLease: () => !this.withoutLease.has(self),
       send,
-      run: (task, done) => later(() => this.#carryOut(self, task, done)),
+      run: (task, done) => {
+        const finish = (): void => this.#carryOut(self, task, done);
+        later(() => this.delay(self, task, finish) || finish());
+      },
+      cancel: () => void this.done.push(`node${self} cancel`),
       startMark: () => String(this.#boots.get(self) ?? 0),
       restart: (kind) => later(() => this.#reboot(self, kind)),
       nextDueWallMs: ({ properties, dueUntilWallMs }) => nextScheduledWallMs(properties, dueUntilWallMs),
