@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { checkOut, recordedReleases } from "../../../scripts/releases.ts";
+import type { RecordedRelease } from "../../../scripts/releases.ts";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -44,10 +45,19 @@ const CHANGES: readonly (readonly [file: string, after: RegExp, text: string])[]
   ["src/core/state/level.ts", /export function upgradeRow.*\n/, ROW_UPGRADE],
 ];
 
+/** A shallow clone lacks the commit. While the level is the same, this tree can stand in for it. */
+function lastRelease(): RecordedRelease | undefined {
+  const last = recordedReleases(ROOT).at(-1);
+  if (last?.level !== PROTOCOL_VERSION) return last;
+  if (spawnSync("git", ["-C", ROOT, "cat-file", "-e", last.commit]).status === 0) return last;
+  process.stderr.write(`Release ${last.version} is not in this clone, so the upgrade starts from this tree.\n`);
+  return undefined;
+}
+
 /** Builds both in `directory`. */
 export async function buildReleases(directory: string): Promise<Releases> {
   const [old, next] = [join(directory, "old"), join(directory, "next")];
-  const recorded = recordedReleases(ROOT).at(-1);
+  const recorded = lastRelease();
   const level = recorded?.level ?? PROTOCOL_VERSION;
   if (recorded === undefined) copyTree(old);
   else checkOut(ROOT, recorded, old);

@@ -68,7 +68,9 @@ export function gapsOf(answers: readonly RoleAnswer[]): Gap[] {
 export function describeEvidence({ roles, acknowledgedRows, lostRows, downTogether }: UpdateEvidence): string {
   const lines = roles.map(({ role, own, gaps }) => {
     const program = `own stop ${own.stopMs.toFixed(0)} ms, start ${own.startMs.toFixed(0)} ms`;
-    return `${role.name.padEnd(9)} ${program}; ${movesOf(gaps)} moves: ${gaps.map(describeGap).join(", ")}`;
+    const isMet = gaps.every(({ lengthMs }) => lengthMs <= own.stopMs + own.startMs + BEYOND_OWN_MS);
+    const goal = role.kind === "postgresql" ? "" : isMet ? "; goal met" : "; goal NOT met";
+    return `${role.name.padEnd(9)} ${program}; ${movesOf(gaps)} moves: ${gaps.map(describeGap).join(", ")}${goal}`;
   });
   const rows = `rows: ${acknowledgedRows} acknowledged, ${lostRows.length} lost`;
   return [...lines, rows, `down at the same time: ${downTogether.join("; ") || "none"}`].join("\n");
