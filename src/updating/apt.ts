@@ -107,13 +107,20 @@ export class Apt implements PackageManager {
   }
 
   async install(selection: Selection): Promise<void> {
+    const { shell } = this.#context;
     const request = await this.#request(selection);
-    await withServicePolicy(this.#context.shell, async (environment) => {
+    // apt marks a package that is updated by name as installed by hand (findings/apt-only-upgrade-marks-manual.sh).
+    const named = selection.kind === "all" ? [] : selection.kind === "names" ? selection.names : selection.files;
+    const names = named.map((one) => (typeof one === "string" ? one : one.name));
+    const automatic = names.length === 0 ? "" : await shell.run(["apt-mark", "showauto"], QUERY);
+    const keptAutomatic = names.filter((name) => automatic.split("\n").includes(name));
+    await withServicePolicy(shell, async (environment) => {
       await this.#aptGet("The installation failed", request, { environment });
       const left = this.#isRepairing ? await this.#incomplete() : [];
       if (left.length > 0)
         await this.#aptGet("The repair failed", ["--no-remove", "install", "--reinstall", ...left], { environment });
     });
+    if (keptAutomatic.length > 0) await shell.run(["apt-mark", "auto", ...keptAutomatic]);
   }
 
   async filesOf(names: readonly string[]): Promise<string[]> {

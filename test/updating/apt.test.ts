@@ -31,7 +31,9 @@ test("apt updates only the packages that are named", async (t) => {
   const machine = await debianMachine(t);
   await offerUpdates(machine, { name: "one" }, { name: "two" });
   await machine.fails(/absent is not installed/, "scan", "apt:one,absent");
+  await machine.sh("apt-mark auto one");
   assert.deepEqual(listed(await machine.succeeds("install", "apt:one")), ["one 1 2"]);
+  assert.equal(await machine.sh("apt-mark showauto one two"), "one");
   await machine.fails(/not the name of a package/, "scan", "apt:--purge");
 });
 

@@ -37,7 +37,7 @@ test("an installation runs once, outlasts the service, and holds up the next one
   assert.equal(await machine.ask({ call: "activity" }), null);
 });
 
-test("a script that no run waits for is killed by the next task, and a scan checks the scripts of its run", async (t) => {
+test("the next task kills a script that no run waits for, and a scan checks the scripts of its run", async (t) => {
   const machine = await debianMachine(t);
   machine.write("/root/hangs", "#!/bin/sh\necho waiting; sleep 602\n", 0o755);
   const abandoned = machine.task(script("/root/hangs"));
