@@ -110,7 +110,7 @@ export { describeOperation, describeOperations } from "./answers/operations.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
 export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";
 export { describeLatestUpdate, describeUpdateRun, describeUpdateRuns } from "./updating/describe.ts";
-export { nextNodeStep, notRestarted } from "./updating/node-steps.ts";
+export { nextNodeStep } from "./updating/node-steps.ts";
 export type { NodeStep } from "./updating/node-steps.ts";
 export { nextUpdateCommand } from "./updating/run-steps.ts";
 export { ledgerOf, replicatedDisks } from "./state/disk-copies.ts";

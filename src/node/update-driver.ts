@@ -1,11 +1,11 @@
-import { nextNodeStep, nextUpdateCommand, nodesOfRun, notRestarted } from "../core/index.ts";
+import { nextNodeStep, nextUpdateCommand, nodesOfRun } from "../core/index.ts";
 import { runningUpdate, updateSettings } from "../core/index.ts";
 import type { ClusterState, NodeStep } from "../core/index.ts";
 import type { Command } from "../model/inputs.ts";
 import { NO_RESTARTS } from "../model/update-tasks.ts";
 import type { UpdateTask, UpdateTaskResult } from "../model/update-tasks.ts";
 import { isFinal } from "../model/updates.ts";
-import type { RestartKind, UpdateRun, UpdateSettings } from "../model/updates.ts";
+import type { RestartKind, UpdateSettings } from "../model/updates.ts";
 
 /** What the driver needs of its node. Callbacks are never called before the function has returned. */
 export interface UpdateEnvironment {
@@ -77,7 +77,7 @@ export class UpdateDriver {
     const key = `${run.id} ${node.sinceWallMs} ${node.step}`;
     // Time limits are for the orderer to enforce. A node whose clock is ahead must not give up by itself.
     const nowWallMs = node.sinceWallMs;
-    if (this.#work?.key !== key) this.#work = this.#begin(key, nextNodeStep({ state, run, node, nowWallMs }), run);
+    if (this.#work?.key !== key) this.#work = this.#begin(key, nextNodeStep({ state, run, node, nowWallMs }));
     const result = this.#work?.result ?? null;
     if (result === null) return null;
     const marks = { service: environment.startMark("service"), reboot: environment.startMark("reboot") };
@@ -85,7 +85,7 @@ export class UpdateDriver {
   }
 
   /** @returns null = the node has nothing to do yet */
-  #begin(key: string, step: NodeStep, run: UpdateRun): Work | null {
+  #begin(key: string, step: NodeStep): Work | null {
     const environment = this.#environment;
     const work: Work = { key, result: null };
     if (step.kind === "task") environment.run(step.task, (result) => (work.result = result));
@@ -93,7 +93,7 @@ export class UpdateDriver {
     else if (environment.startMark(step.how) !== step.mark) work.result = resultOf(null);
     else if (step.obstacle === null) environment.restart(step.how, (why) => (work.result = resultOf(why)));
     // Only this node knows that it has not begun to restart, so only it can give the restart up.
-    else if (run.stop?.cause === "failure") work.result = resultOf(notRestarted(step.obstacle));
+    else if (step.refusal !== null) work.result = resultOf(step.refusal);
     else return null;
     return work;
   }

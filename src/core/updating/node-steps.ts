@@ -27,8 +27,16 @@ export type NodeStep =
   | { readonly kind: "wait"; readonly why: string | null }
   /** The node carries this out, and reports the result. */
   | { readonly kind: "task"; readonly task: UpdateTask }
-  /** The node restarts, unless its start differs from `mark` already. With `obstacle` it must not begin to. */
-  | { readonly kind: "restart"; readonly how: RestartKind; readonly mark: string; readonly obstacle: string | null }
+  /** The node restarts, unless its start differs from `mark` already. */
+  | {
+      readonly kind: "restart";
+      readonly how: RestartKind;
+      readonly mark: string;
+      /** Why it must not begin to restart now; null = it may. */
+      readonly obstacle: string | null;
+      /** What it reports instead of waiting for the obstacle to pass; null = it waits. */
+      readonly refusal: string | null;
+    }
   /** The orderer records this. */
   | { readonly kind: "advance"; readonly to: Advance };
 
@@ -120,10 +128,9 @@ function whyNotBegin({ state, run, node }: Situation): NodeStep | null {
 }
 
 function draining(now: Situation): NodeStep {
-  const { state, run, node } = now;
+  const { state, node } = now;
   if (!isUp(state, node.id)) return failRun("It was lost while it was drained.");
-  // When the time of the run is over, this node is still finished.
-  if (run.stop !== null && run.stop.cause !== "late") return STOPPED;
+  if (isStopped(now)) return STOPPED;
   if (!isPaused(now)) return failRun("An administrator resumed it before anything was installed.");
   if (nodeRow(state, node.id).drainStatus === "InProgress")
     return waitAtMost(now, "SuspendClusterNodeTimeoutMinutes", "its roles are moving");
@@ -141,13 +148,17 @@ function installing(now: Situation): NodeStep {
     const obstacle = whyNotRestart(now);
     if (obstacle === null) return go("Restarting");
     const isLate = now.nowWallMs > doneAtWallMs(now) + limitMs(now, "SuspendClusterNodeTimeoutMinutes");
-    return isLate || hasRunFailed(now) || !isPaused(now) ? failRun(notRestarted(obstacle)) : wait(obstacle);
+    return isLate || isOverruled(now) ? failRun(notRestarted(obstacle)) : wait(obstacle);
   };
   return work(now, { kind: "install", plugins: pluginsOf(now) }, installed, retryOrFail(now, "Installing"));
 }
 
-/** What a node reports instead of restarting. */
-export function notRestarted(obstacle: string): string {
+/** A failure or an administrator has intervened, so an obstacle to the restart is not waited for. */
+function isOverruled(now: Situation): boolean {
+  return isStopped(now) || !isPaused(now);
+}
+
+function notRestarted(obstacle: string): string {
   return `Its updates are installed, but it was not restarted: ${obstacle}. The next run restarts it.`;
 }
 
@@ -158,9 +169,9 @@ function whyNotRestart(now: Situation): string | null {
 
 /** The same task continues afterwards: it may have survived the service, and otherwise reports that it has not. */
 function interrupted(now: Situation): NodeStep {
-  const { state, run, node } = now;
+  const { state, node } = now;
   if (isUp(state, node.id)) return go("Installing");
-  if (run.stop !== null && run.stop.cause !== "late") return failRun("It was lost while it was installing.");
+  if (isStopped(now)) return failRun("It was lost while it was installing.");
   return waitAtMost(now, "RebootTimeoutMinutes", `${node.name} was lost while it was installing, and has not returned`);
 }
 
@@ -170,7 +181,9 @@ function restarting(now: Situation): NodeStep {
   const how = restartOf(run, node)!;
   const waiting = waitAtMost(now, "RebootTimeoutMinutes", `${node.name} has not returned`);
   if (waiting.kind !== "wait" || !isUp(state, node.id)) return waiting;
-  return { kind: "restart", how, mark: node.marks![how], obstacle: whyNotRestart(now) };
+  const obstacle = whyNotRestart(now);
+  const refusal = obstacle !== null && isOverruled(now) ? notRestarted(obstacle) : null;
+  return { kind: "restart", how, mark: node.marks![how], obstacle, refusal };
 }
 
 function recovering(now: Situation): NodeStep {
@@ -299,6 +312,8 @@ function mountPoints({ tables: { resources } }: ClusterState): string[] {
 const limitMs = ({ run }: Situation, option: UpdateOption): number => numberOption(run, option) * MINUTE_MS;
 const pluginsOf = ({ run }: Situation) => readPlugins(listOption(run, "CauPluginName"));
 const allowsDowntime = ({ run }: Situation): boolean => numberOption(run, "AllowDowntime") === 1;
+/** When only the time of StopAfter is over, the node that has its turn is still finished. */
+const isStopped = ({ run }: Situation): boolean => run.stop !== null && run.stop.cause !== "late";
 const hasRunFailed = ({ run }: Situation): boolean => run.stop?.cause === "failure";
 const isPaused = ({ state, node }: Situation): boolean => state.tables.nodes.get(String(node.id))?.paused === true;
 const doneAtWallMs = ({ node }: Situation): number => node.outcome?.atWallMs ?? node.sinceWallMs;

@@ -253,6 +253,18 @@ test("what an administrator has paused stays paused, and what one resumes is not
   assert.deepEqual([cluster.node(1).phase, cluster.paused], ["Succeeded", ["node1"]]);
 });
 
+test("a node that is resumed or put on hold just before its restart does not keep the run waiting", () => {
+  const resumed = new Updating().start().untilPhase(1, "Restarting");
+  resumed.driver.do({ verb: "node.resume", node: "node1" });
+  resumed.finish();
+  assert.match(resumed.node(1).note, /not restarted: an administrator resumed it/);
+  const held = new Updating().start().untilPhase(1, "Restarting");
+  held.driver.do({ verb: "cluster.hold" });
+  held.driver.do({ verb: "update.stop" });
+  held.finish();
+  assert.match(held.node(1).note, /not restarted: the cluster is on hold/);
+});
+
 test("a task that never reports is given up after InstallTimeoutMinutes", () => {
   const cluster = new Updating();
   cluster.onTask = (_node, { kind }) => (kind === "install" ? "hang" : undefined);
