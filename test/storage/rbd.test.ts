@@ -6,12 +6,14 @@ import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { ASK_MS, sh, until } from "./rounds/commands.ts";
-import { runInKernel } from "./run-in-kernel.ts";
+import { runInKernel, slowInQemu } from "./run-in-kernel.ts";
 
 /** One start takes 10 s in user-mode Linux, nearly all of it to load Ceph's programs. */
 const SAMPLE = /rules 1, 3 and 5/;
 
-test("the driver rbd keeps the rules of the blocklist", () => runInKernel("rbd-fence.ts", { storage: "ceph" }, SAMPLE));
+test("the driver rbd keeps the rules of the blocklist", await slowInQemu(), () =>
+  runInKernel("rbd-fence.ts", { storage: "ceph" }, SAMPLE),
+);
 
 if (!IS_SAMPLE) {
   test("the driver rbd does what every driver does", () => runInKernel("rbd.ts", { storage: "ceph" }));

@@ -1,12 +1,19 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { prepareKit } from "../../src/lab/kernel/kit.ts";
 import { withKernel } from "../support/kernel.ts";
 import type { WithKernelOptions } from "../support/kernel.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 
 const LIMIT_MS = 1_200_000;
 const BUNDLE = "/tmp/tests.mjs";
+
+/** Options of a test that takes too long where QEMU emulates the host. CI skips it there; a full run does not. */
+export async function slowInQemu(): Promise<{ readonly skip: string | false }> {
+  const isEmulated = IS_SAMPLE && (await prepareKit()).qemu !== undefined;
+  return { skip: isEmulated && "user-mode Linux does not boot here, and QEMU is too slow for CI" };
+}
 
 /**
  * Runs a file of `in-kernel/` with the tests that it declares, in a host with its own kernel. Its output is passed on,

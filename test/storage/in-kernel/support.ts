@@ -10,7 +10,8 @@ import type { Volume, VolumeWork } from "../../../src/storage/volume.ts";
 
 /** For tests that run in a host with its own kernel. They change its devices: never run them on a real machine. */
 
-const LIMIT_MS = 60_000;
+/** Where QEMU emulates the host, a step takes several times as long. */
+const LIMIT_MS = 180_000;
 const POLL_MS = 100;
 
 /** Runs a shell script that must succeed. @returns its output */

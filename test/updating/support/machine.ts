@@ -88,6 +88,7 @@ export class TestMachine {
       SYSTEMD: SYSTEMD_BOOT_SCRIPT,
       GROUP: groupOf("updating", String(process.pid)),
       MUSTER_LAB: "updating",
+      OWN_ROOT: "",
     };
     const words = [`--mount=/proc/${this.#disk!.pid}/ns/mnt`, "unshare", "--mount", "--net", "--uts", "--ipc"];
     const child = spawn("nsenter", [...words, "sh", "-c", BOOT], { env, stdio: ["ignore", "ignore", "pipe", "pipe"] });
