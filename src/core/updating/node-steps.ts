@@ -1,5 +1,6 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/words.ts";
+import { copyOn } from "../../model/disk-ledger.ts";
 import { diskOf } from "../../model/disks.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import type { UpdateOption } from "../../model/properties/update.ts";
@@ -9,6 +10,7 @@ import type { NodeUpdate, RestartKind, UpdatePhase, UpdateRun } from "../../mode
 import { groupStateOf, nodeRow } from "../answers/describe.ts";
 import { changedProperties } from "../answers/document-values.ts";
 import { quote } from "../context/words.ts";
+import { replicatedDisks } from "../state/disk-copies.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { listOption, nodesOfRun, numberOption, restartOf, textOption, updateSettings } from "../state/updates.ts";
@@ -54,6 +56,8 @@ const REPORT_LIMIT_MS = MINUTE_MS;
 const RETRY_AFTER_MS = 5_000;
 /** A node that has just returned reports its adapters and its readiness a little later. */
 const LASTING_AFTER_MS = 10_000;
+/** After a short absence, a copy is found to be behind only when DRBD has connected again. */
+const COPIES_SETTLE_MS = 12_000;
 /** Bounds the rounds of a node that keeps leaving and returning. */
 const STEPS_MAX = 1_000;
 
@@ -190,6 +194,9 @@ function recovering(now: Situation): NodeStep {
   const { state, run, node } = now;
   const absent = whyNotMember(state, node.id);
   if (absent !== null) return waitAtMost(now, "RebootTimeoutMinutes", absent);
+  const isEarly = Math.abs(now.nowWallMs - node.sinceWallMs) < COPIES_SETTLE_MS;
+  if (isEarly && replicatedDisks(state).some(({ copies }) => copyOn(copies, node.name) !== undefined))
+    return wait("its disk copies are reconnecting");
   // Only the next node depends on the storage.
   const lags = run.stop === null && !allowsDowntime(now) ? whyStorageLags(state, node.id) : null;
   return lags === null ? go("Verifying") : waitAtMost(now, "WaitForStorageRepairTimeoutMinutes", lags);
