@@ -217,6 +217,8 @@ export interface ReportedStatus {
   readonly warning?: ResourceWarning;
   /** The last answer of its ScoreCommand. */
   readonly score?: Score;
+  /** It has finished by its own decision, and its role is to be set to offline. */
+  readonly wantsOffline?: true;
 }
 
 /** How suitable an instance is as the primary. */

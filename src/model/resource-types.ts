@@ -3,6 +3,7 @@ import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers.ts";
 import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./iscsi.ts";
+import { VIRTUAL_MACHINE } from "./machines.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
@@ -14,6 +15,7 @@ import { portProperties } from "./properties/port.ts";
 import { programLimitProperties } from "./properties/program-limits.ts";
 import { programPlaceProperties } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
+import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
 import type { ProtectionClass } from "./states.ts";
@@ -179,6 +181,14 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     properties: { EmbeddedFailureAction: 1 },
     privateProperties: scheduledTaskProperties,
     protection: "process",
+  },
+  {
+    name: VIRTUAL_MACHINE,
+    description: "A virtual machine on QEMU. It moves between nodes while it runs.",
+    properties: { IsAlivePollInterval: 10_000 },
+    privateProperties: virtualMachineProperties,
+    protection: "process",
+    unique: [["Uuid"]],
   },
   {
     name: VOLUME_ACCESS,

@@ -1,6 +1,7 @@
 import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent } from "../model/disks.ts";
 import type { ExceededLimit, ReportedStatus } from "../model/inputs.ts";
+import type { StopMode } from "../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import { requireProperties, validateProperties } from "../model/properties.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "../model/property-definition.ts";
@@ -115,6 +116,8 @@ export interface ResourceContext {
   readonly changeDiskLedger: (disk: string, change: DriverChange) => Promise<LedgerAnswer>;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
+  /** During `offline`: how an administrator or a quick migration wants it stopped; null = as it is configured. */
+  readonly stopMode: StopMode | null;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
   /** Aborted when the resource is to end at once: give up whatever is under way. */
@@ -198,6 +201,51 @@ export interface ResourceContext {
    * healthy again.
    */
   signalEmbeddedFailure(reason: string | null): void;
+  /** It has finished by its own decision, as a guest that powers off: the cluster sets its role to offline. */
+  requestOffline(): void;
+}
+
+/** What the target of a migration gets. */
+export interface Receiving {
+  /** Of this node, on the migration network. Listen nowhere else. */
+  readonly address: string;
+  /** 32 bytes in hexadecimal, which only the two nodes of this attempt have. */
+  readonly key: string;
+}
+
+/** What the source of a migration gets. */
+export interface Sending {
+  /** What `receive` has returned on the target. */
+  readonly ticket: string;
+  readonly key: string;
+  /** Aborted when the migration is to be cancelled. */
+  readonly signal: AbortSignal;
+  /** @param fraction from 0 to 1 */
+  progress(fraction: number): void;
+}
+
+/**
+ * Moves a resource while it runs (docs/safety.md, "Live migration"). The core decides which copy runs: neither may
+ * continue by itself once `send` has returned. Checks are not called for a paused copy, but are during `send`.
+ */
+export interface Migration<State> {
+  /**
+   * Called instead of `online`: starts a copy that waits for the state, and stays paused when it has it. It must not
+   * write or send anything, nor fence the source.
+   *
+   * @returns a ticket for `send`, of at most 500 characters
+   */
+  receive(context: ResourceContext, state: State, receiving: Receiving): Promise<string>;
+  /**
+   * Returns when the target has confirmed the whole state, and this copy is paused with its writes stored. It has no
+   * time limit, and must give up by itself when it makes no progress.
+   *
+   * @returns how it went, as a clause: "72 MiB in 1.2 s"
+   * @throws why it failed, only when this copy runs again. If it cannot, signal a final failure first.
+   */
+  send(context: ResourceContext, state: State, sending: Sending): Promise<string>;
+  /** Lets a paused copy run: the target's after the change of owner, or the source's if there is none. */
+  resume(context: ResourceContext, state: State): Promise<void>;
 }
 
 /** What a type may rely on where it runs. */
@@ -271,6 +319,8 @@ export interface ResourceTypeDefinition<State = unknown> {
   open?(context: ResourceContext): MaybePromise<State>;
   /** Returns when the resource serves. Bounded by PendingTimeout without {@link ResourceContext.progress}. */
   online(context: ResourceContext, state: State): MaybePromise<void>;
+  /** Only the built-in Virtual Machine is migrated by the core. */
+  readonly migration?: Migration<State>;
   /** Stops it in order, also after a failure that is not final. What is left is killed when it returns. */
   offline?(context: ResourceContext, state: State): MaybePromise<void>;
   /** Stops it at once; also after a final failure or a failed `offline`. Its processes are killed anyway. */

@@ -1,6 +1,7 @@
 import { NODES_MAX } from "../identifiers.ts";
+import { MIGRATION_KINDS } from "../migrations.ts";
 import { command } from "./declaration.ts";
-import { as, countOrAll, flag, name, names, optional, properties } from "./field.ts";
+import { as, choice, countOrAll, flag, name, names, optional, properties } from "./field.ts";
 
 const role = name("the role");
 const preferredOwners = optional(names("nodes, best first; none = no preference", 64));
@@ -46,6 +47,9 @@ export const roleCommands = {
       returnToSource: optional(as("return-on-error", flag("go back when it cannot come online there"))),
       highPriorityStart: optional(flag("start it there ahead of others")),
       ignoreAffinity: optional(flag("also against a rule")),
+      migration: optional(
+        choice("how a virtual machine moves; without it, live where that is possible", MIGRATION_KINDS),
+      ),
     },
     settles: "moved",
     isOperation: true,

@@ -1,5 +1,6 @@
+import { STOP_MODES } from "../migrations.ts";
 import { command } from "./declaration.ts";
-import { as, flag, name, optional } from "./field.ts";
+import { as, choice, flag, name, optional } from "./field.ts";
 
 const role = name("the role");
 const resource = name("the resource");
@@ -25,7 +26,11 @@ export const runningCommands = {
     names: [{ name: "role stop", said: "Role '{group}' is offline." }],
     api: "POST /groups/:group/offline",
     words: "Take a role offline",
-    fields: { group: role, ignoreLocked },
+    fields: {
+      group: role,
+      ignoreLocked,
+      mode: optional(choice("how a virtual machine is stopped, instead of by its OfflineAction", STOP_MODES)),
+    },
     settles: "offline",
     isOperation: true,
   }),

@@ -82,6 +82,7 @@ export function resourceContext(
     get isOnHold() {
       return isOnHold();
     },
+    stopMode: null,
     workingDirectory: monitor.workingDirectory,
     signal,
     log: (text) => output.log(text),
@@ -108,6 +109,7 @@ export function resourceContext(
       noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy);
     },
     signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
+    requestOffline: () => onStatus({ wantsOffline: true }, null),
   };
 }
 

@@ -1,0 +1,158 @@
+import { readEntries } from "./entry-lists.ts";
+import { invalid } from "./errors.ts";
+import type { ResourceRecord } from "./objects.ts";
+import { virtualMachineProperties } from "./properties/virtual-machine.ts";
+import type { PropertyBag } from "./property-definition.ts";
+import { RBD_PREFIX } from "./rbd.ts";
+
+/** Virtual machines on QEMU (docs/virtual-machines.md; Windows: Virtual Machine resource). */
+
+export const VIRTUAL_MACHINE = "Virtual Machine";
+/** The system user that QEMU runs as. */
+export const QEMU_USER = "muster-qemu";
+export const ISCSI_PREFIX = "iscsi://";
+
+/** Slots on the guest's PCI bus that disks and network adapters may take. The others hold the fixed devices. */
+export const DEVICE_SLOTS = { first: 8, last: 29 } as const;
+
+export const DISK_FORMATS = ["qcow2", "raw"] as const;
+export const DISK_MEDIA = ["disk", "cdrom"] as const;
+
+/** One entry of the property Disks: `disk0 source=/ClusterStorage/vms/web/disk0.qcow2 format=qcow2 slot=8`. */
+export interface MachineDisk {
+  readonly name: string;
+  /** An absolute path, `rbd:POOL/IMAGE`, or `iscsi://ADDRESS/TARGET/LUN`. */
+  readonly source: string;
+  /** Follows from the source. An iSCSI disk is passed through to the guest, with persistent reservations. */
+  readonly kind: "file" | "rbd" | "iscsi";
+  readonly format: (typeof DISK_FORMATS)[number];
+  /** A cdrom is read-only, and the guest boots from it if it cannot boot from a disk. */
+  readonly media: (typeof DISK_MEDIA)[number];
+  readonly slot: number;
+  /** For RBD: `user` and `conf`, as for a cluster disk. For iSCSI: `initiator`. Only those that are given. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+/** One entry of the property Networks: `net0 bridge=br0 mac=52:54:00:12:34:56 slot=9`. */
+export interface MachineNetwork {
+  readonly name: string;
+  readonly bridge: string;
+  readonly mac: string;
+  readonly slot: number;
+}
+
+/** The hardware of a machine: everything that must be equal on both sides of a migration. */
+export interface MachineSpec {
+  readonly uuid: string;
+  readonly memoryMib: number;
+  readonly processors: number;
+  readonly machineType: string;
+  readonly cpuModel: string;
+  readonly firmware: "bios" | "uefi";
+  /** null = the firmware boots from a disk. */
+  readonly kernel: { readonly path: string; readonly initrd: string; readonly arguments: string } | null;
+  /** Holds the saved memory and the UEFI variables; null = the machine has neither. */
+  readonly stateDirectory: string | null;
+  /** In boot order. */
+  readonly disks: readonly MachineDisk[];
+  readonly networks: readonly MachineNetwork[];
+}
+
+const DISK_SETTINGS = ["user", "conf", "initiator"];
+const DEVICE_NAME = /^[a-z][a-z0-9-]{0,19}$/;
+
+/**
+ * @param values private properties of a Virtual Machine; defaults may be absent
+ * @throws MusterError MUSTER_INVALID_ARGUMENT naming the property
+ */
+export function machineSpecOf(values: PropertyBag): MachineSpec {
+  const text = (name: MachineProperty): string => String(machineValue(values, name));
+  const matching = (name: MachineProperty, pattern: RegExp, wanted: string): string => {
+    if (!pattern.test(text(name))) throw invalid(name, `'${text(name)}' is not ${wanted}`);
+    return text(name);
+  };
+  const path = (name: MachineProperty): string => matching(name, /^(\/[^\n]*)?$/, "an absolute path");
+  const spec: MachineSpec = {
+    uuid: matching("Uuid", /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/, "a UUID in lower case"),
+    memoryMib: Number(machineValue(values, "Memory")),
+    processors: Number(machineValue(values, "Processors")),
+    machineType: matching("MachineType", /^pc-(q35|i440fx)-\d+\.\d+$/, "a versioned machine type, such as pc-q35-7.2"),
+    cpuModel: matching("CpuModel", /^(?!(host|max)(,|$))\w[\w.-]*(,[+-]\w[\w.-]*)*$/, "a named model, such as Nehalem"),
+    firmware: text("Firmware") === "uefi" ? "uefi" : "bios",
+    kernel:
+      path("Kernel") === ""
+        ? null
+        : { path: path("Kernel"), initrd: path("Initrd"), arguments: text("KernelArguments") },
+    stateDirectory: path("StateDirectory") || null,
+    disks: readDisks(values),
+    networks: readNetworks(values),
+  };
+  if (spec.firmware === "uefi" && spec.stateDirectory === null)
+    throw invalid("StateDirectory", "UEFI needs one for its variables");
+  const slots = [...spec.disks, ...spec.networks].map(({ slot }) => slot);
+  const twice = slots.find((slot, at) => slots.indexOf(slot) !== at);
+  if (twice !== undefined) throw invalid("Disks", `two devices have the slot ${twice}`);
+  return spec;
+}
+
+export type MachineProperty = (typeof virtualMachineProperties)[number]["name"];
+
+/** The value of a private property of a machine, or its default. */
+export function machineValue(values: PropertyBag, name: MachineProperty): PropertyBag[string] {
+  return values[name] ?? virtualMachineProperties.find((one) => one.name === name)!.default;
+}
+
+export function isMachine({ type }: Pick<ResourceRecord, "type">): boolean {
+  return type === VIRTUAL_MACHINE;
+}
+
+function readDisks(values: PropertyBag): MachineDisk[] {
+  const keys = ["source", "format", "media", "slot", ...DISK_SETTINGS];
+  return readEntries(values, "Disks", keys).map(({ name, values: entry }) => {
+    const source = entry["source"]!;
+    const kind = source.startsWith(RBD_PREFIX) ? "rbd" : source.startsWith(ISCSI_PREFIX) ? "iscsi" : "file";
+    if (kind === "file" && !source.startsWith("/"))
+      throw invalid("Disks", `the source of '${name}' must be an absolute path, rbd:POOL/IMAGE or an iscsi:// URL`);
+    // The format is never guessed: a guest could write a qcow2 header that names a file of the host.
+    const format = DISK_FORMATS.find((one) => one === (entry["format"] || "raw"));
+    if (format === undefined) throw invalid("Disks", `the format of '${name}' must be qcow2 or raw`);
+    const media = DISK_MEDIA.find((one) => one === (entry["media"] || "disk"));
+    if (media === undefined) throw invalid("Disks", `the media of '${name}' must be disk or cdrom`);
+    const settings = Object.fromEntries(DISK_SETTINGS.flatMap((key) => (entry[key] ? [[key, entry[key]]] : [])));
+    return { name, source, kind, format, media, slot: slotOf("Disks", name, entry["slot"]!), settings };
+  });
+}
+
+function readNetworks(values: PropertyBag): MachineNetwork[] {
+  return readEntries(values, "Networks", ["bridge", "mac", "slot"]).map(({ name, values: entry }) => {
+    const [bridge, mac] = [entry["bridge"]!, entry["mac"]!.toLowerCase()];
+    if (!/^\w[\w.-]{0,14}$/.test(bridge)) throw invalid("Networks", `'${name}' needs bridge=NAME`);
+    if (!/^[\da-f][02468ace](:[\da-f]{2}){5}$/.test(mac))
+      throw invalid("Networks", `'${name}' needs a unicast address, such as mac=52:54:00:12:34:56`);
+    return { name, bridge, mac, slot: slotOf("Networks", name, entry["slot"]!) };
+  });
+}
+
+function slotOf(property: string, name: string, text: string): number {
+  if (!DEVICE_NAME.test(name))
+    throw invalid(property, `'${name}' must be a name of at most 20 lower-case letters, digits and '-'`);
+  const { first, last } = DEVICE_SLOTS;
+  if (!/^\d+$/.test(text) || Number(text) < first || Number(text) > last)
+    throw invalid(property, `'${name}' needs a slot from ${first} to ${last}, such as slot=${first}`);
+  return Number(text);
+}
+
+/** The Unix sockets of a running machine, on its node. Only root and QEMU can open them. */
+export function machineSockets(uuid: string) {
+  const directory = `/run/muster-machines/${uuid}`;
+  return {
+    directory,
+    /** QMP, for the resource monitor alone. */
+    monitor: `${directory}/monitor.qmp`,
+    /** QMP, for snapshots and resizing. It serves one client at a time. */
+    control: `${directory}/control.qmp`,
+    agent: `${directory}/agent`,
+    serial: `${directory}/serial`,
+    vnc: `${directory}/vnc`,
+  } as const;
+}

@@ -1,0 +1,26 @@
+/** Moving a resource while it runs (docs/safety.md, "Live migration"). */
+
+/** "live" = it keeps running; "quick" = it is saved and restored; "restart" = it is shut down and started. */
+export const MIGRATION_KINDS = ["live", "quick", "restart"] as const;
+export type MigrationKind = (typeof MIGRATION_KINDS)[number];
+
+/** How a virtual machine is stopped, instead of by its OfflineAction. */
+export const STOP_MODES = ["shutDown", "save", "turnOff"] as const;
+export type StopMode = (typeof STOP_MODES)[number];
+
+export const TICKET_LENGTH_MAX = 500;
+
+/** What the source reports about its newest migration. */
+export interface SendingStatus {
+  /** The generation of the copy on the target. */
+  readonly attempt: number;
+  /**
+   * "sending" = it runs here. "sent" = the target has everything, and this copy stays paused until the core orders
+   * otherwise. "failed" = it runs here again, and this attempt was never reported as sent, or was taken back.
+   */
+  readonly phase: "sending" | "sent" | "failed";
+  /** From 0 to 100. */
+  readonly percent: number;
+  /** Why it failed, or how it went, as a clause. */
+  readonly text: string;
+}
