@@ -142,6 +142,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform"],
     about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
+  qemu: {
+    uses: ["model", "platform"],
+    about: "talks to QEMU and its guest agent, and finds out what this node's QEMU can run",
+  },
   domain: {
     uses: ["model", "platform", "network"],
     about: "Active Directory: tickets, computer accounts and secure DNS updates, by the programs of Samba and Kerberos",
@@ -151,7 +155,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "Samba, CTDB and nfs-ganesha for a role: their configuration, their processes and their clients",
   },
   resources: {
-    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage", "file-server"],
+    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage", "file-server", "qemu"],
     about: "the types of resources that come with Muster, and the two programs that run types",
   },
   checkpoints: {
@@ -219,6 +223,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: [
       "model",
       "platform",
+      "qemu",
       "core",
       "log",
       "monitor",
@@ -270,6 +275,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: [
       "model",
       "platform",
+      "qemu",
       "quorum",
       "core",
       "engine",
@@ -286,7 +292,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "what a node checks about itself and its peers",
   },
   "service/storage": {
-    uses: ["model", "platform", "core", "storage", "file-server", "security", "node"],
+    uses: ["model", "platform", "qemu", "core", "storage", "file-server", "security", "node"],
     about: "keeps this node's copies of replicated disks and its mounts of volumes, and does its part of operations",
   },
   "service/domain": {
@@ -297,6 +303,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: [
       "model",
       "platform",
+      "qemu",
       "quorum",
       "core",
       "log",
@@ -364,6 +371,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: [
       "model",
       "platform",
+      "qemu",
       "core",
       "history",
       "security",
@@ -445,6 +453,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: [
       "model",
       "platform",
+      "qemu",
       "security",
       "client",
       "monitor",

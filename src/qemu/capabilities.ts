@@ -1,0 +1,85 @@
+import { spawn } from "node:child_process";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { Duplex } from "node:stream";
+import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
+import { Qmp } from "./qmp.ts";
+
+export const QEMU_PROGRAM = "qemu-system-x86_64";
+
+/** What this node's QEMU can run. */
+export interface QemuCapabilities {
+  /** "7.2.22". */
+  readonly version: string;
+  /** False = processors are emulated. */
+  readonly hasKvm: boolean;
+  /** Without aliases such as q35; the newest version of each family comes first. */
+  readonly machineTypes: string[];
+  /** A model can run here if it misses no feature. */
+  readonly cpuModels: { name: string; missingFeatures: string[] }[];
+  /** All that can be added to a model here. */
+  readonly cpuFeatures: string[];
+}
+
+const LIMIT_MS = 20_000;
+
+let cached: { readonly key: string; readonly answer: Promise<QemuCapabilities> } | null = null;
+
+/** @throws Error that names the package to install */
+export function qemuPath(): string {
+  const path = findExecutable(QEMU_PROGRAM, "/", `${process.env["PATH"] ?? ""}:${SYSTEM_PATH}`);
+  if (path === null) throw new Error(`there is no program '${QEMU_PROGRAM}'. On Debian: apt install qemu-system-x86`);
+  return path;
+}
+
+/**
+ * Asks QEMU, once for each installed binary.
+ *
+ * @throws Error, as a clause, if QEMU is missing or does not start
+ */
+export async function qemuCapabilities(): Promise<QemuCapabilities> {
+  const path = qemuPath();
+  const key = `${path} ${statSync(path).mtimeMs} ${existsSync("/dev/kvm")}`;
+  if (cached?.key !== key) {
+    const answer = mayHaveKvm() ? ask(path, "kvm").catch(() => ask(path, "tcg")) : ask(path, "tcg");
+    cached = { key, answer };
+    answer.catch(() => (cached = null));
+  }
+  return cached.answer;
+}
+
+/** Without support in the processor (the module kvm_pvm), /dev/kvm opens but cannot boot an ordinary guest. */
+function mayHaveKvm(): boolean {
+  return existsSync("/dev/kvm") && /^flags\b.*\b(vmx|svm)\b/m.test(readFileSync("/proc/cpuinfo", "utf8"));
+}
+
+async function ask(path: string, accelerator: "kvm" | "tcg"): Promise<QemuCapabilities> {
+  const words = ["-machine", "none", "-accel", accelerator, "-nodefaults", "-no-user-config", "-display", "none"];
+  const child = spawn(path, [...words, "-qmp", "stdio"], { timeout: LIMIT_MS, killSignal: "SIGKILL" });
+  let errors = "";
+  child.on("error", (error) => (errors += error.message));
+  child.stderr.on("data", (text) => (errors += text));
+  try {
+    const qmp = await Qmp.over(Duplex.from({ readable: child.stdout, writable: child.stdin }), LIMIT_MS);
+    return { ...(await query(qmp)), hasKvm: accelerator === "kvm" };
+  } catch (error) {
+    throw new Error(`${path} does not start: ${errors.trim() || (error as Error).message}`, { cause: error });
+  } finally {
+    child.kill("SIGKILL");
+  }
+}
+
+async function query(qmp: Qmp): Promise<Omit<QemuCapabilities, "hasKvm">> {
+  const { qemu } = await qmp.execute<{ qemu: Record<"major" | "minor" | "micro", number> }>("query-version");
+  const machines = await qmp.execute<{ name: string }[]>("query-machines");
+  const models = await qmp.execute<{ name: string; "unavailable-features"?: string[] }[]>("query-cpu-definitions");
+  const { model } = await qmp.execute<{ model: { props: Record<string, unknown> } }>("query-cpu-model-expansion", {
+    type: "full",
+    model: { name: "max" },
+  });
+  return {
+    version: `${qemu.major}.${qemu.minor}.${qemu.micro}`,
+    machineTypes: machines.map(({ name }) => name).sort((a, b) => b.localeCompare(a, "en", { numeric: true })),
+    cpuModels: models.map((one) => ({ name: one.name, missingFeatures: one["unavailable-features"] ?? [] })),
+    cpuFeatures: Object.keys(model.props).filter((name) => model.props[name] === true),
+  };
+}
