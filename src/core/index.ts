@@ -153,3 +153,6 @@ export { withAdvice } from "./answers/advice.ts";
 export { withWholeFields } from "./commands/list-fields.ts";
 export { ONLY } from "./state/state.ts";
 export { unguardedDisks } from "./storage/watchdogs.ts";
+export { expectedAnswer } from "./answers/expected-answer.ts";
+export { machineOf } from "./state/machines.ts";
+export { activeMigration, stopModeOf } from "./state/migrations.ts";

@@ -11,6 +11,7 @@ const stateWords: Readonly<Record<ReportedState, string>> = {
   failed: "failed",
   onlinePending: "starting",
   offlinePending: "stopping",
+  incoming: "is ready to receive a migration",
 };
 
 /** What happened, in a sentence: that of the first event, or one for the input. */

@@ -145,6 +145,7 @@ export const EventCatalogue = {
   RoleNotReady: { code: 20130, level: "warning", title: "a node could not start a role" },
   DiskCopyIncomplete: { code: 20140, level: "warning", title: "a replicated disk has fewer than two complete copies" },
   DiskCopiesComplete: { code: 20141, level: "information", title: "both copies of a replicated disk are complete" },
+  MigrationNotLive: { code: 20170, level: "warning", title: "a virtual machine is stopped to be moved" },
   OperationSucceeded: { code: 20142, level: "information", title: "an operation has succeeded" },
   OperationFailed: { code: 20143, level: "error", title: "an operation has failed" },
   UpdateStarted: { code: 20160, level: "information", title: "an update run has started" },

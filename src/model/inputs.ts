@@ -2,6 +2,7 @@ import type { Requester } from "./audit.ts";
 import type { Command, CommandOf } from "./commands/index.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
+import type { SendingStatus } from "./migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { ReadinessReport } from "./readiness.ts";
@@ -219,6 +220,10 @@ export interface ReportedStatus {
   readonly score?: Score;
   /** It has finished by its own decision, and its role is to be set to offline. */
   readonly wantsOffline?: true;
+  /** Of an incoming copy: what the source needs to reach it. */
+  readonly ticket?: string;
+  /** Of the source of a migration. */
+  readonly sending?: SendingStatus;
 }
 
 /** How suitable an instance is as the primary. */
@@ -242,7 +247,8 @@ export interface ResourceWarning {
   readonly text: string;
 }
 
-export type ReportedState = "online" | "offline" | "failed" | "onlinePending" | "offlinePending";
+/** "incoming" = a paused copy on the target of a migration, which runs only after the order "resume". */
+export type ReportedState = "online" | "offline" | "failed" | "onlinePending" | "offlinePending" | "incoming";
 
 /**
  * What a node has, sent after each ACTIVE (rule 15). Resources that are offline are not listed, but for those that its
@@ -290,6 +296,8 @@ export interface DueInput {
 export type CoreRequest =
   | CommandOf<"core.record">
   | CommandOf<"cluster.release">
+  | CommandOf<"group.offline">
+  | CommandOf<"migration.record">
   | CommandOf<"disk.record">
   | CommandOf<"disk.await">;
 
@@ -297,7 +305,10 @@ export type CoreRequest =
 export interface Effect {
   readonly id: EffectId;
   readonly node: NodeId;
-  readonly action: "online" | "offline" | "terminate";
+  /** "receive" and "resume" go to the target of a migration; "send", "cancel" and "takeBack" to its source. */
+  readonly action: "online" | "offline" | "terminate" | "receive" | "resume" | "send" | "cancel" | "takeBack";
+  /** `address` is where the target listens, and `ticket` is what it has answered. */
+  readonly migration?: { readonly attempt: Generation; readonly address?: string; readonly ticket?: string };
   readonly group: GroupId;
   readonly groupName: string;
   readonly generation: Generation;

@@ -11,6 +11,8 @@ const diskOperationKinds = {
 
 export const operationKinds = {
   ...diskOperationKinds,
+  /** A live migration. It mirrors a row of the run-time state (core/roles/migration.ts). */
+  "vm.migrate": { isCancellable: true },
   /** Cluster-Aware Updating, and its preview. They have records of their own (updates.ts). */
   "update.run": { isCancellable: true },
   "update.scan": { isCancellable: true },
@@ -37,6 +39,8 @@ export interface OperationRecord {
   readonly resource: string | null;
   /** The node that does the work, and knows how far it is; null = all nodes do. */
   readonly node: string | null;
+  /** Of a migration: which one of its machine it is. */
+  readonly attempt?: number;
   /** What it does, without a full stop. */
   readonly title: string;
   readonly status: (typeof OPERATION_STATUSES)[number];
@@ -65,7 +69,7 @@ export interface OperationProgress {
   readonly leftMs: number | null;
 }
 
-export interface OperationView extends Omit<OperationRecord, "resource"> {
+export interface OperationView extends Omit<OperationRecord, "resource" | "attempt"> {
   /** Its name; null = there is none, or it was deleted. */
   readonly resource: string | null;
   readonly isCancellable: boolean;

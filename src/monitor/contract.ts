@@ -3,6 +3,7 @@ import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent } from "../model/disks.ts";
 import type { EffectId, Generation, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
+import type { StopMode } from "../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
@@ -15,6 +16,18 @@ export interface InstanceInfo {
   readonly number: number;
   /** It is with what only one instance has, or about to be, when the program starts. */
   readonly isPrimary: boolean;
+}
+
+/** To the source of a migration. It is answered in the status of the resource, and may come more than once. */
+export interface MigrateOrder {
+  readonly kind: "migrate";
+  readonly step: "send" | "cancel" | "takeBack";
+  readonly resource: ResourceId;
+  readonly generation: Generation;
+  readonly attempt: Generation;
+  /** With "send". The service adds the key. */
+  readonly ticket?: string;
+  readonly key?: string;
 }
 
 /**
@@ -41,6 +54,8 @@ export type MonitorOrder =
       readonly handover?: true;
       /** What its type has kept for this start; absent = nothing. */
       readonly memo?: string;
+      /** It is started as the paused target of a migration. The service adds the key. */
+      readonly incoming?: { readonly address: string; readonly key?: string };
       /** Of a cluster disk. */
       readonly diskConsent?: DiskConsent;
       readonly reason: string;
@@ -53,7 +68,18 @@ export type MonitorOrder =
       readonly generation: Generation;
       readonly resource: ResourceId;
       readonly reason: string;
+      /** Of a virtual machine; absent = as it is configured. */
+      readonly stopMode?: StopMode;
     }
+  /** Lets an incoming copy run: its node is the owner now. */
+  | {
+      readonly kind: "resume";
+      readonly effect: EffectId;
+      readonly generation: Generation;
+      readonly resource: ResourceId;
+      readonly reason: string;
+    }
+  | MigrateOrder
   | {
       readonly kind: "terminate";
       readonly effect: EffectId;

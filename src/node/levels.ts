@@ -82,7 +82,7 @@ export class Levels {
       if (again.has(resource)) continue;
       this.#reports.delete(resource);
       // How an order to end it went, the inventory shows.
-      if (state !== "online" && state !== "onlinePending") continue;
+      if (state !== "online" && state !== "onlinePending" && state !== "incoming") continue;
       const why = `its resource monitor ended: ${reason}`;
       this.report({ kind: "state", resource, generation, effect, state: "failed", reason: why, processId: null });
     }

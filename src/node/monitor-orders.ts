@@ -1,4 +1,11 @@
-import { agentTypeOf, diskConsentOf, heldResourcesOn, instanceInfo, runningAddressOf } from "../core/index.ts";
+import {
+  agentTypeOf,
+  diskConsentOf,
+  heldResourcesOn,
+  instanceInfo,
+  runningAddressOf,
+  stopModeOf,
+} from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import type { NodeId, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../model/inputs.ts";
@@ -56,17 +63,30 @@ export class MonitorOrders {
   }
 
   carryOut(effect: Effect): void {
-    const { id, generation, resource, providers, groupName, reason, handover } = effect;
-    if (effect.action !== "online") {
-      this.#deferredStarts = this.#deferredStarts.filter((order) => order.resource.id !== resource.id);
-      this.#way.order({ kind: effect.action, effect: id, generation, resource: resource.id, reason });
-      return;
-    }
+    const { id, action, generation, resource, reason, migration } = effect;
+    if (action === "online" || action === "receive") return this.#start(effect);
+    if (action === "send" || action === "cancel" || action === "takeBack")
+      return this.#way.order({ kind: "migrate", step: action, resource: resource.id, generation, ...migration! });
+    this.#deferredStarts = this.#deferredStarts.filter((order) => order.resource.id !== resource.id);
+    const stopMode = action === "offline" ? stopModeOf(this.#way.state(), resource) : null;
+    this.#way.order({
+      kind: action,
+      effect: id,
+      generation,
+      resource: resource.id,
+      reason,
+      ...(stopMode && { stopMode }),
+    });
+  }
+
+  #start(effect: Effect): void {
+    const { id, generation, resource, providers, groupName, reason, handover, migration } = effect;
     const type = agentTypeOf(this.#way.state(), resource.type);
     const address = runningAddressOf(this.#way.state(), resource);
     const diskConsent = diskConsentOf(this.#way.state(), resource);
     const memo = this.#way.state().tables.memos.get(resource.id)?.text;
     const optional = {
+      ...(migration === undefined ? {} : { incoming: { address: migration.address! } }),
       ...(memo === undefined ? {} : { memo }),
       ...(diskConsent === undefined ? {} : { diskConsent }),
       ...(address === null ? {} : { address }),

@@ -13,13 +13,13 @@ const TAG_BYTES = 16;
  * node reads.
  */
 export class Secrets {
-  readonly #keys: () => readonly { readonly contents: Buffer; readonly nonces: Buffer }[];
+  readonly #keys: () => readonly Readonly<Record<"contents" | "nonces" | "migrations", Buffer>>[];
 
   constructor(clusterKeys: KeySource, clusterId: string) {
     this.#keys = derivedKeys(clusterKeys, (key) => {
       const derive = (use: string): Buffer =>
         Buffer.from(hkdfSync("sha256", key, clusterId, `muster secret ${use}`, KEY_BYTES));
-      return { contents: derive("contents"), nonces: derive("nonces") };
+      return { contents: derive("contents"), nonces: derive("nonces"), migrations: derive("migrations") };
     });
   }
 
@@ -55,6 +55,11 @@ export class Secrets {
   reseal(text: string): string {
     const opened = this.open(text);
     return opened === null ? text : this.seal(opened);
+  }
+
+  /** The TLS key of one migration, in hexadecimal. Both nodes derive it, so it is neither sent nor logged. */
+  migrationKey(resource: string, attempt: number): string {
+    return createHmac("sha256", this.#keys()[0]!.migrations).update(`${resource} ${attempt}`).digest("hex");
   }
 
   /** What former releases kept as it was stays usable. */

@@ -5,6 +5,7 @@ import type { LeaseHost } from "../lease/thread/host.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Member } from "../model/identifiers.ts";
+import { VIRTUAL_MACHINE } from "../model/machines.ts";
 import type { NodeInformation, NodeTypes } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
@@ -100,7 +101,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const readiness = watchReadiness(options, incarnation);
   const transfers = engines.ports && watchTransfers(options, incarnation, engines.ports.datagrams);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
-  const watchdog = followWatchdog(options);
+  const watchdog = followWatchdog(options, incarnation);
   const certificate = new CertificateWatch();
   const starting = (): string[] =>
     incarnation.monitor.inventory().flatMap(({ resource, state }) => (state === "onlinePending" ? [resource] : []));
@@ -189,8 +190,12 @@ function watchTransfers({ node: self }: SubsystemOptions, { node, engine }: Part
   });
 }
 
-function followWatchdog({ directory, node, log }: SubsystemOptions): WatchdogFollower {
-  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource);
+function followWatchdog({ directory, node, log }: SubsystemOptions, incarnation: Parts): WatchdogFollower {
+  // A machine has its files open for as long as its process exists.
+  const isRunningMachine = (id: string): boolean =>
+    incarnation.node.machine.state.tables.resources.get(id)?.type === VIRTUAL_MACHINE &&
+    incarnation.monitor.inventory().some((one) => one.resource === id && !/^(offline|failed)$/.test(one.state));
+  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource) || isRunningMachine(resource);
   return new WatchdogFollower({ self: node.id, file: clusterPaths.watchdog(directory), mayBeOpen, log });
 }
 

@@ -1,4 +1,13 @@
-import { createState, durableRows, newestCopyCheck, restore, snapshot, stateHash, step } from "../../src/core/index.ts";
+import {
+  createState,
+  durableRows,
+  machineOf,
+  newestCopyCheck,
+  restore,
+  snapshot,
+  stateHash,
+  step,
+} from "../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../src/core/index.ts";
 import { payloadOf } from "../../src/log/codec.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../../src/log/types.ts";
@@ -99,6 +108,8 @@ export class SimulatedCluster {
     for (const { resource } of reported.filter((item) => item.state === "online")) {
       const record = state.tables.resources.get(resource);
       // What started without a wait proves nothing about the rest of its role.
+      // Nor does the source of a migration prove anything about its target.
+      if (record !== undefined && machineOf(state, record.group) !== undefined) continue;
       if (record === undefined || !needsNoTakeoverWait(state, record)) this.#seen.set(groupOf(resource), entry.epoch);
     }
     for (const effect of result.effects) {
@@ -356,9 +367,17 @@ class Shadow {
   }
 }
 
-/** The rows every store of a simulated cluster begins with. */
-export function genesisRows(mode: QuorumMode): readonly Row[] {
-  const members = Array.from({ length: mode.nodes }, (_, position) => ({ id: position + 1, name: `n${position + 1}` }));
+/**
+ * The rows every store of a simulated cluster begins with.
+ *
+ * @param hasAddresses the nodes count as separate machines, between which a guest can be migrated
+ */
+export function genesisRows(mode: QuorumMode, hasAddresses = false): readonly Row[] {
+  const members = Array.from({ length: mode.nodes }, (_, position) => ({
+    id: position + 1,
+    name: `n${position + 1}`,
+    ...(hasAddresses ? { addresses: [`10.0.0.${position + 1}`] } : {}),
+  }));
   const rows = durableRows(createState({ clusterId: "simulated", clusterName: "simulated", nodes: members }));
   const cluster = {
     ...(mode.dynamicQuorum ? {} : { DynamicQuorum: 0 }),

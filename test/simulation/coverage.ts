@@ -104,6 +104,24 @@ const EXPECTED_OF_UPDATES: readonly string[] = [
   ...UPDATE_EVENTS.map((name) => `event ${name}`),
 ];
 
+const EXPECTED_OF_MACHINES: readonly string[] = [
+  ...[
+    "migrated",
+    "taken back",
+    "cancelled when it was complete",
+    "only the target knows that it is the owner",
+    "the source goes on beside a complete copy",
+    "stopped by save",
+    ...["succeeded", "failed", "cancelled"].map((status) => `an operation is ${status}`),
+    ...["copying", "sent", "resumed"].flatMap((moment) =>
+      ["source", "target"].flatMap((side) =>
+        ["lost", "cut off", "without its monitor"].map((fault) => `${moment}, ${side} ${fault}`),
+      ),
+    ),
+  ].map((rule) => `machine: ${rule}`),
+  "event MigrationNotLive",
+];
+
 const EXPECTED_FROM_SEEDS = 300;
 
 /**
@@ -141,6 +159,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   ...DISK_EVENTS,
   ...VOLUME_EVENTS,
   ...UPDATE_EVENTS,
+  "MigrationNotLive",
   "UpdateMissed",
   "ClusterStarting",
   "ClusterStopping",
@@ -195,6 +214,7 @@ const EXPECTED_OF_CLUSTERS: readonly string[] = [
 export function expectedOf(kind: Kind): readonly string[] {
   if (kind === "disks") return EXPECTED_OF_DISKS;
   if (kind === "updates") return EXPECTED_OF_UPDATES;
+  if (kind === "machines") return EXPECTED_OF_MACHINES;
   if (kind === "volumes") return EXPECTED_OF_VOLUMES;
   return kind === "cluster" ? [...EXPECTED_RULES, ...EXPECTED_OF_CLUSTERS] : EXPECTED_RULES;
 }

@@ -48,6 +48,7 @@ test("the command plays every simulator and counts the seeds", () => {
     disks: one,
     volumes: one,
     updates: one,
+    machines: one,
     lease: one,
     nlb: one,
   });

@@ -4,6 +4,7 @@ import { SimulatedCluster, genesisRows } from "./cluster-process.ts";
 import { diskHooks } from "./disk-hooks.ts";
 import type { Kind } from "./kind.ts";
 import { logProcessFactory } from "./log-process.ts";
+import { machineHooks } from "./machine-hooks.ts";
 import { quorumModeOf } from "./quorum-mode.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
 import { runSeed } from "./run.ts";
@@ -14,11 +15,17 @@ import type { World } from "./world.ts";
 
 const CLUSTER_FAULTS_MS = 12_000;
 const LOG_FAULTS_MS = 15_000;
-const HOOKS: Partial<Record<Kind, typeof diskHooks>> = { disks: diskHooks, volumes: volumeHooks, updates: updateHooks };
+const HOOKS: Partial<Record<Kind, typeof diskHooks>> = {
+  disks: diskHooks,
+  volumes: volumeHooks,
+  updates: updateHooks,
+  machines: machineHooks,
+};
 const SIZES: Partial<Record<Kind, readonly number[]>> = {
   disks: [3, 2, 3, 4],
   volumes: [3, 2, 3, 4],
   updates: [3, 2, 3, 4, 5],
+  machines: [3, 2, 3, 4, 3],
 };
 
 /** Plays one seed: two to nine nodes, faults, recovery, checks after every step. */
@@ -50,7 +57,13 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
     if (!clusters.has(world)) clusters.set(world, new SimulatedCluster(world));
     return clusters.get(world)!;
   };
-  const options = { seed, nodes, mode, rows: genesisRows(mode), factory: (world: World) => clusterOf(world).factory() };
+  const options = {
+    seed,
+    nodes,
+    mode,
+    rows: genesisRows(mode, kind === "machines"),
+    factory: (world: World) => clusterOf(world).factory(),
+  };
   const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
   return runSeed(options, trace, CLUSTER_FAULTS_MS, { ...hooks, script });
 }

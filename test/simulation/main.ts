@@ -12,7 +12,8 @@ const USAGE = `Plays whole clusters under seeded faults and checks the invariant
   npm run simulate -- --seed 42 --trace        play one again and print what happened
 
   --kind KIND   cluster: whole clusters (default); log: the replicated log alone; disks: clusters with disks;
-                volumes: clusters with shared volumes; updates: clusters with update runs
+                volumes: clusters with shared volumes; updates: clusters with update runs;
+                machines: clusters with virtual machines that migrate
   --jobs N      threads (default 2)
 `;
 

@@ -2,9 +2,11 @@ import type { LedgerAnswer } from "../../src/model/disk-ledger.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import { compareOrdinalIds, generationOfEffect } from "../../src/model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../../src/model/inputs.ts";
+import { isMachine } from "../../src/model/machines.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
-import type { MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
+import type { MigrateOrder, MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
 import { BrokenInvariant } from "./checker.ts";
+import { Guests } from "./guests.ts";
 import type { Installations } from "./installations.ts";
 import { SharedDisks } from "./shared-disks.ts";
 import type { DriverWay } from "./shared-disks.ts";
@@ -43,7 +45,10 @@ interface Copy {
 export class Machine {
   readonly #world: World;
   readonly #copies = new Map<string, Copy>();
+  /** The other side of migrations: copies that wait on a target, or that a source has not stopped yet. */
+  readonly #spares = new Set<Copy>();
 
+  readonly guests: Guests;
   readonly installations: Installations;
   readonly disks: SharedDisks;
   /** Is set before a node starts, or never. */
@@ -53,6 +58,7 @@ export class Machine {
     this.#world = world;
     this.installations = installations;
     this.disks = new SharedDisks(world);
+    this.guests = new Guests(world);
   }
 
   running(): readonly { readonly resource: string; readonly node: number; readonly generation: number }[] {
@@ -65,9 +71,12 @@ export class Machine {
 
   /** @returns false when a newer copy runs: the order is too old */
   start(copy: Copy): boolean {
-    const older = this.#copies.get(copy.resource.id);
-    if (older !== undefined) {
-      if (older.generation > copy.generation) return false;
+    const current = this.#copies.get(copy.resource.id);
+    if (current !== undefined && current.generation > copy.generation) return false;
+    // A paused copy counts as a copy.
+    const spares = [...this.#spares].filter(({ resource }) => resource.id === copy.resource.id);
+    if (spares.some(({ generation }) => generation > copy.generation && current === undefined)) return false;
+    for (const older of current === undefined ? spares : [current, ...spares]) {
       this.#mustBeOut(older, copy);
       this.#world.trace.add(
         this.#world.scheduler.nowMs,
@@ -81,7 +90,27 @@ export class Machine {
     this.#mustBeAlone(copy);
     this.#copies.set(copy.resource.id, copy);
     this.volumes?.onStart(copy);
+    if (isMachine(copy.resource)) this.guests.boot(copy);
     return true;
+  }
+
+  /** On the target of a migration. @returns what the source needs to reach it */
+  receive(copy: Copy): ReportedStatus {
+    this.#spares.add(copy);
+    if (isMachine(copy.resource)) return { ticket: this.guests.receive(copy) };
+    this.volumes?.onStart(copy);
+    return {};
+  }
+
+  /** The target of a migration has become the owner. */
+  resume(copy: Copy): void {
+    const source = this.#copies.get(copy.resource.id);
+    if (source !== undefined) this.#spares.add(source);
+    this.#spares.delete(copy);
+    this.#copies.set(copy.resource.id, copy);
+    if (!isMachine(copy.resource)) return;
+    this.guests.run(copy);
+    this.volumes?.onStart(copy);
   }
 
   /** Two instances of a role would take each other's ports and files. What a former life left is being ended anyway. */
@@ -100,6 +129,8 @@ export class Machine {
   end(copy: Copy): void {
     this.disks.release(copy);
     this.volumes?.onEnd(copy);
+    this.guests.end(copy);
+    this.#spares.delete(copy);
     if (this.#copies.get(copy.resource.id) === copy) this.#copies.delete(copy.resource.id);
   }
 
@@ -189,7 +220,11 @@ export class SimulatedMonitor {
     return [...this.#levels.values()]
       .filter((level) => level.state !== "offline" || level.permitEnded === true)
       .map(({ copy: _copy, status, ...item }) =>
-        status?.score === undefined ? item : { ...item, status: { score: status.score } },
+        status?.sending !== undefined || status?.ticket !== undefined
+          ? { ...item, status }
+          : status?.score === undefined
+            ? item
+            : { ...item, status: { score: status.score } },
       );
   }
 
@@ -198,6 +233,10 @@ export class SimulatedMonitor {
     if (order.kind === "permit")
       this.#permitUntilMs = order.replaces === true ? order.untilMs : Math.max(this.#permitUntilMs, order.untilMs);
     if (order.kind === "online") this.#online(order);
+    if (order.kind === "resume") this.#resume(order);
+    if (order.kind === "migrate") this.#migrate(order);
+    if (order.kind === "offline" && order.stopMode !== undefined)
+      this.#world.coverage.count(`machine: stopped by ${order.stopMode}`);
     if (order.kind === "ledgerChanged") this.#later(1, () => this.#ledgerRequests.get(order.id)?.(order.answer));
     if (order.kind === "offline")
       this.#offline(order.resource, order.generation, order.effect, 1 + this.#world.random.next() * 30);
@@ -301,7 +340,55 @@ export class SimulatedMonitor {
         slot: this.#slot,
         ended: () => this.#set(level, "failed", "ended by the new owner"),
       };
-      this.#acquire(level, copy, order.diskConsent ?? {});
+      if (order.incoming === undefined) return this.#acquire(level, copy, order.diskConsent ?? {});
+      const refusal = this.#machine.volumes?.whyNotStarted(copy) ?? null;
+      if (refusal !== null) return this.#set(level, "failed", refusal);
+      level.copy = copy;
+      level.status = this.#machine.receive(copy);
+      this.#set(level, "incoming", "");
+    });
+  }
+
+  #resume({ resource, generation, effect }: Extract<MonitorOrder, { kind: "resume" }>): void {
+    const level = this.#levels.get(resource);
+    if (level?.effect != null && compareOrdinalIds(effect, level.effect) <= 0) return this.#tell(level, "");
+    if (level?.state !== "incoming" || level.generation !== generation) {
+      const failed: Level = {
+        resource,
+        generation,
+        state: "failed",
+        effect,
+        processId: null,
+        copy: level?.copy ?? null,
+      };
+      this.#levels.set(resource, failed);
+      return this.#set(failed, "failed", "its migrated copy has stopped");
+    }
+    level.effect = effect;
+    delete level.status;
+    const refusal = this.#machine.volumes?.whyNotStarted(level.copy!) ?? null;
+    if (refusal !== null) return this.#set(level, "failed", refusal);
+    this.#machine.resume(level.copy!);
+    this.#set(level, "online", "");
+  }
+
+  #migrate(order: MigrateOrder): void {
+    const level = this.#levels.get(order.resource);
+    if (level?.state !== "online" || level.generation !== order.generation) return;
+    const { guests, volumes } = this.#machine;
+    const copy = level.copy!;
+    guests.migrate(copy, order, {
+      later: (delayMs, action) => this.#later(delayMs, () => level.state === "online" && action()),
+      report: (sending) => {
+        level.status = { ...level.status, sending };
+        this.#tell(level, "");
+      },
+      pause: () => {
+        if (volumes?.isLost(copy) === true || volumes?.flushAll(this.#slot.node) === false) return false;
+        volumes?.onEnd(copy);
+        return true;
+      },
+      resume: () => void (volumes?.whyNotStarted(copy) === null && volumes.onStart(copy)),
     });
   }
 
@@ -385,7 +472,8 @@ export class SimulatedMonitor {
             this.#set(level, "offline", "the permit ran out", { permitEnded: true });
       }
       for (const level of this.#levels.values())
-        if (level.state === "online" && this.#machine.isLost(level.copy!)) this.#set(level, "failed", "it is lost");
+        if (/^(online|incoming)$/.test(level.state) && this.#machine.isLost(level.copy!))
+          this.#set(level, "failed", "it is lost");
       this.#watchPermit();
     });
   }

@@ -28,6 +28,10 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
     play: (seed) => play("volumes", seed, false).error?.message ?? null,
     replay: (seed) => `npm run simulate -- --kind volumes --seed ${seed} --trace`,
   },
+  machines: {
+    play: (seed) => play("machines", seed, false).error?.message ?? null,
+    replay: (seed) => `npm run simulate -- --kind machines --seed ${seed} --trace`,
+  },
   updates: {
     play: (seed) => play("updates", seed, false).error?.message ?? null,
     replay: (seed) => `npm run simulate -- --kind updates --seed ${seed} --trace`,

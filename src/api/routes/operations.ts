@@ -10,7 +10,7 @@ export async function withProgress(facade: ServiceFacade, all: readonly Operatio
   const progressOf = (id: number): OperationView["progress"] => answers.find((one) => one?.[id])?.[id] ?? null;
   return all.map((one) => {
     if (one.status !== "running") return one;
-    return one.node === null ? ofUpdateRun(facade, one) : { ...one, progress: progressOf(one.id) };
+    return one.node === null ? ofUpdateRun(facade, one) : { ...one, progress: progressOf(one.id) ?? one.progress };
   });
 }
 

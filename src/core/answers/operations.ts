@@ -1,9 +1,10 @@
 import { isDiskOperation, operationKinds } from "../../model/operations.ts";
 import type { OperationRecord, OperationView } from "../../model/operations.ts";
 import { allOperations, findOperation, nextOperationStep } from "../operations/steps.ts";
+import { migrationOfOperation } from "../state/migrations.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** Oldest first, and without their progress, which only their nodes know. Reads only. */
+/** Oldest first, and without the progress that only their nodes know. Reads only. */
 export function describeOperations(state: ClusterState): OperationView[] {
   return allOperations(state).map((operation) => viewOf(state, operation));
 }
@@ -16,11 +17,13 @@ export function describeOperation(state: ClusterState, id: string): OperationVie
 function viewOf(state: ClusterState, operation: OperationRecord): OperationView {
   const isRunning = operation.status === "running";
   const step = isRunning && isDiskOperation(operation) ? nextOperationStep(state, operation) : null;
+  const migration = isRunning && operation.kind === "vm.migrate" ? migrationOfOperation(state, operation) : undefined;
+  const { attempt: _, ...shown } = operation;
   return {
-    ...operation,
+    ...shown,
     resource: state.tables.resources.get(operation.resource ?? "")?.name ?? null,
     isCancellable: isRunning && operationKinds[operation.kind].isCancellable,
     waitsFor: step?.kind === "wait" ? step.why : null,
-    progress: null,
+    progress: migration === undefined ? null : { fraction: (migration.sending?.percent ?? 0) / 100, leftMs: null },
   };
 }

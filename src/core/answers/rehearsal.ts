@@ -11,6 +11,7 @@ import type { OwnerChange } from "../context/context.ts";
 import { nodeText } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
 import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
+import { unansweredOrders } from "../state/migrations.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { compareText, sortedText } from "../state/order.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
@@ -24,6 +25,7 @@ import { expectedVolumesReport, hasVolumesReport } from "../storage/volume-dutie
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
+import { expectedAnswer } from "./expected-answer.ts";
 import { describeRole } from "./roles.ts";
 
 /** A change of the view is followed by few changes of the votes. */
@@ -344,7 +346,7 @@ export class Rehearsal {
   #answer(effect: Effect): void {
     const row = nodeRow(this.#state, effect.node);
     if (row.incarnation === null) return;
-    const isStart = effect.action === "online";
+    const isStart = effect.action === "online" || effect.action === "receive";
     const problem = isStart ? whyStartFails(this.#state, effect.resource, effect.node) : null;
     const known = isStart ? this.#before.tables.resources.get(effect.resource.id) : undefined;
     if (known !== undefined && !hasChecked(this.#before, known, effect.node)) this.#unchecked.add(effect.node);
@@ -353,8 +355,7 @@ export class Rehearsal {
       from: { node: effect.node, incarnation: row.incarnation },
       resource: effect.resource.id,
       generation: effect.generation,
-      effect: effect.id,
-      state: problem !== null ? "failed" : isStart ? "online" : "offline",
+      ...(problem === null ? expectedAnswer(effect) : { effect: effect.id, state: "failed" }),
       reason: problem ?? "",
       processId: null,
     };
@@ -455,7 +456,8 @@ function findNodes(state: ClusterState, names: readonly string[]): NodeId[] {
 
 /** Orders that were given and whose answers are on their way. */
 function ordersUnderWay(state: ClusterState): Effect[] {
-  return [...ordersToResources(state), ...ordersToLeftovers(state)];
+  const migrations = state.tables.migrations.keys().flatMap((group) => unansweredOrders(state, group));
+  return [...ordersToResources(state), ...ordersToLeftovers(state), ...migrations];
 }
 
 function ordersToResources(state: ClusterState): Effect[] {

@@ -124,6 +124,7 @@ const stateOfResource: Readonly<Record<ReportedState, ResourceState>> = {
   failed: "Failed",
   onlinePending: "OnlinePending",
   offlinePending: "OfflinePending",
+  incoming: "Offline",
 };
 
 function stateOfParts(parts: readonly ReportedState[]): GroupState {

@@ -19,6 +19,7 @@ import { commandsFor, followRoles } from "./instances.ts";
 import { iscsiHandlers } from "./iscsi.ts";
 import { keysHandlers } from "./keys.ts";
 import { withWholeFields } from "./list-fields.ts";
+import { migrationsHandlers } from "./migrations.ts";
 import { refuseOverlappingMounts } from "./mount-points.ts";
 import { movesHandlers } from "./moves.ts";
 import { networkDiscoveryHandlers } from "./network-discovery.ts";
@@ -46,6 +47,7 @@ const handlers: Handlers = {
   ...runningHandlers,
   ...groupsHandlers,
   ...movesHandlers,
+  ...migrationsHandlers,
   ...onHoldHandlers,
   ...groupSetsHandlers,
   ...resourcesHandlers,

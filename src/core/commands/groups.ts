@@ -6,6 +6,7 @@ import { GroupType } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote, quoted } from "../context/words.ts";
 import { endCopy } from "../roles/leftovers.ts";
+import { forgetMigration } from "../roles/migration.ts";
 import { forgetPlacement } from "../roles/placing.ts";
 import { rebalanceRegularly, mayBalance } from "../roles/rebalancing.ts";
 import { askForStart } from "../roles/start-order.ts";
@@ -111,6 +112,7 @@ export function forgetGroup(
   const { owner } = context.group(group.id);
   for (const provider of set === undefined ? [group.id] : [group.id, set])
     for (const waiting of context.state.groupIdsWaitingFor(provider)) context.touched.add(waiting);
+  forgetMigration(context, group.id);
   context.state.tables.groupRuntime.remove(group.id);
   forgetPlacement(context, group.id);
   if (owner !== null) context.relieved.add(owner);

@@ -16,6 +16,7 @@ import { callOff, queueMove } from "../roles/queued-moves.ts";
 import { titleOf } from "../state/instances.ts";
 import { findGroup, findNode } from "../state/resolve.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { refuseMigration } from "./migrations.ts";
 
 export const movesHandlers = {
   "group.move": moveGroup,
@@ -38,7 +39,8 @@ function moveGroup({ state }: Configuring, command: CommandOf<"group.move">): Re
 export function moveFlagsOf(command: MoveFlags): MoveFlags {
   const { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity } = command;
   const flags = { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity };
-  return Object.fromEntries(Object.entries(flags).filter(([, value]) => value === true));
+  const given = Object.fromEntries(Object.entries(flags).filter(([, value]) => value === true));
+  return command.migration === undefined ? given : { ...given, migration: command.migration };
 }
 
 /** @throws MusterError when the group cannot go there, or is locked and the move shall not wait */
@@ -68,6 +70,7 @@ export function moveAsAsked(
     throw new MusterError("MUSTER_NO_NODE_AVAILABLE", { group: group.name, reason: whyNowhere(context, group, owner) });
   const copy = whyCopyForbidsMove(context, group, to, flags);
   if (copy !== null) throw new MusterError("MUSTER_UNMANAGED_COPY", { group: group.name, reason: copy });
+  refuseMigration(context, group, to, flags.migration);
   const [locked] = flags.ignoreLocked === true ? [] : lockedResources(context, group);
   if (locked !== undefined && flags.queue !== true)
     throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });
@@ -86,7 +89,7 @@ export function moveAsAsked(
       reason: held,
     });
   if (flags.ignoreAffinity === true) ignoreAffinityOn(context, group.id, to);
-  const others = move(context, group, { to, kind: "move", why: "an administrator requested it", flags });
+  const others = move(context, group, { to, kind: "move", why: "an administrator requested it", flags, mayStay: true });
   for (const { id } of [group, ...companions, ...others]) forgetFailback(context, id);
   if (others.length === 0) return remarkOnScore(context, group, to);
   const names = quoted(others.map(({ name }) => name));

@@ -2,7 +2,10 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { DISK_OPERATION_KINDS, isDiskOperation, OPERATION_OUTCOMES, operationKinds } from "../../model/operations.ts";
 import { OPERATION_RESULT_MAX, OPERATIONS_KEPT, OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
+import type { StepContext } from "../context/context.ts";
 import { allOperations, findOperation, operationTitle, runningOperations } from "../operations/steps.ts";
+import { callOff } from "../roles/queued-moves.ts";
+import { hasIncoming, migrationOfOperation } from "../state/migrations.ts";
 import { findResource, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningUpdate } from "../state/updates.ts";
@@ -36,7 +39,7 @@ export function beginOperation(
 /** @throws MusterError MUSTER_LIMIT */
 export function addOperation(
   { state, stamp }: Configuring,
-  about: Pick<OperationRecord, "kind" | "resource" | "node" | "title">,
+  about: Pick<OperationRecord, "kind" | "resource" | "node" | "title" | "attempt">,
 ): OperationRecord {
   if (runningOperations(state).length >= OPERATIONS_RUNNING_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of running operations", limit: OPERATIONS_RUNNING_MAX });
@@ -60,7 +63,7 @@ function finishOperation(configuring: Configuring, { id, status, result }: Comma
   if (!OPERATION_OUTCOMES.includes(status)) throw invalid("status", `one of ${OPERATION_OUTCOMES.join(", ")}`);
   const operation = Number.isSafeInteger(id) ? configuring.state.tables.operations.get(String(id)) : undefined;
   return operation?.status === "running"
-    ? close(configuring, operation, status, requireText(result, "result"))
+    ? closeOperation(configuring, operation, status, requireText(result, "result"))
     : NO_REACTION;
 }
 
@@ -69,8 +72,16 @@ function cancelOperation(configuring: Configuring, command: CommandOf<"operation
   if (operation.status !== "running") throw invalid("operation", `it is not running: it has ${operation.status}`);
   if (!operationKinds[operation.kind].isCancellable)
     throw invalid("operation", "it cannot be cancelled, because the disk needs it");
+  if (operation.kind === "vm.migrate") return (context) => cancelMigration(context, operation);
   if (!isDiskOperation(operation)) return stopUpdate(configuring.state);
-  return close(configuring, operation, "cancelled", "An administrator cancelled it.");
+  return closeOperation(configuring, operation, "cancelled", "An administrator cancelled it.");
+}
+
+/** The operation finishes later, when the guest runs on its source again. */
+function cancelMigration(context: StepContext, operation: OperationRecord): string {
+  const row = migrationOfOperation(context.state, operation);
+  if (!hasIncoming(row)) throw invalid("operation", "it is too late to cancel it: it is about to finish");
+  return callOff(context, context.state.tables.groups.get(row.machine.group)!);
 }
 
 /** The run finishes later, when its current node is resumed. @throws MusterError MUSTER_NO_UPDATE_RUN */
@@ -82,7 +93,7 @@ export function stopUpdate(state: ClusterState): Reaction {
   return () => "The run takes no further node. Follow it with: muster update status --wait";
 }
 
-function close(
+export function closeOperation(
   { state, stamp }: Configuring,
   operation: OperationRecord,
   status: OperationOutcome,
@@ -95,7 +106,7 @@ function close(
   if (status === "cancelled" || operation.kind === "update.scan") return NO_REACTION;
   return (context) => {
     const resource = state.tables.resources.get(operation.resource ?? "")?.name ?? null;
-    const next = `muster ${isDiskOperation(operation) ? "operation show" : "update report"} ${id}`;
+    const next = `muster ${operation.kind === "update.run" ? "update report" : "operation show"} ${id}`;
     const about = { resource, text: `Operation ${id} (${title}) has ${status}. ${result}` };
     if (status === "succeeded") context.event("OperationSucceeded", about);
     else context.event("OperationFailed", { ...about, next });

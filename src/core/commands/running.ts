@@ -2,6 +2,7 @@ import type { CommandOf } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { EventId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
+import { STOP_MODES } from "../../model/migrations.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
@@ -18,6 +19,7 @@ import { endOwnerWait } from "../roles/owner-wait.ts";
 import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
+import { machineOf } from "../state/machines.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
@@ -50,6 +52,7 @@ function groupOnline({ state }: Configuring, command: CommandOf<"group.online">)
   return (context) => {
     askForStart(context, group);
     endOwnerWait(context, group.id);
+    if (context.group(group.id).stopMode != null) context.setGroup(group.id, { stopMode: null });
     if (command.ignoreAffinity === true) ignoreAffinityOn(context, group.id, node?.id ?? context.group(group.id).owner);
     const nowhere = command.ignoreAffinity === true && context.group(group.id).owner === null;
     if (node !== null || command.bestPossible === true || nowhere)
@@ -97,7 +100,17 @@ function moveBefore(context: StepContext, group: GroupRecord, wished: string | u
 
 function groupOffline({ state }: Configuring, command: CommandOf<"group.offline">): Reaction {
   const group = wish(state, findGroup(state, command.group), 0);
+  const { mode = null } = command;
+  const machine = machineOf(state, group.id);
+  if (mode !== null && !STOP_MODES.includes(mode)) throw invalid("mode", `one of ${STOP_MODES.join(", ")} is required`);
+  if (mode !== null && machine === undefined) throw invalid("mode", `'${group.name}' is no virtual machine`);
+  if (mode === "save" && machine?.privateProperties["StateDirectory"] === undefined)
+    throw invalid("mode", `'${group.name}' has no StateDirectory to be saved in`);
   return (context) => {
+    if (machine !== undefined) context.setGroup(group.id, { stopMode: mode });
+    // An impatient administrator does not wait for a shutdown that is under way.
+    if (mode === "turnOff" && context.resource(machine!.id).state === "OfflinePending")
+      turnOff(context, group, machine!);
     if (
       context.resourcesOf(group.id).every((resource) => context.resource(resource.id).state === "Offline") &&
       context.group(group.id).announced === "Offline"
@@ -116,6 +129,13 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
     context.touched.add(group.id);
     return null;
   };
+}
+
+function turnOff(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
+  const { owner, generation } = context.group(group.id);
+  const order = { node: owner!, action: "terminate", group: group.id, groupName: group.name, generation } as const;
+  const effect = context.order({ ...order, resource, reason: "An administrator turned it off." });
+  context.setResource(resource.id, { pendingEffect: effect, lastEffect: effect, pendingAction: "terminate" });
 }
 
 /** The wish for the whole group ends the wishes for single resources. */

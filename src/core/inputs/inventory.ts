@@ -17,6 +17,7 @@ import { mayRunOn } from "../state/on-hold.ts";
 import { compareText } from "../state/order.ts";
 import { initialResourceRow } from "../state/records.ts";
 import { noteDiskOnline, reviewClaims } from "../storage/claims.ts";
+import { noteIncoming, noteSending, reviewMigrations } from "./migration.ts";
 import { noteHoldOver } from "./on-hold.ts";
 import { failBackWhenChecked } from "./readiness.ts";
 import { cleanInventory, seenRunning } from "./released.ts";
@@ -46,7 +47,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
   context.setNode(node, { inventoryKnown: true, ...(input.release && { release: input.release }) });
 
   for (const item of items.values()) {
-    if (ending.includes(item.resource)) continue;
+    if (ending.includes(item.resource) || noteIncoming(context, node, item)) continue;
     if (belongs(context, item, node)) {
       adopt(context, item, node);
       noteItemStatus(context, item, node);
@@ -54,6 +55,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
       const resource = context.state.tables.resources.get(item.resource)!;
       seenRunning(context, resource);
       noteDiskOnline(context, resource);
+      noteSending(context, resource, item.status?.sending);
     } else if (item.state !== "failed") endStray(context, item.resource, item.generation, node);
   }
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node))) {
@@ -70,6 +72,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
     }
   }
   reviewClaims(context, node);
+  reviewMigrations(context, input);
   // At a cold start every role is where it was found or is placed anew: nothing goes back.
   if (!wasKnown && wasOpen) failBackWhenChecked(context, node);
   if (!wasKnown) {
@@ -85,7 +88,7 @@ function belongs(context: StepContext, item: InventoryItem, node: NodeId): boole
   if (resource === undefined) return false;
   const row = context.group(resource.group);
   if (row.owner === node && row.generation === item.generation) return true;
-  if (item.state === "failed" || context.node(node).state !== "Up") return false;
+  if (item.state === "failed" || item.state === "incoming" || context.node(node).state !== "Up") return false;
   const starting = context.view?.open !== true;
   if (row.owner !== null && !(starting && item.generation > row.generation)) return false;
   if (row.owner === null && item.generation < row.generation) return false;
@@ -154,7 +157,7 @@ function adopt(context: StepContext, item: InventoryItem, node: NodeId): void {
     case "onlinePending":
     case "offlinePending": {
       const state = item.state === "onlinePending" ? "OnlinePending" : "OfflinePending";
-      const pendingAction = state === "OnlinePending" ? "online" : "offline";
+      const pendingAction = state === "OfflinePending" ? "offline" : row.state === state ? row.pendingAction : "online";
       const reason =
         row.state === state
           ? row.reason
@@ -175,6 +178,10 @@ function adopt(context: StepContext, item: InventoryItem, node: NodeId): void {
     }
     case "failed":
       if (isRunning(row)) failResource(context, row.id, "its node reports it as failed");
+      return;
+    case "incoming":
+      // No order to resume it is known, so the state was rebuilt: the other copy may have run since.
+      endStray(context, item.resource, item.generation, node);
       return;
     case "offline":
   }

@@ -6,6 +6,7 @@ import { areOrIs } from "../context/words.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
 import { startsBehindFence } from "../state/disks.ts";
+import { machineOf } from "../state/machines.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { endClaims } from "../storage/claims.ts";
@@ -123,5 +124,7 @@ export function seenRunning(context: StepContext, resource: ResourceRecord): voi
   // What a fence covers has started without waiting, so it says nothing about the rest of its role. Its declaration
   // may have been withdrawn since.
   if (holds.size === 0 || holdFree.has(resource.group) || startsBehindFence(context.state, resource)) return;
+  // The source of a migration is online too, while a lost target may have taken over.
+  if (machineOf(context.state, resource.group) !== undefined) return;
   holdFree.put(resource.group, { epoch: context.stamp.epoch });
 }

@@ -14,6 +14,7 @@ import { isRunning } from "../state/group-state.ts";
 import type { ResourceRow } from "../state/records.ts";
 import { noteDiskOnline } from "../storage/claims.ts";
 import { raise, startTakesTime, stopFailed, wasKilled } from "./limits.ts";
+import { noteIncoming, noteSending } from "./migration.ts";
 import { seenRunning } from "./released.ts";
 import { noteProcessCopy } from "./unmanaged-copies.ts";
 
@@ -24,6 +25,7 @@ import { noteProcessCopy } from "./unmanaged-copies.ts";
 export function reactToReport(context: StepContext, input: ReportInput): void {
   if (!isCurrent(context, input.from)) return;
   const node = input.from.node;
+  if (noteIncoming(context, node, input, input.reason)) return;
   const gone = input.state === "offline" || input.state === "failed";
   const resource = context.state.tables.resources.get(input.resource);
   const group = resource === undefined ? undefined : context.group(resource.group);
@@ -46,6 +48,7 @@ export function reactToReport(context: StepContext, input: ReportInput): void {
   if (input.state === "online") noteDiskOnline(context, resource);
   if (input.status !== undefined)
     noteStatus(context, resource, input.status, { node, generation: input.generation, reason: input.reason });
+  if (input.state === "online") noteSending(context, resource, input.status?.sending);
 }
 
 /**

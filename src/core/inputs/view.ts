@@ -6,6 +6,7 @@ import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
 import { noteArrival, noteDeparture, restoreQuarantines } from "../nodes/quarantine.ts";
 import { copiesLost } from "../roles/leftovers.ts";
+import { migrationsLost } from "../roles/migration.ts";
 import { targetLost } from "../roles/moving.ts";
 import { ownerGone, ownerLostOrHeld, ownerUnheard } from "../roles/on-hold.ts";
 import { awaitRestart, beginOwnerWaits, restartWaitMs } from "../roles/owner-wait.ts";
@@ -72,6 +73,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     if (present) nodePresent(context, id, incarnation, learners.includes(id), sameIncarnation, cause);
   }
 
+  for (const { id, why } of lost) migrationsLost(context, id, why);
   // All states of nodes are settled before the first group is placed.
   for (const node of lost) {
     const { id } = node;

@@ -83,6 +83,7 @@ function drainGroup(
     why: `${name} is being drained`,
     cause,
     flags: order.force ? { ignoreLocked: true } : {},
+    mayStay: !order.force && !context.node(from).leaving,
   });
 }
 

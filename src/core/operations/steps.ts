@@ -6,6 +6,7 @@ import { isDiskOperation } from "../../model/operations.ts";
 import type { DiskOperation, DiskOperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import { activeMigration, migrationOfOperation, migrationRecordOf } from "../state/migrations.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -114,5 +115,20 @@ export function operationDuties(state: ClusterState): Command[] {
       .filter((node) => !running.some((one) => one.kind === "disk.sync" && one.resource === id && one.node === node))
       .map((node): Command => ({ verb: "operation.begin", kind: "disk.sync", resource: id, node })),
   );
-  return [...finished, ...begun];
+  return [...finished, ...begun, ...migrationDuties(state)];
+}
+
+/** The core asks for these records itself, but a request can be lost with the orderer. */
+function migrationDuties(state: ClusterState): Command[] {
+  const running = runningOperations(state).filter(({ kind }) => kind === "vm.migrate");
+  const finished = running.flatMap((operation): Command[] => {
+    const row = migrationOfOperation(state, operation);
+    if (row !== undefined) return row.phase === "done" ? [migrationRecordOf(state, row)] : [];
+    const result =
+      "Its outcome is not known: the cluster was restarted, or the machine has been moved or deleted since.";
+    return [{ verb: "operation.finish", id: operation.id, status: "failed", result }];
+  });
+  const active = state.tables.migrations.keys().flatMap((group) => activeMigration(state, group) ?? []);
+  const unrecorded = active.filter((row) => !running.some((one) => migrationOfOperation(state, one) === row));
+  return [...finished, ...unrecorded.map((row) => migrationRecordOf(state, row))];
 }

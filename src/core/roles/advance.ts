@@ -13,6 +13,8 @@ import { providersFirst } from "../state/dependency.ts";
 import { deriveGroupState, isRunning } from "../state/group-state.ts";
 import type { ResourceWithRow } from "../state/group-state.ts";
 import { primaryOf, roleOf, titleOf } from "../state/instances.ts";
+import { activeMigration } from "../state/migrations.ts";
+import { isOnHold } from "../state/on-hold.ts";
 import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
@@ -27,6 +29,7 @@ import { leaveWhenPossible } from "./failure.ts";
 import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./following.ts";
 import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
+import { isMigrating, superviseMigration } from "./migration.ts";
 import { changeOwner, finishMove, isStopped } from "./moving.ts";
 import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
 import { endWaiting, placeGroup, sayWaiting } from "./placing.ts";
@@ -48,6 +51,7 @@ const ROUNDS_MAX = 8;
 export function advanceGroup(context: StepContext, id: string): void {
   const group = context.state.tables.groups.get(id);
   if (group === undefined) return;
+  superviseMigration(context, id);
   if (isClusterStopped(context.state)) sayClusterStopped(context, group);
   else if (context.view?.open === true && !isLeftAlone(context, group)) {
     for (let round = 0; advanceOnce(context, group); round++) {
@@ -77,7 +81,11 @@ function sayClusterStopped(context: StepContext, group: GroupRecord): void {
 
 /** Orders the stop of every resource on which nothing that runs depends. @returns whether it gave an order */
 export function stopGroup(context: StepContext, group: GroupRecord, why: string): boolean {
-  const { owner } = context.group(group.id);
+  const { owner, movingTo, migration } = context.group(group.id);
+  // A machine that leaves by live migration needs no stop. If that fails, the role comes here again.
+  const isLeaving =
+    movingTo !== null && migration === "live" && !isClusterStopped(context.state) && !isOnHold(context.state, group);
+  if (isLeaving || activeMigration(context.state, group.id) !== undefined) return false;
   const next = context.resourcesOf(group.id).filter((resource) => {
     const { id } = resource;
     const { state } = context.resource(id);
@@ -110,6 +118,9 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group) || leaveWithoutVolume(context, group))
     return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
+  if (isMigrating(context, group)) return false;
+  // A migration may have ended just now, and its move with it.
+  if (context.group(group.id).movingTo !== row.movingTo) return true;
   const resources = providersFirst(context.resourcesOf(group.id));
   forgetFailuresNobodyMinds(context, group, resources);
   const staying = decideWhatStays(context, group, row, resources);

@@ -8,6 +8,7 @@ import { bestNode, choose, companyAlong, nextNode, whyNot } from "../placement/p
 import { partyOf } from "../placement/units.ts";
 import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
+import { machineOf } from "../state/machines.ts";
 import { initialResourceRow } from "../state/records.ts";
 import type { MoveKind } from "../state/records.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
@@ -26,6 +27,8 @@ export interface Move {
   readonly cause?: EventId | null;
   readonly resource?: ResourceRecord;
   readonly flags?: MoveFlags;
+  /** A virtual machine whose live migration fails stays where it is, instead of being stopped for the move. */
+  readonly mayStay?: boolean;
 }
 
 /**
@@ -41,7 +44,9 @@ export function move(context: StepContext, group: GroupRecord, request: Move): r
     context.group(id).owner === owner || (owner !== null && context.group(id).movingTo === owner);
   const along = companionsOf(context, group, request.flags).filter(isThere);
   const company = request.flags?.ignoreAffinity === true ? new Map() : companyAlong(context, group, request.to);
-  setInMotion(context, group, request);
+  // What must run together must also arrive together.
+  const mayStay = (request.mayStay ?? request.kind === "failback") && along.length + company.size === 0;
+  setInMotion(context, group, { ...request, mayStay });
   for (const one of along)
     setInMotion(context, one, {
       to: request.to,
@@ -124,6 +129,7 @@ function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, 
     returnTo: flags.returnToSource === true ? owner : null,
     queuedMove: null,
     startGate: flags.highPriorityStart === true ? "open" : startGate,
+    ...(machineOf(context.state, group.id) && { migration: flags.migration ?? "live", mayStay: rest.mayStay === true }),
   });
   context.touched.add(group.id);
 }

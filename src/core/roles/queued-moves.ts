@@ -80,6 +80,7 @@ export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: 
     why: "an administrator requested it, and its resources are no longer locked",
     cause,
     flags: queued.flags,
+    mayStay: true,
   });
   return true;
 }

@@ -53,7 +53,7 @@ export function balance(
     if (shift === null) break;
     const [first] = shift.unit;
     const why = `${context.nodeName(shift.from)} has more load than ${context.nodeName(shift.to)}`;
-    move(context, first!, { to: shift.to, kind: "move", why });
+    move(context, first!, { to: shift.to, kind: "move", why, mayStay: true });
   }
   return count;
 }

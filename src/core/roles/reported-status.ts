@@ -42,6 +42,8 @@ export function noteStatus(
   // If the request is lost with the orderer, the inventory of the next view repeats it.
   if (memo !== undefined && memo !== context.state.tables.memos.get(resource.id)?.text)
     context.requests.push({ verb: "core.record", memos: [[resource.id, memo]] });
+  if (status.wantsOffline === true && row.state === "Online")
+    context.requests.push({ verb: "group.offline", group: resource.group });
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
   const { score } = status;

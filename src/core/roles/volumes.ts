@@ -43,6 +43,13 @@ export function awaitedVolume(context: StepContext, group: GroupRecord): string 
   return names.find((name) => whyWaits(context, name, owner!) !== null) ?? null;
 }
 
+/** Why a copy of the role cannot open its volumes on the node yet, as a clause; null = it can. */
+export function whyVolumesWait(context: StepContext, group: GroupRecord, node: NodeId): string | null {
+  return (
+    volumeAccessOf(context.state, group).flatMap((one) => whyWaits(context, volumeNameOf(one), node) ?? [])[0] ?? null
+  );
+}
+
 function whyWaits(context: StepContext, name: string, node: NodeId): string | null {
   const { state } = context;
   const volume = volumeNamed(state, name);

@@ -3,7 +3,9 @@ import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ConnectivityInput, Effect, MoveFlags, Score } from "../../model/inputs.ts";
+import type { MigrationKind, SendingStatus, StopMode } from "../../model/migrations.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
+import type { OperationOutcome } from "../../model/operations.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ReadinessProblem } from "../../model/readiness.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
@@ -201,6 +203,46 @@ export interface GroupRow extends GroupRuntime {
   readonly election?: Election;
   /** Since when another instance has had a higher score than that of the running primary. */
   readonly outscoredSinceMs?: number | null;
+  /** Of a role with a virtual machine: how its present move is made. */
+  readonly migration?: MigrationKind;
+  /** Its present move is given up if the live migration fails. Otherwise the machine is stopped for it. */
+  readonly mayStay?: boolean;
+  /** How an administrator wanted its machine stopped; null = by its OfflineAction. */
+  readonly stopMode?: StopMode | null;
+}
+
+/** The newest live migration of a role (docs/safety.md, "Live migration"). */
+export interface MigrationRow {
+  /** The generation of the copies on the target, and of the role once the owner has changed. */
+  readonly attempt: Generation;
+  readonly phase: "preparing" | "copying" | "resuming" | "aborting" | "done";
+  readonly machine: ResourceRecord;
+  readonly source: NodeId;
+  /** Of the copies on the source. */
+  readonly generation: Generation;
+  readonly target: NodeId;
+  /** Where the target listens. */
+  readonly address: string;
+  /** The resources of the role as they run, providers first. */
+  readonly toReceive: readonly ResourceRecord[];
+  /** Those that the target was ordered to start. */
+  readonly copies: readonly {
+    readonly resource: ResourceRecord;
+    readonly effect: EffectId;
+    readonly isReady: boolean;
+  }[];
+  /** What the target has answered for the source; null = nothing yet, or the source never got it. */
+  readonly ticket: string | null;
+  /** What the source has reported last; null = nothing yet. */
+  readonly sending: SendingStatus | null;
+  /** The target was lost before the migration was aborted. */
+  readonly isInDoubt: boolean;
+  /** The source was ordered to resume its paused copy. */
+  readonly isTakenBack: boolean;
+  /** null = not known yet. */
+  readonly outcome: OperationOutcome | null;
+  /** Why it is aborted, as a clause. When it is done: the result, as sentences. */
+  readonly text: string;
 }
 
 export interface ResourceRow extends ResourceRuntime {

@@ -41,6 +41,7 @@ import type {
   LeftoverRow,
   LocalTimeRow,
   MarkRow,
+  MigrationRow,
   NetworkRow,
   NodeRow,
   OwnerWaitRow,
@@ -103,6 +104,8 @@ export interface Rows {
   readonly groupRuntime: GroupRow;
   readonly resourceRuntime: ResourceRow;
   readonly leftovers: LeftoverRow;
+  /** By group. */
+  readonly migrations: MigrationRow;
   readonly refusals: RefusalRow;
   readonly eventRing: EventRingRow;
   readonly events: ClusterEvent;
@@ -185,6 +188,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   groupRuntime: "volatile",
   resourceRuntime: "volatile",
   leftovers: "volatile",
+  migrations: "volatile",
   refusals: "volatile",
   eventRing: "volatile",
   events: "volatile",

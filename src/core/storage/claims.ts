@@ -5,6 +5,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
 import { titleOf } from "../state/instances.ts";
+import { unfencedPathOf } from "../state/machines.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isToBeStarted, runsOn } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
@@ -27,13 +28,27 @@ export interface DiskWait {
   readonly command: string;
 }
 
+/** The id of the claim that the resource needs: a disk without a fence, or a machine with files on such storage. */
+function claimIdOf(state: ClusterState, resource: ResourceRecord): string | null {
+  return unfencedDiskId(resource) ?? (unfencedPathOf(state, resource) === null ? null : machineClaimId(resource.id));
+}
+
+function machineClaimId(resource: string): string {
+  return `machine:${resource}`;
+}
+
+function subjectOf(state: ClusterState, resource: ResourceRecord): string {
+  const path = unfencedPathOf(state, resource);
+  return path === null ? `Disk '${resource.name}'` : `The storage of ${path}`;
+}
+
 /**
  * To be called when the resource is about to start. Asks for the claim if it can be had.
  *
  * @returns whether it may start now
  */
 export function hasClaim(context: StepContext, group: GroupRecord, resource: ResourceRecord): boolean {
-  const id = unfencedDiskId(resource);
+  const id = claimIdOf(context.state, resource);
   if (id === null) return true;
   const holder = openClaim(context.state, id);
   const wanted = claimFor(context, resource);
@@ -80,7 +95,7 @@ function hasStopped(context: StepContext, { node, resource }: DiskHolder): boole
 export function settleClaims(context: StepContext, group: GroupRecord): void {
   if (context.state.tables.disks.size === 0) return;
   for (const resource of context.resourcesOf(group.id)) {
-    const id = unfencedDiskId(resource);
+    const id = claimIdOf(context.state, resource);
     const holder = id === null ? null : openClaim(context.state, id);
     if (id === null || holder === null || !hasStopped(context, holder)) continue;
     const { state, waitsFor } = context.resource(resource.id);
@@ -131,14 +146,15 @@ function release(context: StepContext, id: string): void {
 export function touchRolesOf(context: StepContext, id: string): void {
   const { resources } = context.state.tables;
   for (const key of resources.keys())
-    if (diskOf(resources.get(key)!)?.id === id) context.touched.add(resources.get(key)!.group);
+    if (diskOf(resources.get(key)!)?.id === id || id === machineClaimId(key))
+      context.touched.add(resources.get(key)!.group);
 }
 
 /** The roles with a disk without a fence look again. */
 export function touchUnfencedRoles(context: StepContext): void {
   const { resources } = context.state.tables;
   for (const key of resources.keys())
-    if (unfencedDiskId(resources.get(key)!) !== null) context.touched.add(resources.get(key)!.group);
+    if (claimIdOf(context.state, resources.get(key)!) !== null) context.touched.add(resources.get(key)!.group);
 }
 
 /** A disk has come online. The consent was for this start only. */
@@ -155,21 +171,21 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | 
   const awaited = awaitedNodes(state);
   if (disks.size + awaited.length === 0) return null;
   for (const resource of state.resourceIdsOf(group.id).map((key) => resources.get(key)!)) {
-    const id = unfencedDiskId(resource);
+    const id = claimIdOf(state, resource);
     if (id === null || !isToBeStarted(state, group, resource)) continue;
-    if (awaited.length > 0) return waitForNodes(resource, awaited);
+    if (awaited.length > 0) return waitForNodes(subjectOf(state, resource), awaited);
     const holder = openClaim(state, id);
     if (holder === null || holder.node === groupRuntime.get(group.id)?.owner) continue;
     if (nodeRuntime.get(String(holder.node))?.state === "Up") continue;
     const name = nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
     if (resetTimeOf(state, id) !== null)
       return {
-        text: `Disk '${resource.name}' has no fence. The role starts when the watchdog of ${name} has reset it.`,
+        text: `${subjectOf(state, resource)} has no fence. The role starts when the watchdog of ${name} has reset it.`,
         command: `muster why ${name}`,
       };
     return {
       text:
-        `Disk '${resource.name}' has no fence, and ${name} may still be writing to it. The role starts when ${name} ` +
+        `${subjectOf(state, resource)} has no fence, and ${name} may still be writing to it. The role starts when ${name} ` +
         `is back, or when a fence agent reports that it is off. Declare ${name} off only after you have checked that ` +
         "the machine is powered off, or the file system may be destroyed.",
       command: `muster node declare-off ${name}`,
@@ -178,10 +194,10 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | 
   return null;
 }
 
-function waitForNodes({ name }: ResourceRecord, nodes: readonly string[]): DiskWait {
+function waitForNodes(subject: string, nodes: readonly string[]): DiskWait {
   return {
     text:
-      `Disk '${name}' has no fence, and after a forced start or a restore it is not known which node had it. ` +
+      `${subject} has no fence, and after a forced start or a restore it is not known which node had it. ` +
       `The role starts when these nodes are up or declared off: ${nodes.join(", ")}. Declare a node off only after ` +
       "you have checked that the machine is powered off, or the file system may be destroyed.",
     command: `muster node declare-off ${nodes.join(" ")}`,

@@ -165,6 +165,12 @@ export const clusterErrors = {
     message: "Role '{name}' is locked from moving (LockedFromMoving).",
     next: "Unlock it: muster role set {name} LockedFromMoving=no",
   },
+  MUSTER_MIGRATION_IMPOSSIBLE: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "A {kind} migration of '{name}' is not possible: {reason}.",
+    next: "Move it with an interruption: muster role move {name} --to {node} --migration {other}",
+  },
   MUSTER_RESOURCE_LOCKED: {
     httpStatus: 409,
     exitCode: 113,

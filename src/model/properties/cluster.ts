@@ -59,6 +59,20 @@ export const clusterProperties = propertyTable([
     description: "Muster's own: 1 = roles that left a node because it was stopped return when it is back.",
   },
   {
+    name: "MaximumParallelMigrations",
+    type: "number",
+    default: 2,
+    minimum: 1,
+    maximum: 32,
+    description: "Live migrations that one node takes part in at a time, as source or target. Others wait.",
+  },
+  {
+    name: "MigrationNetwork",
+    type: "string",
+    default: "",
+    description: "The cluster network that carries live migrations. Empty = the first link.",
+  },
+  {
     name: "MinimumNeverPreemptPriority",
     type: "number",
     default: 3000,

@@ -59,6 +59,12 @@ export class Monitor {
       case "terminate":
         if (this.#isNew(order.effect, order.resource)) this.#offline(order);
         return;
+      case "resume":
+        if (this.#isNew(order.effect, order.resource)) void this.#runner(order.resource).resume(order);
+        return;
+      case "migrate":
+        this.#runners.get(order.resource)?.migrate(order);
+        return;
       case "permit":
         if (order.replaces === true) this.#permitUntilMs = order.untilMs;
         this.#permit(order.untilMs);
@@ -157,7 +163,9 @@ export class Monitor {
   }
 
   #offline(order: Extract<MonitorOrder, { kind: "offline" | "terminate" }>): void {
-    this.#runner(order.resource).offline(order.kind === "offline", order.generation, order.reason, order.effect);
+    const runner = this.#runner(order.resource);
+    if (order.kind === "offline" && order.stopMode !== undefined) runner.stopAs(order.stopMode);
+    runner.offline(order.kind === "offline", order.generation, order.reason, order.effect);
   }
 
   /**
@@ -214,6 +222,7 @@ export class Monitor {
       generation: order.generation,
       instance: order.instance ?? null,
       isHandover: order.handover === true,
+      incoming: order.incoming === undefined ? null : { key: "", ...order.incoming },
       memo: order.memo ?? null,
       startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},

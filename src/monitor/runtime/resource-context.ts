@@ -2,6 +2,7 @@ import type { DiskConsent } from "../../model/disks.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
 import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
+import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import type { MonitorOptions } from "../options.ts";
@@ -37,6 +38,7 @@ interface ContextHost {
   readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
   readonly mayStart: () => void;
   readonly isRestart: () => boolean;
+  readonly stopMode: () => StopMode | null;
   readonly isScoreCommand: (session: number) => boolean;
   readonly reportCopy: (copy: ProcessCopy) => void;
   readonly lastOutputLine: (prefix?: string | RegExp) => string | null;
@@ -82,7 +84,9 @@ export function resourceContext(
     get isOnHold() {
       return isOnHold();
     },
-    stopMode: null,
+    get stopMode() {
+      return life.stopMode();
+    },
     workingDirectory: monitor.workingDirectory,
     signal,
     log: (text) => output.log(text),

@@ -1,11 +1,12 @@
 import type { DiskConsent } from "../../model/disks.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
+import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
-import type { InstanceInfo } from "../contract.ts";
+import type { InstanceInfo, MigrateOrder } from "../contract.ts";
 import { LimitExceededError, inWords, pendingLimit, reasonOf } from "../limits.ts";
 import type { CallLimit } from "../limits.ts";
 import type { MonitorOptions } from "../options.ts";
@@ -18,6 +19,7 @@ import type {
   Failure,
   Health,
   PrivateValues,
+  Receiving,
   ResourceContext,
   ResourceType,
   RoleProcess,
@@ -29,6 +31,7 @@ import { HealthPolls, pollIntervals } from "./health-polls.ts";
 import type { PollIntervals } from "./health-polls.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
+import { ResourceMigration } from "./resource-migration.ts";
 import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
 import { ScorePolls } from "./score-polls.ts";
@@ -46,6 +49,8 @@ export interface IncarnationOptions {
   readonly instance: InstanceInfo | null;
   readonly generation: Generation;
   readonly isHandover: boolean;
+  /** null = it is not the target of a migration. */
+  readonly incoming: Receiving | null;
   readonly memo: string | null;
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
@@ -120,6 +125,11 @@ export class ResourceLifecycle {
   #terminated: Promise<unknown> | null = null;
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
+  /** It is one side of a migration, and must not run before {@link resume}. */
+  #isPaused = false;
+  #migration: ResourceMigration | null = null;
+  /** How it is to be stopped; null = as it is configured. */
+  stopMode: StopMode | null = null;
   /** The limit that ended it; null = none did. */
   exceeded: ExceededLimit | null = null;
   /** Why its orderly stop failed, other than by a limit; null = it did not. */
@@ -215,7 +225,7 @@ export class ResourceLifecycle {
       await ownTurn();
       this.#throwIfEnding();
       this.#begun = true;
-      await this.#calls.run("online", limit, () => type.online(context, this.#typeState));
+      await this.#calls.run("online", limit, () => this.#online(context));
     })();
     await pending.catch((error: unknown) => {
       if (!this.isEnding && error instanceof LimitExceededError) this.exceeded = error.limit;
@@ -229,6 +239,37 @@ export class ResourceLifecycle {
     this.#serving = true;
     this.#output.onProgress = null;
     this.#polls.start();
+  }
+
+  /** A type that does not migrate, such as Volume Access, is simply online on both nodes of a migration. */
+  async #online(context: ResourceContext): Promise<void> {
+    const { type, incoming, onStatus } = this.#options;
+    if (incoming === null || type.migration === undefined) return type.online(context, this.#typeState);
+    this.#isPaused = true;
+    onStatus({ ticket: await type.migration.receive(context, this.#typeState, incoming) }, null);
+  }
+
+  /** Lets a paused copy run. @throws the reason why it does not */
+  async resume(): Promise<void> {
+    this.#refuseStart(true);
+    if (!this.#isPaused) return;
+    const resume = (): Promise<void> => this.#options.type.migration!.resume(this.#context!, this.#typeState);
+    await this.#calls.run("resume", this.#pending("it did not resume"), resume);
+    this.#throwIfEnding();
+    this.#isPaused = false;
+  }
+
+  migrate(order: MigrateOrder): void {
+    const { type, onStatus } = this.#options;
+    this.#migration ??= new ResourceMigration({
+      send: async (sending) => type.migration!.send(this.#context!, this.#typeState, sending),
+      pause: () => void (this.#isPaused = true),
+      resume: () => this.resume(),
+      fail: (reason) => this.#fail({ reason, isFinal: true }),
+      report: (sending) => onStatus({ sending }, null),
+      log: (text) => this.isEnding || this.#output?.log(text),
+    });
+    this.#migration.order(order);
   }
 
   /** New intervals and values for a resource that runs. Values that do not hold together are not taken over. */
@@ -273,7 +314,9 @@ export class ResourceLifecycle {
    * graceful end short. Resolves when everything is proven gone, however long that takes: a process that
    * waits for a broken disk cannot be killed, and must not be called offline.
    */
-  end(graceful: boolean, reason: string): Promise<void> {
+  end(wantsGrace: boolean, reason: string): Promise<void> {
+    // An orderly stop would have to let a paused copy run, or would save one that is out of date.
+    const graceful = wantsGrace && !this.#isPaused && this.#migration?.isSending !== true;
     if (!graceful) this.#terminateNow();
     this.#ending ??= this.#end(graceful && this.#begun, reason);
     return this.#ending;
@@ -401,6 +444,7 @@ export class ResourceLifecycle {
       mayStart: () => this.#refuseStart(true),
       isScoreCommand: (session) => this.#scores.isOwn(session),
       isRestart: () => this.#lock?.isRestart === true,
+      stopMode: () => this.stopMode,
       reportCopy: (copy) => void (this.copy = copy),
       lastOutputLine: (prefix) => output.lastLine(prefix),
       progress: (how) => this.#progress.goesOn(how),
@@ -476,7 +520,7 @@ export class ResourceLifecycle {
   async #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
     const { type } = this.#options;
     const context = this.#context;
-    if (context === null || type[entry] === undefined) return true;
+    if (context === null || type[entry] === undefined || this.#isPaused) return true;
     if (this.#isChecking) {
       // DeadlockTimeout would stop all resources of this monitor.
       if (this.#options.isOnHold()) this.#calls.signOfLife();

@@ -1,9 +1,10 @@
 import type { EffectId, Generation, ResourceId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
+import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
-import type { MonitorOrder, MonitorReport } from "../contract.ts";
+import type { MigrateOrder, MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
 import type { Failure } from "../resource-type.ts";
 import type { IncarnationOptions } from "./resource-lifecycle.ts";
@@ -135,6 +136,37 @@ export class ResourceRunner {
     this.#end(graceful, { state: "offline", reason, effect });
   }
 
+  /** How the running copy is to be stopped by the next `offline`. */
+  stopAs(mode: StopMode): void {
+    if (this.#life !== null && this.#outcome === null) this.#life.stopMode = mode;
+  }
+
+  /** The owner has changed: the incoming copy may run. If there is none, the order fails. */
+  async resume({ generation, effect, reason }: Extract<MonitorOrder, { kind: "resume" }>): Promise<void> {
+    const life = this.#life;
+    if (life === null || this.#outcome !== null || generation !== this.#generation || this.#state !== "incoming") {
+      const outcome = { state: "failed", reason: "its migrated copy has stopped", effect } as const;
+      this.#generation = generation;
+      return life === null ? this.#set(outcome.state, outcome.reason, effect) : this.#end(false, outcome);
+    }
+    const { ticket: _, ...status } = this.#status;
+    this.#status = status;
+    // The guest stands still until it is resumed, so that comes before the report.
+    const resumed = life.resume();
+    this.#set("onlinePending", reason, effect);
+    try {
+      await resumed;
+      if (this.#life === life && !life.isEnding) this.#set("online", reason, this.#effect);
+    } catch (error) {
+      this.#failed(life, { reason: reasonOf(error), isFinal: true });
+    }
+  }
+
+  migrate(order: MigrateOrder): void {
+    if (this.#state === "online" && this.#outcome === null && order.generation === this.#generation)
+      this.#life?.migrate(order);
+  }
+
   /** The permit of the node ran out: at once, and told as that. */
   endWithPermit(reason: string): void {
     if (this.#life !== null) this.#end(false, { state: "offline", reason, effect: null, permitEnded: true });
@@ -205,7 +237,7 @@ export class ResourceRunner {
         return this.endWithPermit("not started: a resource that it depends on was stopped when the permit expired");
       await life.start();
       if (this.#life !== life || life.isEnding) return;
-      this.#set("online", order.reason, this.#effect);
+      this.#set(order.incoming === undefined ? "online" : "incoming", order.reason, this.#effect);
     } catch (error) {
       this.#failed(life, { reason: reasonOf(error) });
     }
@@ -214,6 +246,7 @@ export class ResourceRunner {
   /** Stops a life that failed; it is reported failed only when nothing of it is left. */
   #failed(life: ResourceLifecycle, { reason, isFinal }: Failure): void {
     if (this.#life !== life || this.#outcome !== null) return;
+    life.stopMode = "turnOff";
     this.#end(isFinal !== true, { state: "failed", reason, effect: null });
   }
 

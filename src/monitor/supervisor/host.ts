@@ -127,6 +127,8 @@ export class ProcessMonitorHost implements MonitorHost {
         return;
       case "offline":
       case "terminate":
+      case "resume":
+      case "migrate":
       case "providers":
         return this.#monitorOf(order.resource).enqueue(order);
       case "update": {

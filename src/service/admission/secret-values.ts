@@ -99,8 +99,14 @@ export function openTarget(secrets: Secrets, to: string): string {
 
 /** The monitor and the programs that it starts get secrets as they are. */
 export function openOrder(state: ClusterState, secrets: Secrets, order: MonitorOrder): MonitorOrder {
+  if (order.kind === "migrate") return { ...order, key: secrets.migrationKey(order.resource, order.attempt) };
   if (order.kind !== "online" && order.kind !== "update") return order;
-  return { ...order, resource: openResource(state, secrets, order.resource) };
+  const opened = { ...order, resource: openResource(state, secrets, order.resource) };
+  if (opened.kind !== "online" || opened.incoming === undefined) return opened;
+  return {
+    ...opened,
+    incoming: { ...opened.incoming, key: secrets.migrationKey(order.resource.id, opened.generation) },
+  };
 }
 
 export function openResource(state: ClusterState, secrets: Secrets, resource: ResourceRecord): ResourceRecord {

@@ -90,6 +90,7 @@ describe("a resource that takes its time to end", () => {
           addresses: new OwnedAddresses(false, () => undefined),
           notes: { make: (_entry, call) => call(), over: () => undefined },
           isOnHold: () => false,
+          incoming: null,
           memo: null,
           startGeneration: 0,
           diskConsent: {},

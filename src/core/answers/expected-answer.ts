@@ -1,0 +1,13 @@
+import type { Effect, ReportInput } from "../../model/inputs.ts";
+
+/** What a monitor reports when an order has succeeded. */
+export function expectedAnswer({ id, action, migration }: Effect): Pick<ReportInput, "effect" | "state" | "status"> {
+  if (action === "receive") return { effect: id, state: "incoming", status: { ticket: "" } };
+  if (migration === undefined)
+    return { effect: id, state: action === "online" || action === "resume" ? "online" : "offline" };
+  const outcome =
+    action === "send"
+      ? ({ phase: "sent", percent: 100, text: "its memory was copied" } as const)
+      : ({ phase: "failed", percent: 0, text: "it was cancelled" } as const);
+  return { effect: null, state: "online", status: { sending: { attempt: migration.attempt, ...outcome } } };
+}

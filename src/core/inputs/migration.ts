@@ -1,0 +1,75 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { InventoryInput, InventoryItem } from "../../model/inputs.ts";
+import type { SendingStatus } from "../../model/migrations.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import type { StepContext } from "../context/context.ts";
+import { abortMigration, discardPausedCopy } from "../roles/migration.ts";
+import { trimEnd } from "../roles/reported-status.ts";
+import { activeMigration, hasIncoming, unansweredOrders } from "../state/migrations.ts";
+
+/** What the two nodes of a live migration report (docs/safety.md, "Live migration"). */
+
+/** @returns whether the report or item is about a paused copy on the target of a migration, and so has been handled */
+export function noteIncoming(
+  context: StepContext,
+  node: NodeId,
+  item: Pick<InventoryItem, "resource" | "generation" | "state" | "status">,
+  reason = "",
+): boolean {
+  const { migrations, resources } = context.state.tables;
+  const group = migrations.size === 0 ? "" : (resources.get(item.resource)?.group ?? "");
+  const row = migrations.get(group);
+  if (!hasIncoming(row) || row.target !== node || row.attempt !== item.generation) return false;
+  if (item.state === "incoming") {
+    const copies = row.copies.map((one) => (one.resource.id === item.resource ? { ...one, isReady: true } : one));
+    const ticket = item.resource === row.machine.id ? (item.status?.ticket ?? "") : row.ticket;
+    migrations.put(group, { ...row, copies, ticket });
+    context.touched.add(group);
+  } else if (item.state !== "onlinePending")
+    abortMigration(
+      context,
+      group,
+      "failed",
+      `its copy on ${context.nodeName(node)} stopped: ${trimEnd(reason) || "no reason was given"}`,
+    );
+  return true;
+}
+
+/** What the owner reports about a machine that is online. */
+export function noteSending(context: StepContext, machine: ResourceRecord, sending: SendingStatus | undefined): void {
+  if (sending === undefined || context.resource(machine.id).state !== "Online") return;
+  const row = activeMigration(context.state, machine.group);
+  if (row?.attempt === sending.attempt) {
+    context.state.tables.migrations.put(machine.group, { ...row, sending });
+    return;
+  }
+  // The run-time state was rebuilt during a migration, so its other side is not known.
+  if (sending.phase === "sent")
+    discardPausedCopy(context, machine, "it was paused by a migration whose outcome is unknown");
+  // The source ignores a new attempt while it is busy with an earlier one.
+  if (sending.phase === "failed" && row?.phase === "copying")
+    for (const order of unansweredOrders(context.state, machine.group)) context.orderAgain(order);
+  if (sending.phase !== "sending") return;
+  const { owner, generation } = context.group(machine.group);
+  context.order({
+    node: owner!,
+    action: "cancel",
+    group: machine.group,
+    groupName: context.state.tables.groups.get(machine.group)!.name,
+    generation,
+    resource: machine,
+    migration: { attempt: sending.attempt },
+    reason: "Its migration is not known any more.",
+  });
+}
+
+/** After an inventory: orders of the last view may not have arrived, and a monitor may have died with its copies. */
+export function reviewMigrations(context: StepContext, { from: { node }, resources }: InventoryInput): void {
+  for (const group of context.state.tables.migrations.keys()) {
+    const row = activeMigration(context.state, group);
+    const isGone = (id: string): boolean => !resources.some((one) => one.resource === id && one.state === "incoming");
+    if (hasIncoming(row) && row.target === node && row.copies.some((one) => one.isReady && isGone(one.resource.id)))
+      abortMigration(context, group, "failed", `its copy on ${context.nodeName(node)} is gone`);
+    for (const order of unansweredOrders(context.state, group)) if (order.node === node) context.orderAgain(order);
+  }
+}

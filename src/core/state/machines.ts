@@ -1,0 +1,48 @@
+import { diskOf } from "../../model/disks.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import { isMachine, machineSpecOf } from "../../model/machines.ts";
+import type { MachineSpec } from "../../model/machines.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { isOnVolume } from "../../model/volumes.ts";
+import { allProviders } from "./dependency.ts";
+import { asRunning } from "./started-values.ts";
+import type { ClusterState } from "./state.ts";
+
+/** What can be read off the tables about virtual machines. */
+
+/** The first Virtual Machine resource of a role; undefined = it has none. */
+export function machineOf(state: ClusterState, group: GroupId): ResourceRecord | undefined {
+  const { resources } = state.tables;
+  if (!state.someResourceOf(group, (id) => isMachine(resources.get(id)!))) return undefined;
+  return state
+    .resourceIdsOf(group)
+    .map((id) => resources.get(id)!)
+    .find(isMachine);
+}
+
+/** The hardware that it runs with, or will start with; null = its values are invalid, so it cannot start. */
+export function runningSpecOf(state: ClusterState, machine: ResourceRecord): MachineSpec | null {
+  try {
+    return machineSpecOf(asRunning(state, machine).privateProperties);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * A file or directory that the machine writes to, and that is neither on a shared volume nor on one of its cluster
+ * disks: on an SMB share, for example. Muster cannot keep a lost node from writing there. null = there is none.
+ */
+export function unfencedPathOf(state: ClusterState, machine: ResourceRecord): string | null {
+  const spec = isMachine(machine) ? runningSpecOf(state, machine) : null;
+  if (spec === null) return null;
+  const mountPoints = allProviders(state, machine)
+    .filter((provider) => diskOf(provider) !== null)
+    .flatMap(({ privateProperties }) => String(privateProperties["MountPoint"] ?? "") || []);
+  const files = spec.disks.filter(({ kind, media }) => kind === "file" && media === "disk").map(({ source }) => source);
+  const isFenced = (path: string): boolean =>
+    isOnVolume(path) || mountPoints.some((mountPoint) => `${path}/`.startsWith(`${mountPoint}/`));
+  return (
+    [...files, ...(spec.stateDirectory === null ? [] : [spec.stateDirectory])].find((one) => !isFenced(one)) ?? null
+  );
+}

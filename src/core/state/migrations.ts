@@ -1,0 +1,126 @@
+import type { CommandOf } from "../../model/commands/index.ts";
+import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import type { Effect } from "../../model/inputs.ts";
+import { isMachine } from "../../model/machines.ts";
+import type { MigrationKind, StopMode } from "../../model/migrations.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { OPERATION_RESULT_MAX } from "../../model/operations.ts";
+import type { OperationRecord } from "../../model/operations.ts";
+import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { runningSpecOf, unfencedPathOf } from "./machines.ts";
+import type { MigrationRow } from "./records.ts";
+import { ONLY } from "./state.ts";
+import type { ClusterState } from "./state.ts";
+
+/** What can be read off the tables about migrations (docs/safety.md, "Live migration"). */
+
+/** The live migration of a role that is under way; undefined = none is. */
+export function activeMigration(state: ClusterState, group: GroupId): MigrationRow | undefined {
+  const row = state.tables.migrations.get(group);
+  return row?.phase === "done" ? undefined : row;
+}
+
+/** Whether the target has copies that are neither the role's own yet, nor ordered to stop. */
+export function hasIncoming(row: MigrationRow | undefined): row is MigrationRow {
+  return row?.phase === "preparing" || row?.phase === "copying";
+}
+
+/** Where a node receives migrations: in the MigrationNetwork, or else in the first link. null = it has no address. */
+export function migrationAddressOf(state: ClusterState, node: NodeId): string | null {
+  const { networkInterfaces, networks, nodes } = state.tables;
+  const name = migrationNetworkOf(state).toLowerCase();
+  if (name === "") return nodes.get(String(node))?.addresses?.[0] ?? null;
+  const own = networkInterfaces
+    .keys()
+    .map((id) => networkInterfaces.get(id)!)
+    .find((one) => one.node === node && networks.get(one.network)?.name.toLowerCase() === name);
+  return own?.addresses[0]?.replace(/\/.*/, "") ?? null;
+}
+
+function migrationNetworkOf(state: ClusterState): string {
+  return String(state.tables.cluster.get(ONLY)?.properties["MigrationNetwork"] ?? "");
+}
+
+/** Why a running machine cannot move to the node in this way, as a clause; null = it can. */
+export function whyNotMigrated(
+  state: ClusterState,
+  machine: ResourceRecord,
+  kind: MigrationKind,
+  target: NodeId,
+): string | null {
+  const spec = runningSpecOf(state, machine);
+  if (kind === "restart") return null;
+  if (spec === null) return "its settings are invalid";
+  // A registration belongs to an iSCSI session, and the guest would not notice that it has a new one.
+  const shared = spec.disks.find((disk) => disk.kind === "iscsi");
+  if (shared !== undefined) return `the guest would lose its reservations on the shared disk '${shared.name}'`;
+  if (kind === "quick") return spec.stateDirectory === null ? "it has no StateDirectory to be saved in" : null;
+  const others = state.resourceIdsOf(machine.group).map((id) => state.tables.resources.get(id)!);
+  const single = others.find(({ id, type }) => id !== machine.id && type !== VOLUME_ACCESS);
+  if (single !== undefined) return `'${single.name}' can be online on one node only`;
+  if (others.some(({ checkpoints }) => checkpoints !== undefined)) return "it has checkpointed files";
+  const path = unfencedPathOf(state, machine);
+  if (path !== null) return `${path} is on storage that Muster cannot fence`;
+  const node = state.tables.nodes.get(String(target));
+  if (node?.addresses === undefined) return "all nodes share one machine";
+  return migrationAddressOf(state, target) === null
+    ? `${node.name} has no address in the MigrationNetwork '${migrationNetworkOf(state)}'`
+    : null;
+}
+
+/** How a machine is to be stopped now; null = by its OfflineAction, or it is no machine. */
+export function stopModeOf(state: ClusterState, resource: ResourceRecord): StopMode | null {
+  if (!isMachine(resource)) return null;
+  const [group, row] = [state.tables.groupRuntime.get(resource.group), state.tables.resourceRuntime.get(resource.id)];
+  // After a failure or for a restart, the saved memory would bring back what is to be left behind.
+  if (group === undefined || row?.state !== "OfflinePending" || row.isRestarting) return "shutDown";
+  if (group.stopMode != null || group.movingTo === null) return group.stopMode ?? null;
+  return group.migration === "quick" ? "save" : "shutDown";
+}
+
+type Order = Omit<Effect, "id" | "groupName" | "group">;
+
+/** The order that starts a paused copy on the target. */
+export function receiveOrder(row: MigrationRow, resource: ResourceRecord): Order {
+  const { attempt, target, address } = row;
+  const reason = "It is migrated to this node.";
+  return { node: target, action: "receive", generation: attempt, resource, migration: { attempt, address }, reason };
+}
+
+/** What the source has to do now; null = nothing. It may be ordered any number of times, with any id. */
+export function sourceOrder(row: MigrationRow): Order | null {
+  const { attempt, source: node, generation, machine: resource, ticket, sending } = row;
+  const order = { node, generation, resource, reason: row.text };
+  if (ticket === null) return null;
+  if (row.phase === "copying") return { ...order, action: "send", migration: { attempt, ticket } };
+  if (row.phase !== "aborting" || sending?.phase === "failed") return null;
+  if (row.isTakenBack) return { ...order, action: "takeBack", migration: { attempt } };
+  return sending?.phase === "sent" ? null : { ...order, action: "cancel", migration: { attempt } };
+}
+
+/** The orders of a migration that have not been answered, as they can be given again. */
+export function unansweredOrders(state: ClusterState, group: GroupId): Effect[] {
+  const row = activeMigration(state, group);
+  if (row === undefined) return [];
+  const about = { group, groupName: state.tables.groups.get(group)?.name ?? "" };
+  const waiting = row.phase === "preparing" ? row.copies.filter(({ isReady }) => !isReady) : [];
+  const last = sourceOrder(row);
+  return [
+    ...waiting.map(({ resource, effect }) => ({ id: effect, ...about, ...receiveOrder(row, resource) })),
+    ...(last === null ? [] : [{ id: row.copies[0]!.effect, ...about, ...last }]),
+  ];
+}
+
+/** The command that brings the operation of a migration up to date. */
+export function migrationRecordOf(state: ClusterState, row: MigrationRow): CommandOf<"migration.record"> {
+  const nameOf = (node: NodeId): string => state.tables.nodes.get(String(node))?.name ?? `node ${node}`;
+  const about = { resource: row.machine.id, attempt: row.attempt, from: nameOf(row.source), to: nameOf(row.target) };
+  const result = row.text.slice(0, OPERATION_RESULT_MAX);
+  return { verb: "migration.record", ...about, ...(row.phase === "done" ? { status: row.outcome!, result } : {}) };
+}
+
+/** The migration that an operation stands for; undefined = it has been forgotten, as after a cold start. */
+export function migrationOfOperation(state: ClusterState, operation: OperationRecord): MigrationRow | undefined {
+  const row = state.tables.migrations.get(state.tables.resources.get(operation.resource ?? "")?.group ?? "");
+  return row?.attempt === operation.attempt ? row : undefined;
+}
