@@ -3,7 +3,8 @@ import { invalid } from "./errors.ts";
 import type { ResourceRecord } from "./objects.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import type { PropertyBag } from "./property-definition.ts";
-import { RBD_PREFIX } from "./rbd.ts";
+import { RBD_PREFIX, rbdImageOf } from "./rbd.ts";
+import type { RbdImage } from "./rbd.ts";
 
 /** Virtual machines on QEMU (docs/virtual-machines.md; Windows: Virtual Machine resource). */
 
@@ -89,6 +90,10 @@ export function machineSpecOf(values: PropertyBag): MachineSpec {
   };
   if (spec.firmware === "uefi" && spec.stateDirectory === null)
     throw invalid("StateDirectory", "UEFI needs one for its variables");
+  for (const disk of spec.disks) {
+    if (disk.kind === "rbd") rbdDiskOf(disk);
+    if (disk.kind === "iscsi") iscsiDiskOf(spec, disk);
+  }
   const slots = [...spec.disks, ...spec.networks].map(({ slot }) => slot);
   const twice = slots.find((slot, at) => slots.indexOf(slot) !== at);
   if (twice !== undefined) throw invalid("Disks", `two devices have the slot ${twice}`);
@@ -123,6 +128,28 @@ function readDisks(values: PropertyBag): MachineDisk[] {
   });
 }
 
+/** The image of a disk of the kind "rbd". @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function rbdDiskOf({ source, settings }: MachineDisk): RbdImage {
+  try {
+    return rbdImageOf({ id: source, settings });
+  } catch (error) {
+    throw invalid("Disks", (error as Error).message);
+  }
+}
+
+/**
+ * The parts of a disk of the kind "iscsi". The initiator's name is the same on every node.
+ *
+ * @throws MusterError MUSTER_INVALID_ARGUMENT
+ */
+export function iscsiDiskOf({ uuid }: Pick<MachineSpec, "uuid">, { name, source, settings }: MachineDisk) {
+  const [, portal, target, lun] = /^iscsi:\/\/([\w.:[\]-]+)\/([\w.:-]+)\/(\d{1,3})$/.exec(source) ?? [];
+  if (portal === undefined || target === undefined)
+    throw invalid("Disks", `the source of '${name}' must have the form iscsi://ADDRESS/TARGET/LUN`);
+  const initiator = settings["initiator"] ?? `iqn.2008-11.org.linux-kvm:${uuid}`;
+  return { portal, target, lun: Number(lun), initiator };
+}
+
 function readNetworks(values: PropertyBag): MachineNetwork[] {
   return readEntries(values, "Networks", ["bridge", "mac", "slot"]).map(({ name, values: entry }) => {
     const [bridge, mac] = [entry["bridge"]!, entry["mac"]!.toLowerCase()];
@@ -155,4 +182,14 @@ export function machineSockets(uuid: string) {
     serial: `${directory}/serial`,
     vnc: `${directory}/vnc`,
   } as const;
+}
+
+/** A directory that exists while the machine is saved. Its disks must not be changed then. */
+export function savedStatePath(stateDirectory: string): string {
+  return `${stateDirectory}/saved-state`;
+}
+
+/** A file that the first start of a UEFI machine creates. */
+export function uefiVariablesPath(stateDirectory: string): string {
+  return `${stateDirectory}/uefi-variables.fd`;
 }

@@ -227,6 +227,7 @@ export interface Sending {
 /**
  * Moves a resource while it runs (docs/safety.md, "Live migration"). The core decides which copy runs: neither may
  * continue by itself once `send` has returned. Checks are not called for a paused copy, but are during `send`.
+ * `offline` of a paused copy must only let it exit, within seconds.
  */
 export interface Migration<State> {
   /**

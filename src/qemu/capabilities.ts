@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { Duplex } from "node:stream";
+import type { MachineSpec } from "../model/machines.ts";
 import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
 import { Qmp } from "./qmp.ts";
 
@@ -18,9 +19,12 @@ export interface QemuCapabilities {
   readonly cpuModels: { name: string; missingFeatures: string[] }[];
   /** All that can be added to a model here. */
   readonly cpuFeatures: string[];
+  /** Which of the drivers "rbd" and "iscsi" it can load. Distributions package them separately. */
+  readonly blockDrivers: string[];
 }
 
 const LIMIT_MS = 20_000;
+const MODULE_DIRECTORIES = ["/usr/lib/x86_64-linux-gnu/qemu", "/usr/lib64/qemu"];
 
 let cached: { readonly key: string; readonly answer: Promise<QemuCapabilities> } | null = null;
 
@@ -38,13 +42,18 @@ export function qemuPath(): string {
  */
 export async function qemuCapabilities(): Promise<QemuCapabilities> {
   const path = qemuPath();
-  const key = `${path} ${statSync(path).mtimeMs} ${existsSync("/dev/kvm")}`;
+  const key = `${path} ${statSync(path).mtimeMs} ${existsSync("/dev/kvm")} ${modulesVersion()}`;
   if (cached?.key !== key) {
     const answer = mayHaveKvm() ? ask(path, "kvm").catch(() => ask(path, "tcg")) : ask(path, "tcg");
     cached = { key, answer };
     answer.catch(() => (cached = null));
   }
   return cached.answer;
+}
+
+/** Changes when a package with drivers is installed. */
+function modulesVersion(): string {
+  return MODULE_DIRECTORIES.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs).join();
 }
 
 /** Without support in the processor (the module kvm_pvm), /dev/kvm opens but cannot boot an ordinary guest. */
@@ -77,9 +86,40 @@ async function query(qmp: Qmp): Promise<Omit<QemuCapabilities, "hasKvm">> {
     model: { name: "max" },
   });
   return {
+    blockDrivers: await loadableDrivers(qmp),
     version: `${qemu.major}.${qemu.minor}.${qemu.micro}`,
     machineTypes: machines.map(({ name }) => name).sort((a, b) => b.localeCompare(a, "en", { numeric: true })),
     cpuModels: models.map((one) => ({ name: one.name, missingFeatures: one["unavailable-features"] ?? [] })),
     cpuFeatures: Object.keys(model.props).filter((name) => model.props[name] === true),
   };
+}
+
+/** QMP has no query for this. A driver that exists rejects these incomplete options before it connects anywhere. */
+async function loadableDrivers(qmp: Qmp): Promise<string[]> {
+  const found: string[] = [];
+  for (const driver of ["rbd", "iscsi"]) {
+    const line = `drive_add 0 if=none,driver=${driver}`;
+    const answer = await qmp.execute<string>("human-monitor-command", { "command-line": line });
+    if (!answer.includes("Unknown driver")) found.push(driver);
+  }
+  return found;
+}
+
+/** Why this QEMU cannot give a guest its machine type or processor, as a clause; null = it can. */
+export function whyCannotRun(
+  { version, hasKvm, machineTypes, cpuModels, cpuFeatures }: QemuCapabilities,
+  { machineType, cpuModel }: Pick<MachineSpec, "machineType" | "cpuModel">,
+): string | null {
+  if (!machineTypes.includes(machineType))
+    return `MachineType: QEMU ${version} has no machine type ${machineType}. See: ${QEMU_PROGRAM} -machine help`;
+  const [name, ...changes] = cpuModel.split(",");
+  const model = cpuModels.find((one) => one.name === name);
+  if (model === undefined) return `CpuModel: QEMU ${version} has no model ${name}. See: ${QEMU_PROGRAM} -cpu help`;
+  const added = changes.filter((change) => change.startsWith("+")).map((change) => change.slice(1));
+  const missing = [...model.missingFeatures, ...added.filter((feature) => !cpuFeatures.includes(feature))].filter(
+    (feature) => !changes.includes(`-${feature}`),
+  );
+  if (missing.length === 0) return null;
+  const processor = hasKvm ? "this node's processor" : "the emulated processor (this node has no KVM)";
+  return `CpuModel: ${processor} lacks ${missing.join(", ")}, which ${cpuModel} needs`;
 }

@@ -10,6 +10,7 @@ import { scaleOutFileServer } from "./scale-out-file-server.ts";
 import { scheduledTask } from "./scheduled-task.ts";
 import { genericScript } from "./script/generic-script.ts";
 import { genericService } from "./systemd/generic-service.ts";
+import { virtualMachine } from "./virtual-machine/index.ts";
 import { volumeAccess } from "./volume-access.ts";
 import { volumeServer } from "./volume-server.ts";
 
@@ -26,6 +27,7 @@ export const builtInTypes: readonly ResourceType[] = [
   physicalDisk,
   scaleOutFileServer,
   scheduledTask,
+  virtualMachine,
   volumeAccess,
   volumeServer,
 ];

@@ -127,6 +127,7 @@ export class ResourceLifecycle {
   readonly #progress: StartProgress;
   /** It is one side of a migration, and must not run before {@link resume}. */
   #isPaused = false;
+  #isResuming = false;
   #migration: ResourceMigration | null = null;
   /** How it is to be stopped; null = as it is configured. */
   stopMode: StopMode | null = null;
@@ -254,9 +255,10 @@ export class ResourceLifecycle {
     this.#refuseStart(true);
     if (!this.#isPaused) return;
     const resume = (): Promise<void> => this.#options.type.migration!.resume(this.#context!, this.#typeState);
+    this.#isResuming = true;
     await this.#calls.run("resume", this.#pending("it did not resume"), resume);
     this.#throwIfEnding();
-    this.#isPaused = false;
+    this.#isPaused = this.#isResuming = false;
   }
 
   migrate(order: MigrateOrder): void {
@@ -315,8 +317,9 @@ export class ResourceLifecycle {
    * waits for a broken disk cannot be killed, and must not be called offline.
    */
   end(wantsGrace: boolean, reason: string): Promise<void> {
-    // An orderly stop would have to let a paused copy run, or would save one that is out of date.
-    const graceful = wantsGrace && !this.#isPaused && this.#migration?.isSending !== true;
+    // A paused copy writes nothing, so it always gets the moment in which it hands its locks to the other copy.
+    const isHarmless = this.#isPaused && this.#serving && !this.#isResuming && !this.isEnding;
+    const graceful = isHarmless || (wantsGrace && !this.#isPaused && this.#migration?.isSending !== true);
     if (!graceful) this.#terminateNow();
     this.#ending ??= this.#end(graceful && this.#begun, reason);
     return this.#ending;

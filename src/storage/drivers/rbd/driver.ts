@@ -2,21 +2,18 @@ import type { DiskLedger, DriverChange } from "../../../model/disk-ledger.ts";
 import type { DiskSpec } from "../../../model/disks.ts";
 import { rbdImageOf } from "../../../model/rbd.ts";
 import type { RbdImage } from "../../../model/rbd.ts";
-import { fence, FENCE_MS, lift, requireRights } from "../../ceph/blocklist.ts";
-import type { Blocklist } from "../../ceph/blocklist.ts";
+import { fence, requireRights } from "../../ceph/blocklist.ts";
 import { commandFor, requirePrograms } from "../../ceph/programs.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Fenced, Work } from "../../contract.ts";
 import { problemOf } from "../../devices.ts";
 import { lockersOf, requireImage, watchersOf } from "./images.ts";
-import { localClients, mapFor, mappingOf, mappingsOf, probe, unmap } from "./mappings.ts";
-import { addOwner, readOwners, removeOwner, startOf } from "./owners.ts";
+import { mapFor, mappingOf, mappingsOf, probe, unmap } from "./mappings.ts";
+import { addOwner, isAhead, liftOwnFences, readOwners, removeOwner, startOf } from "./owners.ts";
 import type { Owner } from "./owners.ts";
 
 /** A readiness check that takes 10 s has no result. */
 const LOOK_LIMIT_MS = 9_000;
-/** Requests of a client that is gone may still be in the network or in the queue of an OSD. */
-const LIFT_AFTER_MS = 10 * 60_000;
 
 /**
  * A Ceph RBD image, mapped by the kernel. Each start has a client of its own, and puts the clients of all earlier
@@ -123,11 +120,6 @@ async function commit(work: Work, change: DriverChange): Promise<DiskLedger> {
   return ledger;
 }
 
-/** Whether the start must not fence this owner without an administrator's consent. */
-function isAhead(owner: Owner, start: Omit<Owner, "client">): boolean {
-  return owner.cluster !== start.cluster || owner.generation > start.generation;
-}
-
 function refuseOthers(claimant: Claimant, owners: readonly Owner[], strangers: readonly string[]): void {
   const start = startOf(claimant);
   const next = `If that no longer uses it: muster disk take-over ${claimant.diskName}`;
@@ -151,22 +143,4 @@ async function record(image: RbdImage, owner: Owner, former: readonly string[]):
     throw new Error(
       `another start has taken the image meanwhile, with the client ${rival.client}. Start the role again`,
     );
-}
-
-/** Keeps the blocklist short. Only the machine that had a client can prove that it is gone. */
-async function liftOwnFences(
-  image: RbdImage,
-  machine: string,
-  owners: readonly Owner[],
-  blocklist: Blocklist,
-): Promise<void> {
-  const living = localClients();
-  const isOld = (client: string): boolean => blocklist.get(client)! - FENCE_MS < Date.now() - LIFT_AFTER_MS;
-  const gone = owners.filter((one) => one.machine === machine && !living.includes(one.client) && isOld(one.client));
-  if (gone.length === 0) return;
-  const left = await lift(
-    image,
-    gone.map(({ client }) => client),
-  );
-  for (const owner of gone.filter(({ client }) => !left.has(client))) await removeOwner(image, owner);
 }

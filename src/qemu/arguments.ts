@@ -1,0 +1,175 @@
+import { createHash } from "node:crypto";
+import { iscsiDiskOf, machineSockets, rbdDiskOf, uefiVariablesPath } from "../model/machines.ts";
+import type { MachineDisk, MachineNetwork, MachineSpec } from "../model/machines.ts";
+
+/**
+ * QEMU's command line. The guest's hardware must follow from the spec alone, and must never change between releases:
+ * a running or saved guest is loaded into a QEMU that another release may have started.
+ */
+
+export const UEFI_CODE = "/usr/share/OVMF/OVMF_CODE_4M.fd";
+export const UEFI_VARIABLES_TEMPLATE = "/usr/share/OVMF/OVMF_VARS_4M.fd";
+/** The id of the guest agent's character device. */
+export const AGENT_DEVICE = "agent";
+
+/** What may differ between two starts of a machine. The guest sees none of it. */
+export interface Launch {
+  readonly name: string;
+  /** Of QEMU: "7.2.22". */
+  readonly version: string;
+  readonly hasKvm: boolean;
+  readonly user: { readonly userId: number; readonly groupId: number };
+  /** The files that can be opened with O_DIRECT. */
+  readonly directFiles: readonly string[];
+  /** Where the guest's state comes from: "defer" or a URI; null = the guest boots. */
+  readonly incoming: string | null;
+}
+
+type Option = readonly [name: string, value?: string | object];
+
+/**
+ * The guest stays paused until `cont`. QEMU starts as root, opens its disks, keys, taps and sockets, and becomes
+ * `launch.user` before it serves QMP. So the shared files need no owner that all nodes agree on.
+ */
+export function qemuArguments(spec: MachineSpec, launch: Launch): string[] {
+  const bootOrder = spec.disks.toSorted((a, b) => Number(a.media === "cdrom") - Number(b.media === "cdrom"));
+  const options: Option[] = [
+    ["-name", `guest=${escaped(launch.name)}`],
+    ["-uuid", spec.uuid],
+    ["-machine", spec.machineType + (spec.firmware === "uefi" ? ",pflash0=uefi.code,pflash1=uefi.variables" : "")],
+    ["-accel", launch.hasKvm ? "kvm" : "tcg"],
+    // Otherwise QEMU drops the features that this node lacks, and a migration does not compare processors.
+    ["-cpu", `${spec.cpuModel},enforce`],
+    ["-smp", `${spec.processors},sockets=1,cores=${spec.processors},threads=1`],
+    ["-m", String(spec.memoryMib)],
+    ["-rtc", "base=utc"],
+    ["-nodefaults"],
+    ["-no-user-config"],
+    ["-S"],
+    // The reason for a stop then stays readable as a state.
+    ["-action", "shutdown=pause,panic=pause,watchdog=pause"],
+    ...confinement(launch),
+    ...fixedDevices(spec),
+    ...boot(spec, launch),
+    // Index 0 belongs to a kernel that is booted directly.
+    ...spec.disks.flatMap((disk) => diskOptions(spec, disk, bootOrder.indexOf(disk) + 1, launch)),
+    ...spec.networks.flatMap((network) => networkOptions(spec, network)),
+    ...(launch.incoming === null ? [] : [["-incoming", launch.incoming] as const]),
+  ];
+  return options.flatMap(([name, value]) =>
+    value === undefined ? [name] : [name, typeof value === "string" ? value : JSON.stringify(value)],
+  );
+}
+
+/** The host's side of a network adapter. It exists as long as QEMU does. */
+export function tapName({ uuid }: MachineSpec, { slot }: MachineNetwork): string {
+  return `vm${createHash("sha256").update(uuid).digest("hex").slice(0, 10)}-${slot}`;
+}
+
+/** The files that QEMU opens as block devices, without the firmware's code. */
+export function blockFilesOf(spec: MachineSpec): string[] {
+  const disks = spec.disks.filter(({ kind }) => kind === "file").map(({ source }) => source);
+  return spec.firmware === "uefi" ? [...disks, uefiVariablesPath(spec.stateDirectory!)] : disks;
+}
+
+function confinement({ version, user }: Launch): Option[] {
+  const ids = `${user.userId}:${user.groupId}`;
+  const hasRunWith = version.localeCompare("9.1", "en", { numeric: true }) >= 0;
+  return [
+    // elevateprivileges=deny would also forbid giving up root. The filter sets no_new_privs, so there is no way back.
+    ["-sandbox", "on,obsolete=deny,spawn=deny,resourcecontrol=deny"],
+    hasRunWith ? ["-run-with", `user=${ids}`] : ["-runas", ids],
+  ];
+}
+
+function fixedDevices({ uuid }: MachineSpec): Option[] {
+  const sockets = machineSockets(uuid);
+  const server = (id: string, path: string): Option => ["-chardev", `socket,id=${id},path=${path},server=on,wait=off`];
+  return [
+    server("monitor", sockets.monitor),
+    ["-mon", "chardev=monitor,mode=control"],
+    server("control", sockets.control),
+    ["-mon", "chardev=control,mode=control"],
+    server("serial", sockets.serial),
+    ["-serial", "chardev:serial"],
+    ["-display", "none"],
+    ["-vnc", `unix:${sockets.vnc}`],
+    ["-device", "VGA,addr=2"],
+    ["-device", "virtio-serial-pci,addr=3"],
+    server(AGENT_DEVICE, sockets.agent),
+    ["-device", `virtserialport,id=agent.port,nr=1,chardev=${AGENT_DEVICE},name=org.qemu.guest_agent.0`],
+    ["-device", "i6300esb,addr=4"],
+    ["-device", "virtio-rng-pci,addr=5"],
+    // Without a tablet, the pointer of a VNC client and that of the guest drift apart.
+    ["-device", "qemu-xhci,addr=6"],
+    ["-device", "usb-tablet"],
+    ["-device", "pvpanic"],
+  ];
+}
+
+function boot({ firmware, stateDirectory, kernel }: MachineSpec, launch: Launch): Option[] {
+  const options: Option[] = [];
+  if (firmware === "uefi") {
+    const variables = fileNode(uefiVariablesPath(stateDirectory!), launch);
+    options.push(
+      ["-blockdev", { "node-name": "uefi.code", driver: "file", filename: UEFI_CODE, "read-only": true }],
+      ["-blockdev", { "node-name": "uefi.variables", ...variables }],
+    );
+  }
+  if (kernel !== null) options.push(["-kernel", kernel.path], ["-append", kernel.arguments]);
+  if (kernel !== null && kernel.initrd !== "") options.push(["-initrd", kernel.initrd]);
+  return options;
+}
+
+function diskOptions(spec: MachineSpec, disk: MachineDisk, bootindex: number, launch: Launch): Option[] {
+  const { name, kind, media, slot } = disk;
+  const addr = slot.toString(16);
+  const device = { id: `disk.${name}`, drive: name, bootindex };
+  const controller: Option = ["-device", { driver: "virtio-scsi-pci", id: `scsi.${name}`, addr }];
+  const bus = `scsi.${name}.0`;
+  if (kind === "iscsi") {
+    const { portal, target, lun, initiator } = iscsiDiskOf(spec, disk);
+    const node = { driver: "iscsi", transport: "tcp", portal, target, lun, "initiator-name": initiator };
+    // The guest must see every error, above all a reservation conflict.
+    const passed = { driver: "scsi-block", ...device, bus, werror: "report", rerror: "report" };
+    return [["-blockdev", { "node-name": name, ...node, cache: { direct: true } }], controller, ["-device", passed]];
+  }
+  const file = kind === "rbd" ? rbdNode(disk) : fileNode(disk.source, launch);
+  const node = { "node-name": name, driver: disk.format, file };
+  if (media === "cdrom")
+    return [
+      ["-blockdev", { ...node, "read-only": true }],
+      controller,
+      ["-device", { driver: "scsi-cd", ...device, bus }],
+    ];
+  return [
+    ["-blockdev", { ...node, discard: "unmap" }],
+    // A guest that sees an I/O error may damage its file system. Paused, it can continue or be restarted.
+    ["-device", { driver: "virtio-blk-pci", ...device, addr, serial: name, werror: "stop", rerror: "stop" }],
+  ];
+}
+
+function fileNode(filename: string, { directFiles }: Launch): object {
+  const driver = filename.startsWith("/dev/") && !filename.startsWith("/dev/shm/") ? "host_device" : "file";
+  return { driver, filename, cache: { direct: directFiles.includes(filename) } };
+}
+
+/** `direct` turns librbd's cache off: the target of a migration must not keep what it read before the switch. */
+function rbdNode(disk: MachineDisk): object {
+  const { pool, name, user, configuration } = rbdDiskOf(disk);
+  return { driver: "rbd", pool, image: name, user, conf: configuration ?? undefined, cache: { direct: true } };
+}
+
+function networkOptions(spec: MachineSpec, network: MachineNetwork): Option[] {
+  const { name, mac, slot } = network;
+  const netdev = `tap.${name}`;
+  return [
+    ["-netdev", `tap,id=${netdev},ifname=${tapName(spec, network)},script=no,downscript=no`],
+    // A boot ROM whose size differs between two nodes would make a migration fail.
+    ["-device", { driver: "virtio-net-pci", id: `net.${name}`, netdev, mac, addr: slot.toString(16), romfile: "" }],
+  ];
+}
+
+function escaped(value: string): string {
+  return value.replaceAll(",", ",,");
+}

@@ -1,0 +1,211 @@
+import { getDiffieHellman } from "node:crypto";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import type { Qmp } from "./qmp.ts";
+
+/** The QMP side of a migration (docs/safety.md, "Live migration"). QEMU has no time limits of its own for it. */
+
+/** The range that libvirt uses, which firewalls know. */
+export const MIGRATION_PORTS = { first: 49_152, last: 49_215 } as const;
+/** The name in the file `keys.psk`. */
+const KEY_NAME = "muster";
+
+const MIB = 1024 ** 2;
+const UNLIMITED_MIB_PER_S = 1_000_000;
+const LOOK_MS = 200;
+const STALL_MS = 10_000;
+/** The guest is paused while it switches, so that gets less time. MigrationDowntime is added. */
+const SWITCH_STALL_MS = 5_000;
+const PASSES_MAX = 30;
+/** Of the guest's memory. A pass over a large guest takes long. */
+const COPIES_MAX = 5;
+const YANK_AFTER_MS = 500;
+/** QEMU flushes the disks at the switch, and a shared volume may be paused then. */
+const TAKE_BACK_MS = 120_000;
+/** In these states the guest waits for the migration, and for nothing else. */
+const SWITCHING = ["finish-migrate", "postmigrate"];
+
+/** The answer to `query-migrate`. */
+export interface MigrationInfo {
+  readonly status?: string;
+  readonly "error-desc"?: string;
+  readonly "total-time"?: number;
+  readonly downtime?: number;
+  readonly "expected-downtime"?: number;
+  readonly "socket-address"?: readonly { readonly port: string }[];
+  readonly ram?: Readonly<Record<"transferred" | "remaining" | "total" | "dirty-sync-count" | "mbps", number>>;
+}
+
+export interface Transfer {
+  readonly uri: string;
+  readonly downtimeMs: number;
+  /** 0 = unlimited. */
+  readonly bandwidthMibPerS: number;
+  readonly signal: AbortSignal;
+  /** @param fraction from 0 to 1 */
+  progress(fraction: number): void;
+}
+
+/** The guest changes its memory faster than it is sent. */
+export class DoesNotConverge extends Error {
+  /** The pause that the last pass would have needed. */
+  readonly neededMs: number;
+
+  constructor({ ram, "expected-downtime": neededMs = 0 }: MigrationInfo) {
+    super(
+      `the guest changes its memory faster than it can be sent (${((ram!.mbps * 1e6) / 8 / MIB).toFixed(0)} MiB/s): ` +
+        `after ${ram!["dirty-sync-count"] - 1} passes it would still have to pause for ${neededMs} ms`,
+    );
+    this.neededMs = neededMs;
+  }
+}
+
+/** The guest's state, such as "running", "inmigrate" or "shutdown". @throws Error if QEMU does not answer */
+export async function runState(qmp: Qmp, limitMs?: number): Promise<string> {
+  return (await qmp.execute<{ status: string }>("query-status", undefined, { limitMs })).status;
+}
+
+/**
+ * The contents of a directory with TLS credentials, by file name. Without `dh-params.pem`, the target would spend
+ * seconds on finding a prime for each migration.
+ *
+ * @param key in hexadecimal
+ */
+export function keyFiles(key: string): Readonly<Record<string, string>> {
+  // Group 14 of RFC 3526 in DER: a sequence of the 2048-bit prime and the generator 2.
+  const group = Buffer.from(`308201080282010100${getDiffieHellman("modp14").getPrime("hex")}020102`, "hex");
+  const lines = group.toString("base64").match(/.{1,64}/g)!;
+  return {
+    "keys.psk": `${KEY_NAME}:${key}\n`,
+    "dh-params.pem": ["-----BEGIN DH PARAMETERS-----", ...lines, "-----END DH PARAMETERS-----\n"].join("\n"),
+  };
+}
+
+/**
+ * Prepares one side for a migration over the network, or, without `tls`, for saving.
+ *
+ * @param tls `directory` holds the {@link keyFiles}
+ */
+export async function configure(
+  qmp: Qmp,
+  tls: { readonly directory: string; readonly endpoint: "server" | "client" } | null,
+): Promise<void> {
+  // Without the return path, the source reports "completed" even if the target has nothing.
+  const states = { events: true, "validate-uuid": true, "late-block-activate": true, "return-path": tls !== null };
+  const capabilities = Object.entries(states).map(([capability, state]) => ({ capability, state }));
+  await qmp.execute("migrate-set-capabilities", { capabilities });
+  await qmp.execute("migrate-set-parameters", { "tls-creds": "" });
+  if (tls === null) return;
+  const id = "migration.key";
+  // An earlier migration has left it, if there was one.
+  await qmp.execute("object-del", { id }).catch(() => undefined);
+  const { directory: dir, endpoint } = tls;
+  const username = endpoint === "client" ? KEY_NAME : undefined;
+  await qmp.execute("object-add", { "qom-type": "tls-creds-psk", id, dir, endpoint, username });
+  await qmp.execute("migrate-set-parameters", { "tls-creds": id });
+}
+
+/** The URI of a target. */
+export function tcpUri(address: string, port: number): string {
+  return `tcp:${address.includes(":") ? `[${address}]` : address}:${port}`;
+}
+
+/** Makes a QEMU that was started with `-incoming defer` listen. @returns the port */
+export async function listen(qmp: Qmp, address: string): Promise<number> {
+  await qmp.execute("migrate-incoming", {
+    uri: `${tcpUri(address, MIGRATION_PORTS.first)},to=${MIGRATION_PORTS.last}`,
+  });
+  return Number((await qmp.execute<MigrationInfo>("query-migrate"))["socket-address"]![0]!.port);
+}
+
+/**
+ * Sends the guest's state. Returns when QEMU has completed, and will not let the guest continue by itself.
+ *
+ * @throws why it is given up. The migration may still be active: {@link takeBack} must follow
+ */
+export async function transfer(qmp: Qmp, options: Transfer): Promise<MigrationInfo> {
+  const { uri, downtimeMs, bandwidthMibPerS, signal } = options;
+  const bandwidth = (bandwidthMibPerS || UNLIMITED_MIB_PER_S) * MIB;
+  await qmp.execute("migrate-set-parameters", { "downtime-limit": downtimeMs, "max-bandwidth": bandwidth });
+  let changed = new AbortController();
+  let isSwitching = false;
+  const stopListening = qmp.onEvent((name) => {
+    isSwitching ||= name === "STOP";
+    if (name === "MIGRATION") changed.abort();
+  });
+  const cancelled = Promise.withResolvers<never>();
+  const cancel = (): void => cancelled.reject(new Error("it was cancelled"));
+  cancelled.promise.catch(() => undefined);
+  signal.addEventListener("abort", cancel);
+  try {
+    if (signal.aborted) throw new Error("it was cancelled");
+    await qmp.execute("migrate", { uri });
+    for (let last = { bytes: -1, atMs: 0 }; ;) {
+      changed = new AbortController();
+      // QEMU does not answer while it sends the last part.
+      const asked = qmp.execute<MigrationInfo>("query-migrate", undefined, { limitMs: SWITCH_STALL_MS + downtimeMs });
+      const info = await Promise.race([asked, cancelled.promise]);
+      if (info.status === "completed") return await settled(qmp);
+      const bytes = info.ram?.transferred ?? 0;
+      if (bytes !== last.bytes) last = { bytes, atMs: monotonicMs() };
+      requireProgress(info, monotonicMs() - last.atMs, isSwitching ? SWITCH_STALL_MS + downtimeMs : STALL_MS);
+      if (info.ram !== undefined && bytes > 0) options.progress(1 - info.ram.remaining / info.ram.total);
+      await Promise.race([sleepMs(LOOK_MS, changed.signal), cancelled.promise]);
+    }
+  } finally {
+    stopListening();
+    signal.removeEventListener("abort", cancel);
+  }
+}
+
+/**
+ * @param stalledMs since when no byte was sent
+ * @throws Error, as a clause, if a migration that has not completed is to be given up
+ */
+export function requireProgress(info: MigrationInfo, stalledMs: number, stallLimitMs: number): void {
+  const { status, ram } = info;
+  if (status === "failed" || status === "cancelled")
+    throw new Error(`the transfer has failed: ${info["error-desc"] ?? "the target has closed the connection"}`);
+  if (stalledMs > stallLimitMs)
+    throw new Error(`the target has accepted nothing for ${Math.round(stalledMs / 1_000)} s`);
+  if (ram !== undefined && (ram["dirty-sync-count"] > PASSES_MAX || ram.transferred > COPIES_MAX * ram.total))
+    throw new DoesNotConverge(info);
+}
+
+/** QEMU reports "completed" a moment before it enters the state "postmigrate" and has its figures. */
+async function settled(qmp: Qmp): Promise<MigrationInfo> {
+  for (const deadline = monotonicMs() + STALL_MS; (await runState(qmp)) !== "postmigrate"; await sleepMs(1))
+    if (monotonicMs() > deadline) throw new Error("QEMU has completed the transfer, but has not released the guest");
+  return qmp.execute("query-migrate");
+}
+
+/**
+ * Cancels a migration that was never reported as sent, even one that has just completed, and lets the guest continue.
+ * That is safe because the target stays paused.
+ *
+ * @returns false if QEMU still waits for its connection, and refuses another migration until that is closed
+ * @throws Error if the guest does not continue
+ */
+export async function takeBack(qmp: Qmp): Promise<boolean> {
+  const limit = { limitMs: TAKE_BACK_MS };
+  const yank = (): void =>
+    void qmp.execute("yank", { instances: [{ type: "migration" }] }, { oob: true }).catch(() => undefined);
+  const yanking = setInterval(yank, YANK_AFTER_MS);
+  try {
+    await qmp.execute("migrate_cancel", undefined, limit);
+    for (const startMs = monotonicMs(); monotonicMs() - startMs < TAKE_BACK_MS; await sleepMs(10)) {
+      const { status = "none" } = await qmp.execute<MigrationInfo>("query-migrate", undefined, limit);
+      const state = await runState(qmp, TAKE_BACK_MS);
+      const isOver = ["none", "completed", "failed", "cancelled"].includes(status);
+      if (isOver && state === "postmigrate") await qmp.execute("cont", undefined, limit);
+      else if (!SWITCHING.includes(state) && (isOver || monotonicMs() - startMs > 2 * YANK_AFTER_MS)) return isOver;
+    }
+    throw new Error(`QEMU has not cancelled the migration within ${TAKE_BACK_MS / 1_000} s`);
+  } finally {
+    clearInterval(yanking);
+  }
+}
+
+/** How a completed migration went: "72 MiB in 1.2 s". */
+export function describeTransfer({ ram, "total-time": totalMs = 0 }: MigrationInfo): string {
+  return `${Math.round((ram?.transferred ?? 0) / MIB)} MiB in ${(totalMs / 1_000).toFixed(1)} s`;
+}

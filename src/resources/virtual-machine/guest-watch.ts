@@ -1,0 +1,203 @@
+import { machineSockets, machineValue } from "../../model/machines.ts";
+import type { ResourceContext } from "../../monitor/resource-type.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import { AGENT_DEVICE } from "../../qemu/arguments.ts";
+import { GuestAgent } from "../../qemu/guest-agent.ts";
+import { runState } from "../../qemu/migration.ts";
+import type { QemuProcess } from "./qemu-process.ts";
+
+/** QEMU does not answer while it takes a snapshot, or flushes to a volume that is paused. */
+const SILENCE_LIMIT_MS = 120_000;
+/** The states in which a guest has failed. */
+const FAILURES: Readonly<Record<string, string>> = {
+  "guest-panicked": "the guest's kernel has panicked",
+  watchdog: "the guest's watchdog has expired",
+  "internal-error": "QEMU has stopped the guest after an internal error",
+};
+/** In these states of systemd, units that are not active yet or any more are no failure. */
+const SYSTEM_IN_TRANSITION = /^(initializing|starting|stopping)/;
+const UNIT_IS_FINE = /^(active|activating|reloading|refreshing)$/;
+
+/** Finds out why a guest has stopped, and listens to its agent. */
+export class GuestWatch {
+  readonly #context: ResourceContext;
+  readonly #qemu: QemuProcess;
+  readonly #agent: GuestAgent;
+  /** False while the guest is migrated or stopped: nothing here may fail it or let it continue then. */
+  #isActive = false;
+  #isExaminingState = false;
+  #isStateStale = false;
+  #isAskingAgent = false;
+  #wantsServices = false;
+  /** Since when an agent that has opened its port does not answer; null = it does, or has not. */
+  #silentSinceMs: number | null = null;
+  #hasHeartbeat = false;
+  #isClockBehind = false;
+  #diskError = { disk: "", reason: "", isFull: false };
+  #isWaitingForSpace = false;
+  #serviceProblem: string | null = null;
+  #hasWarnedOfServices = false;
+  /** The guest has failed. It is neither saved nor asked to shut down. */
+  hasFailed = false;
+
+  private constructor(context: ResourceContext, qemu: QemuProcess, agent: GuestAgent) {
+    this.#context = context;
+    this.#qemu = qemu;
+    this.#agent = agent;
+    qemu.qmp.onEvent((name, data) => this.#hear(name, data));
+    void qemu.exited.then(() => agent.close());
+  }
+
+  static async open(context: ResourceContext, qemu: QemuProcess): Promise<GuestWatch> {
+    return new GuestWatch(context, qemu, await GuestAgent.connect(machineSockets(qemu.spec.uuid).agent));
+  }
+
+  /** A monitored service has failed. Restoring the guest's memory would not fix that. */
+  get hasFailedService(): boolean {
+    return this.#serviceProblem !== null;
+  }
+
+  /** The guest runs from now on. @param wasPaused its clock has lost that time */
+  activate(wasPaused: boolean): void {
+    this.#isActive = true;
+    this.#isClockBehind ||= wasPaused;
+    this.#silentSinceMs = null;
+    this.check(false);
+  }
+
+  deactivate(): void {
+    this.#isActive = false;
+  }
+
+  /** Returns at once. What it finds is signalled. */
+  check(withServices: boolean): void {
+    this.#wantsServices ||= withServices;
+    void this.#examineState(true);
+  }
+
+  #hear(name: string, data: Record<string, unknown>): void {
+    if (name === "BLOCK_IO_ERROR") {
+      const reason = String(data["reason"]);
+      const isFull = data["nospace"] === true || /quota/i.test(reason);
+      this.#diskError = { disk: String(data["node-name"]), reason, isFull };
+    }
+    if (name === "RESET") this.#silentSinceMs = null;
+    if (["STOP", "SHUTDOWN", "VSERPORT_CHANGE"].includes(name)) void this.#examineState(false);
+  }
+
+  /** @param isPoll only a poll retries a write, or a full disk would be retried without a pause */
+  async #examineState(isPoll: boolean): Promise<void> {
+    this.#isStateStale = true;
+    if (this.#isExaminingState) return;
+    this.#isExaminingState = true;
+    try {
+      for (let mayRetry = isPoll; this.#isStateStale && this.#isActive; mayRetry = false) {
+        this.#isStateStale = false;
+        const state = await runState(this.#qemu.qmp, SILENCE_LIMIT_MS);
+        if (this.#isActive) this.#judge(state, mayRetry);
+      }
+    } catch (error) {
+      this.#fail(await this.#qemu.explain(error));
+    } finally {
+      this.#isExaminingState = false;
+    }
+  }
+
+  #judge(state: string, isPoll: boolean): void {
+    const context = this.#context;
+    if (state !== "running") this.#silentSinceMs = null;
+    if (state in FAILURES) return this.#fail(FAILURES[state]!);
+    if (state === "io-error") return this.#judgeDiskError(isPoll);
+    if (state === "shutdown") {
+      if (machineValue(context.values, "ShutdownAction") === 1) return this.#fail("the guest has powered itself off");
+      this.deactivate();
+      context.log("the guest has powered itself off");
+      return context.requestOffline();
+    }
+    if (state !== "running") return;
+    if (this.#isWaitingForSpace && isPoll) {
+      this.#isWaitingForSpace = false;
+      this.#isClockBehind = true;
+      context.log("the guest continues: its disk has space again");
+    }
+    void this.#askAgent();
+  }
+
+  /** Another node would find the same full disk, and the guest would lose its memory. */
+  #judgeDiskError(isPoll: boolean): void {
+    const { disk, reason, isFull } = this.#diskError;
+    if (!isFull) return this.#fail(`the guest's disk '${disk}' has failed: ${reason}`);
+    if (!this.#isWaitingForSpace) {
+      const source = this.#qemu.spec.disks.find(({ name }) => name === disk)?.source ?? disk;
+      this.#context.warn(
+        `the guest is paused because the storage of ${source} is full; it continues when there is space`,
+      );
+    }
+    this.#isWaitingForSpace = true;
+    if (isPoll) this.#qemu.qmp.execute("cont").catch(() => undefined);
+  }
+
+  async #askAgent(): Promise<void> {
+    if (this.#isAskingAgent) return;
+    this.#isAskingAgent = true;
+    try {
+      const devices = await this.#qemu.qmp.execute<{ label: string; "frontend-open": boolean }[]>("query-chardev");
+      // An agent that was stopped in order closes its port. One in a kernel that hangs does not.
+      const isOpen = devices.some((device) => device.label === AGENT_DEVICE && device["frontend-open"]);
+      const askedMs = monotonicMs();
+      const answers = isOpen && (await this.#agent.ping());
+      if (!this.#isActive) return;
+      this.#noteHeartbeat(answers, isOpen && !answers ? askedMs : null);
+      if (answers && this.#isClockBehind) {
+        this.#isClockBehind = false;
+        await this.#agent.setTime();
+      }
+      if (answers && this.#wantsServices) await this.#checkServices();
+    } catch (error) {
+      if (this.#isActive) this.#context.log((error as Error).message.slice(0, 200));
+    } finally {
+      this.#isAskingAgent = false;
+    }
+  }
+
+  /** @param unansweredMs when the ping was sent that an agent with an open port has not answered */
+  #noteHeartbeat(answers: boolean, unansweredMs: number | null): void {
+    if (answers !== this.#hasHeartbeat) this.#context.setStatus({ osHeartbeat: answers });
+    this.#hasHeartbeat = answers;
+    this.#silentSinceMs = unansweredMs === null ? null : (this.#silentSinceMs ?? unansweredMs);
+    const limitMs = Number(machineValue(this.#context.values, "HeartbeatTimeout"));
+    // Measured between two pings, so that one pause of this process cannot fail the guest.
+    if (limitMs > 0 && unansweredMs !== null && unansweredMs - this.#silentSinceMs! >= limitMs)
+      this.#fail(`the guest agent has not answered for ${limitMs / 1_000} s (HeartbeatTimeout)`);
+  }
+
+  async #checkServices(): Promise<void> {
+    this.#wantsServices = false;
+    const units = machineValue(this.#context.values, "MonitoredServices") as readonly string[];
+    let states: string[] = [];
+    try {
+      if (units.length > 0) {
+        if (SYSTEM_IN_TRANSITION.test(await this.#agent.run("systemctl", ["is-system-running"]))) return;
+        states = (await this.#agent.run("systemctl", ["is-active", "--", ...units])).trim().split("\n");
+        if (states.length !== units.length || states[0] === "") throw new Error("systemctl has reported no states");
+      }
+    } catch (error) {
+      if (!this.#isActive || this.#hasWarnedOfServices) return;
+      this.#hasWarnedOfServices = true;
+      return this.#context.warn(`MonitoredServices cannot be checked: ${(error as Error).message.slice(0, 200)}`);
+    }
+    this.#hasWarnedOfServices = false;
+    const failed = units.filter((_unit, at) => !UNIT_IS_FINE.test(states[at]!));
+    const problem = failed.length === 0 ? null : `in the guest, ${failed.join(", ")} is not active`;
+    if (!this.#isActive || problem === this.#serviceProblem) return;
+    this.#serviceProblem = problem;
+    this.#context.signalEmbeddedFailure(problem);
+  }
+
+  #fail(reason: string): void {
+    if (!this.#isActive) return;
+    this.hasFailed = true;
+    this.deactivate();
+    this.#context.signalFailure(reason);
+  }
+}

@@ -1,0 +1,148 @@
+import { chmodSync, chownSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { machineSockets, QEMU_USER } from "../../model/machines.ts";
+import type { MachineSpec } from "../../model/machines.ts";
+import { describeExit } from "../../monitor/resource-type.ts";
+import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
+import { withinMs } from "../../platform/clock.ts";
+import { SYSTEM_PATH } from "../../platform/executables.ts";
+import { findUser } from "../../platform/users.ts";
+import type { SystemUser } from "../../platform/users.ts";
+import { qemuArguments, tapName } from "../../qemu/arguments.ts";
+import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../qemu/capabilities.ts";
+import { keyFiles } from "../../qemu/migration.ts";
+import { Qmp } from "../../qemu/qmp.ts";
+import { runScript, runTool } from "../../storage/tools.ts";
+import { directFilesOf } from "./state-directory.ts";
+
+/** PendingTimeout normally ends a start sooner. */
+const START_LIMIT_MS = 600_000;
+const TOOL_LIMIT_MS = 10_000;
+/** After QEMU has closed its sockets, its exit follows at once. */
+const EXIT_NEWS_MS = 1_000;
+
+/** One QEMU, in the role's process tree. */
+export class QemuProcess {
+  readonly spec: MachineSpec;
+  readonly qmp: Qmp;
+  readonly hasKvm: boolean;
+  readonly user: SystemUser;
+  /** Resolves, with a clause, when it has exited. */
+  readonly exited: Promise<string>;
+  readonly #process: RoleProcess;
+
+  private constructor(parts: Pick<QemuProcess, "spec" | "qmp" | "hasKvm" | "user" | "exited">, child: RoleProcess) {
+    this.spec = parts.spec;
+    this.qmp = parts.qmp;
+    this.hasKvm = parts.hasKvm;
+    this.user = parts.user;
+    this.exited = parts.exited;
+    this.#process = child;
+  }
+
+  /**
+   * Starts QEMU with a paused guest, and connects its network adapters.
+   *
+   * @param incoming as for `-incoming`; null = the guest will boot
+   * @throws Error with QEMU's reason
+   */
+  static async start(context: ResourceContext, spec: MachineSpec, incoming: string | null): Promise<QemuProcess> {
+    const [{ version, hasKvm }, user, directFiles] = await Promise.all([
+      qemuCapabilities(),
+      qemuUser(),
+      directFilesOf(context, spec),
+    ]);
+    const sockets = machineSockets(spec.uuid);
+    createRunDirectory(sockets.directory, user);
+    const words = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, directFiles, incoming });
+    // With this mask only root can connect to the sockets, and so one guest's QEMU cannot control another's.
+    const child = context.spawn("/bin/sh", ["-c", 'umask 077; exec "$0" "$@"', qemuPath(), ...words], {
+      main: true,
+      isBare: true,
+      currentDirectory: "/",
+      environment: { PATH: SYSTEM_PATH },
+    });
+    const gone = new AbortController();
+    const exited = child.exited.then((exit) => {
+      gone.abort();
+      const line = context.lastOutputLine(`${QEMU_PROGRAM}: `);
+      // QEMU repeats the option that it is about, which can be long.
+      const reason = line?.slice(QEMU_PROGRAM.length + 2).replace(/^-\w+ \{.*\}: /, "");
+      return `QEMU ${describeExit(exit.code, exit.signal)}${reason === undefined ? "" : `: ${reason}`}`;
+    });
+    const qmp = await Qmp.connect(sockets.monitor, START_LIMIT_MS, gone.signal).catch(async (error: Error) => {
+      throw new Error(await withinMs(exited, EXIT_NEWS_MS, error.message));
+    });
+    void exited.then(() => qmp.close());
+    await connectTaps(spec);
+    return new QemuProcess({ spec, qmp, hasKvm, user, exited }, child);
+  }
+
+  /** The reason for an error of QMP, which is QEMU's exit if it has exited. */
+  explain(error: unknown): Promise<string> {
+    return withinMs(this.exited, EXIT_NEWS_MS, (error as Error).message);
+  }
+
+  /** Stores the key of a migration where QEMU can read it, or with null removes it. @returns the directory */
+  setKey(key: string | null): string {
+    const { directory } = machineSockets(this.spec.uuid);
+    for (const [name, content] of Object.entries(keyFiles(key ?? ""))) {
+      const path = `${directory}/${name}`;
+      rmSync(path, { force: true });
+      if (key === null) continue;
+      writeFileSync(path, content, { mode: 0o400 });
+      chownSync(path, this.user.userId, this.user.groupId);
+    }
+    return directory;
+  }
+
+  /** @returns whether QEMU has exited in order, with all its writes finished */
+  async quit(limitMs: number): Promise<boolean> {
+    // QEMU may exit before it answers.
+    this.qmp.execute("quit").catch(() => undefined);
+    return (await withinMs(this.#process.exited, limitMs, null))?.code === 0;
+  }
+}
+
+/** Removes the sockets of a machine whose QEMU has exited. */
+export function removeRunDirectory({ uuid }: MachineSpec): void {
+  rmSync(machineSockets(uuid).directory, { recursive: true, force: true });
+}
+
+function createRunDirectory(directory: string, { groupId }: SystemUser): void {
+  rmSync(directory, { recursive: true, force: true });
+  mkdirSync(directory, { recursive: true });
+  chmodSync(dirname(directory), 0o711);
+  chownSync(directory, 0, groupId);
+  chmodSync(directory, 0o710);
+}
+
+let creatingUser: Promise<SystemUser> | null = null;
+
+/** The Debian package creates the user. Other installations get it here. */
+function qemuUser(): Promise<SystemUser> {
+  creatingUser ??= (async () => {
+    const known = await findUser(QEMU_USER);
+    if (known !== null) return known;
+    const options = "--system --user-group --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin";
+    const { errors } = await runTool("useradd", [...options.split(" "), QEMU_USER], TOOL_LIMIT_MS);
+    const created = await findUser(QEMU_USER);
+    if (created === null) throw new Error(`the user ${QEMU_USER} cannot be created: ${errors}`);
+    return created;
+  })().finally(() => (creatingUser = null));
+  return creatingUser;
+}
+
+async function connectTaps(spec: MachineSpec): Promise<void> {
+  for (const network of spec.networks) {
+    const { bridge, mac } = network;
+    // A bridge takes the lowest address and MTU of its ports. Neither may change when a guest arrives.
+    const mtu = readFileSync(`/sys/class/net/${bridge}/mtu`, "utf8").trim();
+    await runScript(
+      `'${network.name}' cannot be connected to the bridge ${bridge}`,
+      'exec ip link set dev "$1" address "$2" mtu "$3" master "$4" up',
+      [tapName(spec, network), `${mac.startsWith("fe") ? "fa" : "fe"}${mac.slice(2)}`, mtu, bridge],
+      TOOL_LIMIT_MS,
+    );
+  }
+}

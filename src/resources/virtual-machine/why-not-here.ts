@@ -1,0 +1,62 @@
+import { existsSync, readFileSync } from "node:fs";
+import { totalmem } from "node:os";
+import { rbdDiskOf } from "../../model/machines.ts";
+import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
+import type { Probe } from "../../platform/probe.ts";
+import { UEFI_CODE, UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
+import { qemuCapabilities, whyCannotRun } from "../../qemu/capabilities.ts";
+import { requirePrograms } from "../../storage/ceph/programs.ts";
+import { ask } from "../../storage/drivers/rbd/images.ts";
+import { about } from "../application-place.ts";
+
+const MIB = 1024 ** 2;
+/** A readiness check that takes 10 s has no result. */
+const IMAGE_LIMIT_MS = 9_000;
+
+/** What this node lacks for the machine, as a clause; null = nothing. @throws Error, as a clause, without QEMU */
+export async function whyNotHere(spec: MachineSpec, probe: Probe): Promise<string | null> {
+  let problem = await whyNoHardware(spec, totalmem(), "has");
+  for (const [property, path] of bootFilesOf(spec)) problem ??= about(property, await probe.whyNoFile(path));
+  for (const disk of spec.disks) problem ??= about("Disks", await whyNoDisk(disk, probe));
+  return problem;
+}
+
+/** The same just before a start, without the files: they may be on a paused volume. */
+export function whyNotNow(spec: MachineSpec): Promise<string | null> {
+  const freeKib = /^MemAvailable:\s*(\d+)/m.exec(readFileSync("/proc/meminfo", "utf8"))![1];
+  return whyNoHardware(spec, Number(freeKib) * 1024, "can spare");
+}
+
+function bootFilesOf({ kernel }: MachineSpec): (readonly [property: string, path: string])[] {
+  return Object.entries({ Kernel: kernel?.path ?? "", Initrd: kernel?.initrd ?? "" }).filter(([, path]) => path !== "");
+}
+
+async function whyNoHardware(spec: MachineSpec, memoryBytes: number, verb: string): Promise<string | null> {
+  if (process.getuid!() !== 0) return "virtual machines need a Cluster Service that runs as root";
+  const problem = whyCannotRun(await qemuCapabilities(), spec);
+  if (problem !== null) return problem;
+  if (spec.memoryMib * MIB > memoryBytes)
+    return `Memory: the guest needs ${spec.memoryMib} MiB, and this node ${verb} ${Math.floor(memoryBytes / MIB)} MiB`;
+  if (spec.firmware === "uefi" && ![UEFI_CODE, UEFI_VARIABLES_TEMPLATE].every((path) => existsSync(path)))
+    return `Firmware: there is no ${UEFI_CODE}. On Debian: apt install ovmf`;
+  const missing = spec.networks.find(({ bridge }) => !existsSync(`/sys/class/net/${bridge}/bridge`));
+  if (missing !== undefined) return `Networks: there is no bridge '${missing.bridge}'. See: ip link show type bridge`;
+  if (spec.networks.length > 0 && !existsSync("/dev/net/tun"))
+    return "Networks: there is no /dev/net/tun. Run: modprobe tun";
+  return null;
+}
+
+async function whyNoDisk(disk: MachineDisk, probe: Probe): Promise<string | null> {
+  if (disk.kind === "file") return probe.whyNoFile(disk.source);
+  if (!(await qemuCapabilities()).blockDrivers.includes(disk.kind))
+    return `QEMU has no driver for ${disk.kind}. On Debian: apt install qemu-block-extra`;
+  // The portal of an iSCSI disk may belong to a role that is offline now.
+  if (disk.kind === "iscsi") return null;
+  try {
+    requirePrograms();
+    await ask(rbdDiskOf(disk), ["info"], IMAGE_LIMIT_MS);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

@@ -1,0 +1,47 @@
+#!/bin/busybox sh
+# The first process of the test guest. Its settings are words of the kernel's command line:
+#   addr=IP/24     the address of eth0
+#   lines=SECONDS  it appends a numbered, synced line to /data/own-lines at this interval
+# /dev/vda, if it has ext4, is mounted at /data.
+/bin/busybox --install -s /bin
+ln -s bin /sbin
+export PATH=/bin
+mount -t proc p /proc
+mount -t sysfs s /sys
+mount -t devtmpfs d /dev
+for module in /modules/*; do insmod "$module" 2>/dev/null; done
+ip link set lo up
+[ -n "$addr" ] && ip addr add "$addr" dev eth0 && ip link set eth0 up
+[ -b /dev/vda ] && mount -t ext4 /dev/vda /data
+[ -d /sys/firmware/efi ] && mount -t efivarfs e /sys/firmware/efi/efivars
+
+# Port 7 echoes, port 8 is a shell, and port 9 answers each line when it is synced to /data/lines.
+echo 'while read -r line; do echo "$line" >> /data/lines && sync /data/lines && echo "$line"; done' > /run/store
+nc -ll -p 7 -e cat &
+nc -ll -p 8 -e sh &
+nc -ll -p 9 -e sh /run/store &
+
+# The guest has no systemd. For MonitoredServices, a unit is active unless /run/failed/UNIT exists.
+mkdir /run/failed
+cat > /bin/systemctl <<'END'
+#!/bin/sh
+[ "$1" = is-active ] || exec echo running
+shift 2
+for unit; do if [ -e "/run/failed/$unit" ]; then echo failed; else echo active; fi; done
+END
+chmod +x /bin/systemctl
+
+button=$(grep -l 'Power Button' /sys/class/input/event*/device/name | head -1 | cut -d/ -f5)
+(dd if="/dev/input/$button" bs=24 count=1; echo shut-down >> /data/ends; sync; umount -r /data; poweroff -f) >/dev/null 2>&1 &
+if [ -n "$lines" ]; then
+  number=$(tail -1 /data/own-lines 2>/dev/null)
+  while number=$((number + 1)); do
+    echo $number >> /data/own-lines && sync /data/own-lines && echo "synced $number"
+    sleep "$lines"
+  done &
+fi
+echo GUEST-READY
+while :; do
+  qemu-ga -t /run -p /dev/vport?p1 2>/dev/null
+  sleep 0.2
+done
