@@ -223,6 +223,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "simulation of machines",
+    covers: "5000 seeds of whole clusters with virtual machines that migrate",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "machines", "--seeds", "5000", "--from", "1"],
+    processorSecondsMax: 5_000,
+    isComputing: true,
+  },
+  {
     name: "simulation of the lease",
     covers: "1000 seeds, and deliberate bugs that must be found",
     command: ["node", `${SIMULATION}/lease/main.ts`, "--seeds", "1000", "--bugs", "4000"],

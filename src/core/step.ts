@@ -13,6 +13,7 @@ import { reactToConnectivity } from "./inputs/connectivity.ts";
 import { reactToDue } from "./inputs/due.ts";
 import { reactToFindings } from "./inputs/findings.ts";
 import { reactToInventory } from "./inputs/inventory.ts";
+import { reactToLoad } from "./inputs/load.ts";
 import { configureWeights, reactToWeights, reactToWitness } from "./inputs/quorum.ts";
 import { reactToReadiness } from "./inputs/readiness.ts";
 import { reactToReleased } from "./inputs/released.ts";
@@ -104,6 +105,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "volumes":
           reactToVolumes(context, input);
+          return null;
+        case "load":
+          reactToLoad(context, input);
           return null;
         case "witness":
           reactToWitness(context, input);

@@ -65,6 +65,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       return `${nameOf(input.from.node)} reports which services run there without the cluster: ${input.units.length}.`;
     case "readiness":
       return `${nameOf(input.from.node)} reports the resources that it could not start: ${input.problems.length}.`;
+    case "load":
+      return `${nameOf(input.from.node)} reports its load.`;
     case "volumes":
       return `${nameOf(input.from.node)} reports the state of its shared volumes.`;
     case "released":

@@ -2,6 +2,7 @@ import type { Requester } from "./audit.ts";
 import type { Command, CommandOf } from "./commands/index.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
+import type { LoadReport } from "./load.ts";
 import type { SendingStatus } from "./migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
@@ -38,6 +39,7 @@ export type CoreInput =
   | FindingsInput
   | ReadinessInput
   | VolumesInput
+  | LoadInput
   | CopiesInput;
 
 /** Entry 0 of an epoch: who is in the view. */
@@ -132,6 +134,12 @@ export interface ReadinessInput extends ReadinessReport {
 /** A level: the mounts of a node, and what it confirms as a coordinator. */
 export interface VolumesInput extends VolumesReport {
   readonly kind: "volumes";
+  readonly from: Member;
+}
+
+/** A level: the size and the measured load of a node. It is sent only in clusters with virtual machines. */
+export interface LoadInput extends LoadReport {
+  readonly kind: "load";
   readonly from: Member;
 }
 

@@ -103,6 +103,7 @@ export const obstacleCodes = [
   "noMajority",
   "affinity",
   "room",
+  "tooSmall",
   "notReady",
   "staleCopy",
   "noVolume",

@@ -8,6 +8,7 @@ import { MusterError } from "../model/errors.ts";
 import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem } from "../model/inputs.ts";
+import type { LoadReport } from "../model/load.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { ReadinessReport } from "../model/readiness.ts";
 import type { VolumesReport } from "../model/volumes.ts";
@@ -338,6 +339,12 @@ export class ClusterNode {
   /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
   reportVolumes(report: VolumesReport): void {
     this.#submitVolatile({ kind: "volumes", from: this.#self, ...report });
+    this.#replica.flush();
+  }
+
+  /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
+  reportLoad(report: LoadReport): void {
+    this.#submitVolatile({ kind: "load", from: this.#self, ...report });
     this.#replica.flush();
   }
 

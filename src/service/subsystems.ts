@@ -19,6 +19,7 @@ import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { CertificateWatch } from "./checks/certificate-watch.ts";
 import { DiskWatch } from "./checks/disk-watch.ts";
 import { leaseFindings } from "./checks/lease-findings.ts";
+import { LoadWatch } from "./checks/load-watch.ts";
 import { LossWatch } from "./checks/loss-watch.ts";
 import { watchPeers } from "./checks/peer-watch.ts";
 import { ReadinessWatch } from "./checks/readiness-watch.ts";
@@ -115,6 +116,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
     readiness,
+    watchLoad(incarnation),
     lease && new Replicas({ nodeName: self.name, node, secrets, log }),
     followVolumes(options, incarnation),
     lease && new ScaleOutKeeper({ self: self.id, state: () => (isActive() ? node.machine.state : null), log }),
@@ -159,6 +161,16 @@ function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): Read
       monitor.inventory().some((one) => originalId(one.resource) === originalId(id) && one.state !== "failed"),
     valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
     report: (report) => incarnation.over || node.reportReadiness(report),
+  });
+}
+
+function watchLoad(incarnation: Parts): LoadWatch {
+  const { member, node, monitor } = incarnation;
+  return new LoadWatch({
+    self: member.node,
+    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
+    inventory: () => monitor.inventory(),
+    report: (report) => node.reportLoad(report),
   });
 }
 

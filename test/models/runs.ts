@@ -1,7 +1,7 @@
 /** One search: a model, its bounds, and what is to come of it. */
 export interface Run {
   readonly name: string;
-  readonly model: "hold" | "lease" | "log" | "nlb";
+  readonly model: "hold" | "lease" | "log" | "migration" | "nlb";
   readonly defines: Readonly<Record<string, number>>;
   /** The sentence that is left out; the checker must then find a violation. */
   readonly bug?: string;
@@ -202,6 +202,15 @@ const HOLD_BUGS: Readonly<Record<string, Run["defines"]>> = {
   SAYS_SO_TOO_EARLY: { HOLDS: 1 },
 };
 
+const MIGRATION_BUGS: Readonly<Record<string, Run["defines"]>> = {
+  A_CANCEL_RESUMES_WHAT_WAS_SENT: {},
+  A_PAUSED_COPY_DOES_NOT_COUNT: {},
+  RESUMES_AFTER_A_COLD_START: {},
+  SWITCHES_WHEN_THE_TARGET_IS_COMPLETE: {},
+  TAKES_BACK_IN_DOUBT: {},
+  THE_TARGET_RUNS_BY_ITSELF: {},
+};
+
 export const RUNS: readonly Run[] = [
   ...HOLD,
   ...bugs("hold", HOLD_BUGS),
@@ -209,6 +218,8 @@ export const RUNS: readonly Run[] = [
   ...bugs("lease", LEASE_BUGS),
   ...LOG,
   ...bugs("log", LOG_BUGS),
+  { name: "migration: one attempt and a boot", model: "migration", defines: {} },
+  ...bugs("migration", MIGRATION_BUGS),
   ...NLB,
   ...bugs("nlb", NLB_BUGS),
 ];

@@ -4,6 +4,7 @@ import { compareOrdinalIds, generationOfEffect } from "../../src/model/identifie
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../../src/model/inputs.ts";
 import { isMachine } from "../../src/model/machines.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
+import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { Guests } from "./guests.ts";
@@ -245,7 +246,10 @@ export class SimulatedMonitor {
 
   /** One of the resources that run fails by itself. */
   failOne(): void {
-    const online = [...this.#levels.values()].filter((level) => level.state === "online");
+    // A Volume Access fails only when its mount is discarded, which is why `resource fail` refuses it.
+    const online = [...this.#levels.values()].filter(
+      ({ state, copy }) => state === "online" && copy?.resource.type !== VOLUME_ACCESS,
+    );
     if (online.length > 0) this.#set(this.#world.random.pick(online), "failed", "the process ended");
   }
 

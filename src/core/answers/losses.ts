@@ -125,6 +125,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
   score: "cannot be the primary now",
   affinity: "kept away by a rule",
   room: "no room",
+  tooSmall: "too few processors",
   staleCopy: "no complete copy of its disk",
   noVolume: "cannot mount its volume",
   notReady: "could not start it",

@@ -74,7 +74,7 @@ export function placementBits(state: ClusterState, group: GroupRecord): number {
   const obstacles = new Set(state.nodeIds().map((node) => obstacleFor(context, group, node)?.code));
   return (
     preempted |
-    (obstacles.has("room") ? GroupStatus.PhysicalResourcesLacking : 0) |
+    (obstacles.has("room") || obstacles.has("tooSmall") ? GroupStatus.PhysicalResourcesLacking : 0) |
     (obstacles.has("affinity") ? GroupStatus.OfflineDueToAntiAffinityConflict : 0)
   );
 }

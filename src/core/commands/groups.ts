@@ -52,7 +52,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
     sayChanged(context, group.name, `Role '${group.name}' was created.`);
     context.setGroup(group.id, {});
     context.touched.add(group.id);
-    if (mayBalance(group)) rebalanceRegularly(context);
+    if (mayBalance(state, group)) rebalanceRegularly(context);
     return null;
   };
 }
@@ -159,7 +159,7 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
     context.touched.add(group.id);
     // Its rules, weight or priority may have been what kept others waiting.
     context.touchWaiting();
-    if (mayBalance(group) && !mayBalance(before)) rebalanceRegularly(context);
+    if (mayBalance(state, group) && !mayBalance(state, before)) rebalanceRegularly(context);
     return null;
   };
 }

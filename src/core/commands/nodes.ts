@@ -286,7 +286,7 @@ function balanceCluster({ state }: Configuring, command: CommandOf<"cluster.bala
     const count = balance(context, { limit: null, chosen });
     if (count > 0) return null;
     const { groups } = state.tables;
-    return chosen === null && !groups.keys().some((id) => mayBalance(groups.get(id)!))
+    return chosen === null && !groups.keys().some((id) => mayBalance(state, groups.get(id)!))
       ? "No role may be moved for this. Allow it with: muster role set NAME AutoBalance=1"
       : "There is nothing to even out.";
   };

@@ -47,14 +47,16 @@ export function capacityMatters(state: ClusterState): boolean {
 
 /** What a node serves or is about to: roles that shall be online, or still run, and are not pushed out. */
 function loadOf(context: StepContext, node: NodeId): number {
-  return context.load(node, (id: GroupId) => (counts(context, id) ? weightOf(context.state.tables.groups.get(id)) : 0));
+  return context.load(node, (id: GroupId) =>
+    takesCapacity(context, id) ? weightOf(context.state.tables.groups.get(id)) : 0,
+  );
 }
 
 export function loadsOf(context: StepContext): Map<NodeId, number> {
   return new Map(context.state.nodeIds().map((node) => [node, loadOf(context, node)]));
 }
 
-function counts(context: StepContext, id: GroupId): boolean {
+export function takesCapacity(context: StepContext, id: GroupId): boolean {
   if (context.state.tables.preempted.has(id)) return false;
   return (
     wantsAnything(context.state, id) ||
@@ -68,7 +70,9 @@ export function ownLoad(
   group: GroupRecord,
 ): { readonly weight: number; readonly nodes: readonly (NodeId | null)[] } {
   const { owner, movingTo } = context.group(group.id);
-  return counts(context, group.id) ? { weight: weightOf(group), nodes: [owner, movingTo] } : { weight: 0, nodes: [] };
+  return takesCapacity(context, group.id)
+    ? { weight: weightOf(group), nodes: [owner, movingTo] }
+    : { weight: 0, nodes: [] };
 }
 
 /** What the node serves beside these roles. */

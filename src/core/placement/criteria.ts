@@ -10,6 +10,7 @@ import { wantsAnything } from "../state/wanted.ts";
 import { capacitiesOf, loadsOf, ownLoad, weightOfAll } from "./capacity.ts";
 import { faultDomainOf } from "./fault-domains.ts";
 import { followersOf } from "./following.ts";
+import { bySize } from "./machines.ts";
 import { isComing, whyNeverOn, whyNotNow } from "./obstacles.ts";
 import type { Company, PartyRules } from "./obstacles.ts";
 import { isElected, isServedOn, scoreOn } from "./primary.ts";
@@ -52,7 +53,9 @@ export function criteriaOf(context: StepContext, request: PlacementRequest, part
     ...bySites(context, members, request.from ?? null),
     ...bySoftRules(members),
     ...byOrder(context, request, members, lists),
-    ...(request.situation === "failure" ? [] : [byLoad(context, groups), byLot(context, first)]),
+    ...(request.situation === "failure"
+      ? []
+      : [...bySize(context, groups), byLoad(context, groups), byLot(context, first)]),
   ];
 }
 

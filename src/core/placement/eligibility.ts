@@ -3,6 +3,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { capacityProblem } from "./capacity.ts";
 import { canLeaveWith, companyOf } from "./company.ts";
+import { sizeObstacle } from "./machines.ts";
 import { ownObstacle, partyWith, whyNotNow } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
 import { readinessObstacle } from "./readiness.ts";
@@ -50,7 +51,7 @@ function obstacleThere(
       return { code: its.code, text: `cannot run '${one.name}', which must run with it: it ${its.text}` };
   }
   const capacityLeft = capacityProblem(context, groups, node);
-  return capacityLeft === null ? null : { code: "room", text: capacityLeft };
+  return capacityLeft === null ? sizeObstacle(context, groups, node) : { code: "room", text: capacityLeft };
 }
 
 /** What keeps a group, or one that must go along, from a node now; null = nothing. */

@@ -180,7 +180,7 @@ export function touchFreed(context: StepContext): boolean {
   context.changed.clear();
   const { waiting } = state.placement;
   if (changed.length === 0 || waiting.count(WAITING) === 0) return context.touched.size > 0;
-  if (capacityMatters(state)) {
+  if (capacityMatters(state) || state.tables.loads.size > 0) {
     // What has stopped in this very step takes no capacity any more.
     context.forgetLoads();
     context.touchWaiting();

@@ -7,6 +7,7 @@ import { lackingCapacity, weightOf } from "../placement/capacity.ts";
 import { obstacleOf, partyFor } from "../placement/eligibility.ts";
 import { rolesThatNeed } from "../placement/following.ts";
 import { whyLocked } from "../placement/locks.ts";
+import { lackingMemory, sizeOf } from "../placement/machines.ts";
 import type { PartyRules } from "../placement/obstacles.ts";
 import { nodesByPreference } from "../placement/placement.ts";
 import { rearrange } from "../placement/rearranging.ts";
@@ -90,19 +91,26 @@ function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, 
   }
   const candidates = context
     .groupsByName(context.state.groupIdsOwnedBy(node))
-    .filter((other) => mayGo(other) && weightOf(other) > 0)
+    .filter(mayGo)
     .filter((other) => wantsAnything(context.state, other.id) && !isPreempted(context, other.id))
     .sort((left, right) => priorityOf(left) - priorityOf(right));
-  const lacking = lackingCapacity(context, party.groups, node);
-  const freed = (): number =>
+  const freed = (measure: (victim: GroupRecord) => number): number =>
     [...victims.values()]
       .filter(({ id }) => context.group(id).owner === node)
-      .reduce((sum, victim) => sum + weightOf(victim), 0);
-  for (const candidate of candidates) {
-    if (freed() >= lacking) break;
-    take(candidate);
+      .reduce((sum, victim) => sum + measure(victim), 0);
+  const memoryOf = ({ id }: GroupRecord): number => sizeOf(context.state, id).memoryMib;
+  const needs = [
+    [lackingMemory(context, party.groups, node), memoryOf],
+    [lackingCapacity(context, party.groups, node), weightOf],
+  ] as const;
+  for (const [lacking, measure] of needs) {
+    for (const candidate of candidates) {
+      if (freed(measure) >= lacking) break;
+      if (measure(candidate) > 0) take(candidate);
+    }
+    if (freed(measure) < lacking) return null;
   }
-  return freed() >= lacking && victims.size > 0 ? [...victims.values()] : null;
+  return victims.size > 0 ? [...victims.values()] : null;
 }
 
 /** How dear it is: the highest priority that would go. */

@@ -2,21 +2,25 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
-import { capacitiesOf, loadsOf, weightOfAll } from "../placement/capacity.ts";
 import { obstacleOf } from "../placement/eligibility.ts";
 import { whyLocked } from "../placement/locks.ts";
 import { partyWith } from "../placement/obstacles.ts";
+import { measuredScale, statedScale } from "../placement/scales.ts";
+import type { Scale } from "../placement/scales.ts";
 import { unitOf } from "../placement/units.ts";
 import { membersOf, prefers } from "../placement/wishes.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { BALANCING_MOVES_MAX } from "../state/limits.ts";
+import { machineOf } from "../state/machines.ts";
+import { whyNotMigrated } from "../state/migrations.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
 import { move } from "./moving.ts";
 
 /**
- * Evening out the load of nodes (Windows: AutoBalancerMode and AutoBalancerLevel). A move interrupts a role here, so
- * only roles are moved of which an administrator said that they may be (AutoBalance).
+ * Evening out the load of nodes (Windows: AutoBalancerMode and AutoBalancerLevel). Virtual machines are balanced
+ * by measured load. A move interrupts any other role, so that is moved only with AutoBalance, by its stated weight.
  */
 
 /** Load of a node above which the balancer acts by itself, by AutoBalancerLevel, as a part of its capacity. */
@@ -46,45 +50,46 @@ export function balance(
   context: StepContext,
   options: { readonly limit: number | null; readonly chosen: ReadonlySet<GroupId> | null },
 ): number {
-  const plan = new Plan(context, options.chosen);
+  const { state } = context;
+  const isChosen = (group: GroupRecord): boolean => options.chosen?.has(group.id) ?? mayBalance(state, group);
+  const hasMachine = ({ id }: GroupRecord): boolean => machineOf(state, id) !== undefined;
+  const measured = state.tables.loads.size === 0 ? null : measuredScale(context);
+  const plans = [new Plan(context, statedScale(context), (group) => isChosen(group) && !hasMachine(group))];
+  if (measured !== null) plans.push(new Plan(context, measured, (group) => isChosen(group) && hasMachine(group)));
   let count = 0;
-  for (; count < BALANCING_MOVES_MAX; count++) {
-    const shift = plan.next(options.limit);
-    if (shift === null) break;
-    const [first] = shift.unit;
-    const why = `${context.nodeName(shift.from)} has more load than ${context.nodeName(shift.to)}`;
-    move(context, first!, { to: shift.to, kind: "move", why, mayStay: true });
-  }
+  for (const plan of plans)
+    for (; count < BALANCING_MOVES_MAX; count++) {
+      const shift = plan.next(options.limit);
+      if (shift === null) break;
+      const why = `${context.nodeName(shift.from)} has more load than ${context.nodeName(shift.to)}`;
+      move(context, shift.unit[0]!, { to: shift.to, kind: "move", why, mayStay: true });
+    }
   return count;
 }
 
 class Plan {
   readonly #context: StepContext;
-  readonly #chosen: ReadonlySet<GroupId> | null;
-  /** As they will be: a role on its way counts on both nodes until it has arrived. */
-  readonly #loads: Map<NodeId, number>;
-  readonly #capacities: ReadonlyMap<NodeId, number> | null;
+  readonly #scale: Scale;
+  readonly #isChosen: (group: GroupRecord) => boolean;
   readonly #moved = new Set<GroupId>();
 
-  constructor(context: StepContext, chosen: ReadonlySet<GroupId> | null) {
+  constructor(context: StepContext, scale: Scale, isChosen: (group: GroupRecord) => boolean) {
     this.#context = context;
-    this.#chosen = chosen;
-    this.#loads = loadsOf(context);
-    this.#capacities = capacitiesOf(context.state);
+    this.#scale = scale;
+    this.#isChosen = isChosen;
   }
 
   next(limit: number | null): Shift | null {
+    const scale = this.#scale;
     const nodes = this.#context.state
       .nodeIds()
       .filter((node) => this.#context.node(node).state === "Up")
-      .sort((left, right) => this.#share(right, 0) - this.#share(left, 0) || left - right);
+      .sort((left, right) => scale.share(right) - scale.share(left) || left - right);
     for (const from of nodes) {
-      if (limit !== null && this.#capacities !== null && this.#share(from, 0) <= limit) return null;
+      if (limit !== null && scale.isRelative && scale.share(from) <= limit) return null;
       const found = this.#best(from, nodes.slice(-TARGETS_MAX).reverse());
       if (found === null) continue;
-      const weight = weightOfAll(found.unit);
-      this.#loads.set(from, (this.#loads.get(from) ?? 0) - weight);
-      this.#loads.set(found.to, (this.#loads.get(found.to) ?? 0) + weight);
+      scale.shift(found.unit, from, found.to);
       for (const { id } of found.unit) this.#moved.add(id);
       return found;
     }
@@ -93,15 +98,14 @@ class Plan {
 
   /** What leaves the two nodes most alike. */
   #best(from: NodeId, targets: readonly NodeId[]): Shift | null {
-    const context = this.#context;
+    const [context, scale] = [this.#context, this.#scale];
     let best: (Shift & { readonly highest: number }) | null = null;
     for (const group of context.groupsByName(context.state.groupIdsOwnedBy(from))) {
       if (!this.#mayMove(group)) continue;
       const unit = unitOf(context, group);
-      const weight = weightOfAll(unit);
       for (const to of targets) {
-        const highest = Math.max(this.#share(from, -weight), this.#share(to, weight));
-        if (highest + (this.#capacities === null ? 0 : MARGIN) >= this.#share(from, 0)) continue;
+        const highest = Math.max(scale.share(from, unit, -1), scale.share(to, unit));
+        if (highest + (scale.isRelative ? MARGIN : 0) >= scale.share(from)) continue;
         if (best !== null && highest >= best.highest) continue;
         if (this.#suits(unit, from, to)) best = { unit, from, to, highest };
       }
@@ -122,17 +126,12 @@ class Plan {
     );
   }
 
-  #share(node: NodeId, more: number): number {
-    const load = (this.#loads.get(node) ?? 0) + more;
-    return this.#capacities === null ? load : load / Math.max(1, this.#capacities.get(node) ?? 1);
-  }
-
   #mayMove(group: GroupRecord): boolean {
     const { owner } = this.#context.group(group.id);
     return unitOf(this.#context, group).every((one) => {
       const row = this.#context.group(one.id);
       return (
-        (this.#chosen === null ? mayBalance(one) : this.#chosen.has(one.id)) &&
+        this.#isChosen(one) &&
         !this.#moved.has(one.id) &&
         row.owner === owner &&
         row.movingTo === null &&
@@ -143,8 +142,14 @@ class Plan {
   }
 }
 
-export function mayBalance(group: GroupRecord): boolean {
-  return numberPropertyOf(groupProperties, group.properties, "AutoBalance") === 1;
+/** A machine that migrates live needs no permission. PlacementOptions=1 excludes it, as on Windows. */
+export function mayBalance(state: ClusterState, group: GroupRecord): boolean {
+  if (numberPropertyOf(groupProperties, group.properties, "AutoBalance") === 1) return true;
+  const machine = state.tables.loads.size === 0 ? undefined : machineOf(state, group.id);
+  const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
+  if (machine === undefined || numberPropertyOf(groupProperties, group.properties, "PlacementOptions") === 1)
+    return false;
+  return whyNotMigrated(state, machine, "live", owner ?? state.nodeIds()[0]!) === null;
 }
 
 /** A node has come up: what it can take comes when it has been steady for a while. */
@@ -160,7 +165,7 @@ export function rebalanceRegularly(context: StepContext): void {
 
 function expectBalancing(context: StepContext, waitMs: number, isRegular: boolean): void {
   const { groups, balancing } = context.state.tables;
-  if (groups.keys().some((id) => mayBalance(groups.get(id)!)))
+  if (groups.keys().some((id) => mayBalance(context.state, groups.get(id)!)))
     balancing.put(ONLY, { atMs: context.now + waitMs, isRegular });
 }
 

@@ -2,6 +2,7 @@ import type { AlertRecord } from "../../model/alerts.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
 import type { DiskRecord } from "../../model/disks.ts";
 import type { ClusterEvent } from "../../model/events.ts";
+import type { LoadReport } from "../../model/load.ts";
 import type {
   AffinityRuleRecord,
   ClusterRecord,
@@ -142,6 +143,8 @@ export interface Rows {
   readonly awaitedNodes: AwaitedNodesRow;
   /** By node. */
   readonly volumes: VolumesReport & { readonly incarnation: number };
+  /** By node. */
+  readonly loads: LoadReport;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -217,6 +220,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   watchdogPromises: "volatile",
   awaitedNodes: "durable",
   volumes: "volatile",
+  loads: "volatile",
   copyChecks: "volatile",
   audit: "durable",
   auditRange: "durable",

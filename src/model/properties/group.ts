@@ -183,8 +183,7 @@ export const groupProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    stored: true,
-    description: "1 = the balancer leaves it alone.",
+    description: "1 = the balancer does not migrate its virtual machine.",
   },
   { name: "PreferredSite", type: "string", default: "", description: "Site whose nodes are preferred for it." },
   {

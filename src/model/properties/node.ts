@@ -71,6 +71,15 @@ export const nodeProperties = propertyTable([
     description: "Muster's own: what FenceAgent needs, NAME=VALUE each. Passwords are encrypted, and never shown.",
   },
   {
+    name: "MemoryReserve",
+    type: "number",
+    default: 1_024,
+    minimum: 0,
+    maximum: 16 * 1024 ** 2,
+    unit: "MiB",
+    description: "Muster's own: memory that is kept for the host. Virtual machines are placed in the rest.",
+  },
+  {
     name: "NodeCapacity",
     type: "number",
     default: UNSET,

@@ -1,0 +1,274 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { rehearse } from "../../../src/core/answers/plan.ts";
+import * as core from "../../../src/core/index.ts";
+import type { Effect, InventoryItem, ReportInput } from "../../../src/model/inputs.ts";
+import type { LoadReport } from "../../../src/model/load.ts";
+import type { SendingStatus } from "../../../src/model/migrations.ts";
+import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { Driver, ordersOf } from "./driver.ts";
+
+/** Monitors whose orders all succeed, unless a test answers otherwise. */
+class Cluster extends Driver {
+  #machines = 0;
+
+  constructor() {
+    super(3, true);
+    this.view();
+  }
+
+  machine(name: string, values: PropertyBag = {}, node: string | null = "node1"): void {
+    const Uuid = `00000000-0000-0000-0000-${String(++this.#machines).padStart(12, "0")}`;
+    const Disks = [`disk0 source=rbd:vms/${name} slot=8`];
+    const privateProperties = { Uuid, MachineType: "pc-q35-7.2", Disks, ...values };
+    this.do({ verb: "group.create", name });
+    this.do({ verb: "resource.create", name: `${name}-vm`, group: name, type: "Virtual Machine", privateProperties });
+    this.do({ verb: "group.online", group: name, ...(node === null ? {} : { node }) });
+  }
+
+  override settle(): void {
+    for (let order = this.orders.shift(); order !== undefined; order = this.orders.shift()) this.report(order);
+  }
+
+  report(order: Effect, answer: Partial<ReportInput> = {}): core.StepResult {
+    const { node, resource, generation } = order;
+    const about = { from: this.member(node), resource: resource.id, generation, reason: "", processId: null };
+    return this.step({ kind: "report", ...about, ...core.expectedAnswer(order), ...answer });
+  }
+
+  /** Begins a move to node2. @returns the order to send, which is not answered yet */
+  copying(name = "web"): Effect {
+    this.command({ verb: "group.move", group: name, node: "node2" });
+    this.report(this.orders.shift()!);
+    return this.orders.shift()!;
+  }
+
+  sending(send: Effect, phase: SendingStatus["phase"], text = "", percent = 0): core.StepResult {
+    return this.report(send, { status: { sending: { attempt: send.migration!.attempt, phase, percent, text } } });
+  }
+
+  load(node: number, report: Partial<LoadReport> = {}): void {
+    const idle = { memoryMib: 9_216, processors: 4, otherMemoryMib: 0, otherMillicores: 0, machines: {} };
+    this.step({ kind: "load", from: this.member(node), ...idle, ...report });
+  }
+
+  get operation(): string {
+    const { status, result } = core.describeOperations(this.state).at(-1)!;
+    return `${status} ${result}`.trim();
+  }
+
+  reason(name = "web"): string {
+    return core.describeGroup(this.state, name).reason.text;
+  }
+}
+
+function withMachine(values: PropertyBag = {}): Cluster {
+  const cluster = new Cluster();
+  cluster.machine("web", values);
+  return cluster;
+}
+
+test("the owner changes in the step that has the source's report, and nothing is stopped before", () => {
+  const cluster = withMachine();
+  assert.deepEqual(ordersOf(cluster.command({ verb: "group.move", group: "web", node: "node2" })), [
+    "2 receive web-vm",
+  ]);
+  const receive = cluster.orders.shift()!;
+  assert.equal(receive.migration?.address, "10.0.0.2");
+  assert.deepEqual(ordersOf(cluster.report(receive, { status: { ticket: "port 49152" } })), ["1 send web-vm"]);
+  const send = cluster.orders.shift()!;
+  assert.equal(send.migration?.ticket, "port 49152");
+  cluster.sending(send, "sending", "", 40);
+  assert.equal(cluster.groupState("web"), "Pending node1");
+  assert.equal(core.describeOperations(cluster.state)[0]!.progress?.fraction, 0.4);
+  assert.deepEqual(ordersOf(cluster.sending(send, "sent", "72 MiB")), ["2 resume web-vm", "1 terminate web-vm"]);
+  cluster.settle();
+  assert.equal(cluster.groupState("web"), "Online node2");
+  assert.equal(core.describeGroup(cluster.state, "web").generation, receive.generation);
+  assert.equal(cluster.operation, "succeeded It runs on node2: 72 MiB.");
+});
+
+test("a migration that fails leaves the guest running, and says why", () => {
+  const cluster = withMachine();
+  const result = cluster.sending(cluster.copying(), "failed", "the guest writes faster than the link");
+  assert.deepEqual(ordersOf(result), ["2 terminate web-vm"]);
+  assert.match(result.events[0]!.text, /keeps running on node1: .* the guest writes faster than the link/);
+  assert.equal(cluster.groupState("web"), "Online node1");
+  assert.match(cluster.operation, /^failed The guest writes faster/);
+});
+
+test("a source that finishes after a cancel is taken back only when the target's copy is gone", () => {
+  const cluster = withMachine();
+  const send = cluster.copying();
+  const cancelled = cluster.command({ verb: "operation.cancel", operation: "1" });
+  assert.deepEqual(ordersOf(cancelled), ["2 terminate web-vm", "1 cancel web-vm"]);
+  assert.deepEqual(ordersOf(cluster.sending(send, "sent")), []);
+  const [takeBack] = cluster.report(cancelled.effects[0]!).effects;
+  assert.equal(takeBack?.action, "takeBack");
+  assert.equal(cluster.operation, "running");
+  cluster.report(takeBack);
+  assert.equal(cluster.groupState("web"), "Online node1");
+  assert.match(cluster.operation, /^cancelled/);
+});
+
+test("a paused source is killed, never resumed, if the target was lost before the abort", () => {
+  const cluster = withMachine();
+  const send = cluster.copying();
+  assert.deepEqual(ordersOf(cluster.down(2)), ["1 cancel web-vm"]);
+  assert.deepEqual(ordersOf(cluster.sending(send, "sent")), ["1 terminate web-vm"]);
+  assert.match(cluster.operation, /^failed node2 was lost with a complete copy/);
+});
+
+test("after the loss of the source, the guest boots only when the paused copy is gone", () => {
+  const cluster = withMachine();
+  cluster.copying();
+  const lost = cluster.down(1);
+  assert.deepEqual(ordersOf(lost), ["2 terminate web-vm"]);
+  assert.deepEqual(ordersOf(cluster.report(lost.effects[0]!)), ["2 online web-vm"]);
+});
+
+test("a cold start resumes neither side of a migration", () => {
+  const before = withMachine();
+  const { resource, generation, migration } = before.copying();
+  const cluster = new Cluster();
+  cluster.state = core.loadState(core.durableRows(before.state));
+  cluster.epoch = before.epoch;
+  cluster.view({ inventories: false });
+  const item = { resource: resource.id, effect: null, processId: null };
+  const sending = { attempt: migration!.attempt, phase: "sent", percent: 100, text: "" } as const;
+  const items: InventoryItem[][] = [
+    [{ ...item, generation, state: "online", status: { sending } }],
+    [{ ...item, generation: migration!.attempt, state: "incoming" }],
+    [],
+  ];
+  const orders = items.flatMap((own, at) => ordersOf(cluster.inventory(at + 1, own)));
+  assert.deepEqual(orders, ["1 terminate web-vm", "2 terminate web-vm"]);
+});
+
+test("the target gets the settings that the guest runs with, not those of its next start", () => {
+  const cluster = withMachine({ Memory: 512 });
+  cluster.do({ verb: "resource.set", resource: "web-vm", privateProperties: { Memory: 2_048 } });
+  const { effects } = cluster.command({ verb: "group.move", group: "web", node: "node2" });
+  assert.equal(effects[0]!.resource.privateProperties["Memory"], 512);
+  cluster.settle();
+  assert.equal(core.describeGroup(cluster.state, "web").restartPending?.length, 1);
+});
+
+test("a drain migrates no more machines at a time than a node may", () => {
+  const cluster = withMachine();
+  for (const name of ["b", "c"]) cluster.machine(name);
+  cluster.do({ verb: "cluster.set", properties: { MaximumParallelMigrations: 1 } });
+  assert.equal(cluster.command({ verb: "node.pause", node: "node1", drain: true }).effects.length, 1);
+  assert.match(cluster.reason(), /waits: node1 is at its MaximumParallelMigrations \(1\)/);
+  cluster.settle();
+  assert.equal(core.describeNode(cluster.state, "node1").drainStatus, "Completed");
+  assert.deepEqual(
+    core.describeOperations(cluster.state).map(({ status }) => status),
+    Array(3).fill("succeeded"),
+  );
+});
+
+test("a failed migration fails a drain, but a node that shuts down stops the guest", () => {
+  for (const isShutdown of [false, true]) {
+    const cluster = withMachine();
+    cluster.command(
+      isShutdown ? { verb: "node.shutdown", node: "node1" } : { verb: "node.pause", node: "node1", drain: true },
+    );
+    cluster.report(cluster.orders.shift()!, { state: "failed", reason: "there is no bridge br0" });
+    cluster.settle();
+    assert.equal(core.describeNode(cluster.state, "node1").drainStatus, isShutdown ? "Completed" : "Failed");
+    assert.equal(cluster.groupState("web") === "Online node1", !isShutdown);
+  }
+});
+
+test("a machine on storage without a fence is saved to move, and waits for its lost node", () => {
+  const cluster = withMachine({ Disks: ["disk0 source=/mnt/smb/web.raw slot=8"], StateDirectory: "/mnt/smb" });
+  cluster.refused({ verb: "group.move", group: "web", migration: "live" }, "MUSTER_MIGRATION_IMPOSSIBLE");
+  const { effects, events } = cluster.command({ verb: "group.move", group: "web", node: "node2" });
+  assert.match(events.at(-1)!.text, /quick migration.*\/mnt\/smb\/web.raw is on storage that Muster cannot fence/);
+  assert.equal(core.stopModeOf(cluster.state, effects[0]!.resource), "save");
+  cluster.settle();
+  assert.equal(cluster.groupState("web"), "Online node2");
+  cluster.down(2);
+  cluster.wait(600_000);
+  assert.equal(cluster.resourceState("web-vm"), "Offline");
+  cluster.do({ verb: "node.declareOff", node: "node2" });
+  assert.equal(cluster.resourceState("web-vm"), "Online");
+});
+
+test("a guest with a shared disk is moved only if it may be shut down", () => {
+  const cluster = withMachine({ Disks: ["data source=iscsi://10.0.0.9/iqn.2024-01.test:a/0 slot=8"] });
+  const { outcome } = cluster.refused({ verb: "group.move", group: "web" }, "MUSTER_MIGRATION_IMPOSSIBLE");
+  assert.match(outcome!.error!.message, /would lose its reservations on the shared disk 'data'/);
+  const { effects } = cluster.command({ verb: "group.move", group: "web", migration: "restart" });
+  assert.equal(core.stopModeOf(cluster.state, effects[0]!.resource), "shutDown");
+});
+
+test("a dry run of a move ends on the target, also while a migration is under way", () => {
+  const cluster = withMachine();
+  const move = { verb: "group.move", group: "web", node: "node2" } as const;
+  const after = (steps: Parameters<typeof rehearse>[1]): string | null =>
+    core.describeGroup(rehearse(cluster.state, steps).after, "web").ownerNode;
+  assert.equal(after([{ what: "command", command: move }]), "node2");
+  cluster.copying();
+  assert.equal(after([{ what: "command", command: { verb: "cluster.balance" } }]), "node2");
+});
+
+test("a guest that powers itself off sets its role to offline", () => {
+  const cluster = withMachine();
+  const { id, generation } = {
+    ...core.describeGroup(cluster.state, "web"),
+    ...core.describeResource(cluster.state, "web-vm"),
+  };
+  const about = { from: cluster.member(1), resource: id, generation, effect: null, reason: "", processId: null };
+  cluster.step({ kind: "report", ...about, state: "online", status: { wantsOffline: true } });
+  cluster.settle();
+  assert.equal(core.describeGroup(cluster.state, "web").wantedState, "Offline");
+});
+
+test("machines are placed by memory, and one that fits nowhere starts when there is space", () => {
+  const cluster = new Cluster();
+  for (const node of [1, 2, 3]) cluster.load(node, node === 3 ? { memoryMib: 3_072, processors: 2 } : {});
+  cluster.machine("a", { Memory: 6_000 }, null);
+  cluster.machine("b", { Memory: 6_000 }, null);
+  assert.deepEqual(["a", "b"].map((name) => cluster.groupState(name)).sort(), ["Online node1", "Online node2"]);
+  cluster.machine("c", { Memory: 4_096 }, null);
+  assert.match(cluster.reason("c"), /node3 has 2048 MiB of memory left for guests, and 4096 MiB are needed/);
+  cluster.do({ verb: "group.offline", group: "a" });
+  assert.match(cluster.groupState("c"), /^Online/);
+  cluster.machine("wide", { Memory: 64, Processors: 3 });
+  const { outcome } = cluster.refused(
+    { verb: "group.move", group: "wide", node: "node3" },
+    "MUSTER_NODE_NOT_AVAILABLE",
+  );
+  assert.match(outcome!.error!.message, /has 2 of the 3 processors/);
+});
+
+test("a machine of higher priority takes the memory of a lower one", () => {
+  const cluster = new Cluster();
+  for (const node of [1, 2, 3]) cluster.load(node, { memoryMib: node === 1 ? 9_216 : 1_024 });
+  cluster.machine("low", { Memory: 6_000 });
+  cluster.do({ verb: "group.set", group: "low", properties: { Priority: 1_000 } });
+  cluster.machine("usual", { Memory: 6_000 }, null);
+  assert.equal(cluster.groupState("usual"), "Online node1");
+  assert.equal(cluster.resourceState("low-vm"), "Offline");
+});
+
+test("the balancer migrates a busy guest off a busy node, once, unless it is excluded", () => {
+  for (const isExcluded of [false, true]) {
+    const cluster = new Cluster();
+    const names = ["busy", "idle", "steady"];
+    for (const name of names) cluster.machine(name, { Memory: 256 });
+    cluster.do({ verb: "group.set", group: "steady", properties: { PlacementOptions: 1 } });
+    if (isExcluded) cluster.do({ verb: "group.set", group: "busy", properties: { PlacementOptions: 1 } });
+    const [busy, idle, steady] = names.map((name) => core.describeResource(cluster.state, `${name}-vm`).id);
+    cluster.load(1, { machines: { [busy!]: 1_800, [idle!]: 10, [steady!]: 1_800 } });
+    cluster.load(2, { otherMillicores: 2_000 });
+    cluster.load(3);
+    cluster.wait(3 * 3_600_000);
+    assert.deepEqual(
+      core.describeOperations(cluster.state).map(({ title }) => title),
+      isExcluded ? [] : ["Migrate 'busy' from node1 to node3"],
+    );
+  }
+});
