@@ -98,6 +98,7 @@ export {
   steppedEpoch,
   steppedMembers,
 } from "./state/cluster-properties.ts";
+export { isIsolated, wantedPeriods } from "./state/resiliency.ts";
 export { clusterHold, heldResourcesOn, holdInForceUntilMs, holdThatIsOver, isOnHold } from "./state/on-hold.ts";
 export { copiesOnNode, isCheckedForCopies, newestCopyCheck, runsOn } from "./state/unmanaged-copies.ts";
 export { describeReadiness, isCheckedOn, pathsOfRole, pathsThatFollow } from "./answers/readiness.ts";

@@ -97,7 +97,12 @@ export interface WitnessInput {
 export interface ReleasedInput {
   readonly kind: "released";
   readonly from: Member;
-  readonly released: Member;
+  readonly released: ReleasedMember;
+}
+
+export interface ReleasedMember extends Member {
+  /** Virtual machines still run there, for their periods at most (docs/safety.md, "Isolated machines"). */
+  readonly keepsMachines?: true;
 }
 
 /** A level: the interfaces of a node, and whom it hears through each (Windows: heartbeats). */
@@ -304,6 +309,7 @@ export interface DueInput {
 export type CoreRequest =
   | CommandOf<"core.record">
   | CommandOf<"cluster.release">
+  | CommandOf<"node.resiliency">
   | CommandOf<"group.offline">
   | CommandOf<"migration.record">
   | CommandOf<"disk.record">

@@ -6,6 +6,7 @@ import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from
 import type { StopMode } from "../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
+import type { Periods } from "../model/resiliency.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
@@ -92,6 +93,8 @@ export type MonitorOrder =
    * longest counts, but one that replaces the others.
    */
   | { readonly kind: "permit"; readonly untilMs: number; readonly replaces?: true }
+  /** Only these machines may run for their periods after this permit (docs/safety.md, "Isolated machines"). */
+  | { readonly kind: "resiliency"; readonly permitUntilMs: number; readonly periods: Periods }
   /** What is on hold now: everything, or these resources. A failed check does not stop them. */
   | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
   /** New poll intervals and the like, for a resource that runs. */

@@ -13,6 +13,8 @@ export interface MonitorOptions {
   readonly token: string;
   /** The one that every node has; the others are beside it. */
   readonly isCommon: boolean;
+  /** It runs the virtual machines that may outlive their service (processes/kept-monitor.ts). */
+  readonly keepsMachines?: true;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
   /** Directory with modules of users' resource types; null = none. */

@@ -109,6 +109,8 @@ export interface NodeEnvironment extends Pick<
   };
   /** An earlier incarnation has left its roles running until then (docs/safety.md, "On hold"); absent = it has not. */
   readonly heldUntilMs?: number;
+  /** Its monitor can keep virtual machines running without a permit (docs/safety.md, "Isolated machines"). */
+  readonly keepsMachines?: true;
   /** For whoever watches: what came of asking the witness. */
   onClaim?(outcome: ClaimOutcome): void;
   /** For whoever watches the history: called after each entry was stepped. */

@@ -14,6 +14,8 @@ export interface FenceSight {
   readonly isHeard: boolean;
   /** Other nodes wait for the hold of the lost incarnation. */
   readonly isHeld: boolean;
+  /** Virtual machines wait because they may still be running there. */
+  readonly isIsolated?: boolean;
   /** One node decides for all: the orderer of the view. */
   readonly isOrderer: boolean;
   /** When the agent answered last, or failed to. */
@@ -31,6 +33,7 @@ export type FenceStep = "check" | "ask" | "reset" | "nothing";
 const CHECK_FIRST_MS = 60_000;
 const CHECK_AGAIN_MS = 3_600_000;
 const ASK_AGAIN_MS = 500;
+const ASK_ISOLATED_MS = 2_000;
 const RESET_AGAIN_MS = 30_000;
 
 /**
@@ -43,6 +46,9 @@ export function fenceStep(sight: FenceSight, nowMs: number): FenceStep {
   if (isMember) return sinceMs >= (isTrusted ? CHECK_AGAIN_MS : CHECK_FIRST_MS) ? "check" : "nothing";
   if (lost === null || !isTrusted || !isOrderer) return "nothing";
   if (isHeld) return sinceMs >= ASK_AGAIN_MS ? "ask" : "nothing";
-  if (isHeard || delayMs === null || nowMs - lost.sinceMs < delayMs) return "nothing";
-  return sinceMs >= RESET_AGAIN_MS ? "reset" : "nothing";
+  const isResetDue = !isHeard && delayMs !== null && nowMs - lost.sinceMs >= delayMs;
+  if (isResetDue) return sinceMs >= RESET_AGAIN_MS ? "reset" : "nothing";
+  // A question must not put off the reset, for which other roles may be waiting.
+  const isResetNear = delayMs !== null && delayMs - (nowMs - lost.sinceMs) <= RESET_AGAIN_MS + ASK_ISOLATED_MS;
+  return sight.isIsolated === true && !isResetNear && sinceMs >= ASK_ISOLATED_MS ? "ask" : "nothing";
 }

@@ -1,6 +1,6 @@
 import { sameMember } from "../model/identifiers.ts";
 import type { Member, ResourceId } from "../model/identifiers.ts";
-import type { CoreInput, InventoryItem, ReportInput } from "../model/inputs.ts";
+import type { CoreInput, InventoryItem, ReleasedMember, ReportInput } from "../model/inputs.ts";
 import { RELEASE } from "../model/version.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import { Releases } from "./releases.ts";
@@ -68,7 +68,7 @@ export class Levels {
   }
 
   /** Nothing is left of an incarnation of another node: no node needs to wait for it. @returns whether it is news */
-  release(released: Member): boolean {
+  release(released: ReleasedMember): boolean {
     if (!this.#releases.add(released, this.#way.nowMs())) return false;
     this.#submitReleases();
     return true;

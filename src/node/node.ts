@@ -7,7 +7,7 @@ import type { LedgerAnswer, LedgerChange } from "../model/disk-ledger.ts";
 import { MusterError } from "../model/errors.ts";
 import { waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
-import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem } from "../model/inputs.ts";
+import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem, ReleasedMember } from "../model/inputs.ts";
 import type { LoadReport } from "../model/load.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { ReadinessReport } from "../model/readiness.ts";
@@ -24,6 +24,7 @@ import { Levels } from "./levels.ts";
 import { MonitorOrders } from "./monitor-orders.ts";
 import { NetworkReport } from "./network-report.ts";
 import { Replica } from "./replica.ts";
+import { ResiliencyKeeper } from "./resiliency.ts";
 import { WitnessClaim } from "./witness-claim.ts";
 import { WitnessKeeper } from "./witness-keeper.ts";
 
@@ -54,6 +55,7 @@ export class ClusterNode {
   readonly #levels: Levels;
   readonly #orders: MonitorOrders;
   readonly #hold: HoldFollower;
+  readonly #resiliency: ResiliencyKeeper;
   #lastEntry = { clusterTimeMs: 0, atMs: 0 };
   #nextTicket = 1;
   #lastRequestNumber = 0;
@@ -78,6 +80,7 @@ export class ClusterNode {
       order: (order) => environment.order(order),
     });
     this.#hold = this.#followHold(nowMs);
+    this.#resiliency = this.#keepResiliency();
     this.#replica = new Replica(options, durable, initialWeights, this.#machine, {
       ...environment,
       onStepped: (entry, _stamp, handled, replayed) => this.#onStepped(entry, handled, replayed),
@@ -152,6 +155,14 @@ export class ClusterNode {
         this.#levels.holdEnded();
         this.#sendLevels();
       },
+    });
+  }
+
+  #keepResiliency(): ResiliencyKeeper {
+    return new ResiliencyKeeper(this.#self, {
+      state: () => (this.#replica.status.phase === "active" ? this.#machine.state : null),
+      order: (order) => this.#environment.order(order),
+      send: (command, done) => this.commandsWaiting < REQUESTS_IN_FLIGHT_MAX && this.command(command, done) > 0,
     });
   }
 
@@ -319,7 +330,7 @@ export class ClusterNode {
    * Nothing is left of an incarnation of another node: nobody needs to wait for it. Said until it is seen, because
    * there may be no view now.
    */
-  onReleased(released: Member): void {
+  onReleased(released: ReleasedMember): void {
     if (!this.#levels.release(released)) return;
     this.#replica.flush();
   }
@@ -367,6 +378,7 @@ export class ClusterNode {
   /** Roles may run until then: a quorum answered something that was sent after this was computed from. */
   onPermit(untilMs: number): void {
     this.#hold.permitted(untilMs);
+    if (this.#environment.keepsMachines === true) this.#resiliency.permitted(untilMs);
   }
 
   /** Until when its roles run without a lease, because the cluster is on hold; null = they need one. */

@@ -1,4 +1,4 @@
-import type { Member } from "../model/identifiers.ts";
+import type { ReleasedMember } from "../model/inputs.ts";
 
 /** After that the holds it would end have run out. */
 const SAID_MS = 30_000;
@@ -9,9 +9,9 @@ const RELEASES_MAX = 256;
  */
 export class Releases {
   readonly #self: number;
-  readonly #untilMs = new Map<string, { readonly released: Member; readonly untilMs: number }>();
+  readonly #untilMs = new Map<string, { readonly released: ReleasedMember; readonly untilMs: number }>();
   /** By node: the incarnation whose end an entry of this view has told. Its monitor says it several times, to all. */
-  readonly #seen = new Map<number, number>();
+  readonly #seen = new Map<number, string>();
 
   /** @param self the own node: of its lives nobody else knows more */
   constructor(self: number) {
@@ -19,16 +19,16 @@ export class Releases {
   }
 
   /** @returns whether it is to be said */
-  add(released: Member, nowMs: number): boolean {
+  add(released: ReleasedMember, nowMs: number): boolean {
     if (released.node === this.#self || this.#untilMs.size >= RELEASES_MAX) return false;
-    if (this.#untilMs.has(keyOf(released)) || this.#seen.get(released.node) === released.incarnation) return false;
+    if (this.#untilMs.has(keyOf(released)) || this.#seen.get(released.node) === keyOf(released)) return false;
     this.#untilMs.set(keyOf(released), { released, untilMs: nowMs + SAID_MS });
     return true;
   }
 
-  seen(released: Member): void {
+  seen(released: ReleasedMember): void {
     this.#untilMs.delete(keyOf(released));
-    this.#seen.set(released.node, released.incarnation);
+    this.#seen.set(released.node, keyOf(released));
   }
 
   /** Members of a new view may have missed the entry. */
@@ -36,12 +36,12 @@ export class Releases {
     this.#seen.clear();
   }
 
-  toSay(nowMs: number): Member[] {
+  toSay(nowMs: number): ReleasedMember[] {
     for (const [key, { untilMs }] of this.#untilMs) if (nowMs > untilMs) this.#untilMs.delete(key);
     return [...this.#untilMs.values()].map(({ released }) => released);
   }
 }
 
-function keyOf({ node, incarnation }: Member): string {
-  return `${node}.${incarnation}`;
+function keyOf({ node, incarnation, keepsMachines }: ReleasedMember): string {
+  return `${node}.${incarnation}${keepsMachines === true ? " without machines" : ""}`;
 }

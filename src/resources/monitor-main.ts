@@ -3,11 +3,13 @@ import { CallJournal, JOURNAL_DESCRIPTOR } from "../monitor/call-journal.ts";
 import type { MonitorOrder, MonitorReport } from "../monitor/contract.ts";
 import { MonitorExitCode } from "../monitor/exit-codes.ts";
 import type { MonitorOptions } from "../monitor/options.ts";
+import { forgetMonitor, noteMonitor, othersEnded } from "../monitor/processes/extra-monitors.ts";
 import { Guard } from "../monitor/processes/guard.ts";
+import { forgetKeptMonitor, hasKeptMonitor, readKeptMonitor } from "../monitor/processes/kept-monitor.ts";
 import { CallRecord } from "../monitor/runtime/call-record.ts";
 import { Monitor } from "../monitor/runtime/monitor.ts";
+import { NextService } from "../monitor/runtime/next-service.ts";
 import { OwnedAddresses } from "../monitor/runtime/owned-addresses.ts";
-import { forgetMonitor, noteMonitor, othersEnded } from "../monitor/supervisor/extra-monitors.ts";
 import { loadResourceTypes } from "../monitor/type-loader.ts";
 import type { LoadedTypes } from "../monitor/type-loader.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
@@ -15,6 +17,7 @@ import { collectWhenCalm } from "../platform/garbage.ts";
 import { preferThisProcess } from "../platform/priority.ts";
 import { builtInTypes, endStaleAddresses, prepareAddresses } from "./index.ts";
 import { agentType } from "./ocf/index.ts";
+import { leaveServiceUnit } from "./systemd/own-scope.ts";
 
 /**
  * The Resource Monitor's process: started by the service (src/monitor/supervisor/host.ts), talks
@@ -24,6 +27,7 @@ preferThisProcess();
 returnFreeMemory();
 collectWhenCalm();
 let ending = false;
+let next: NextService | null = null;
 const options = readOptions();
 const guard = new Guard(options.token);
 const calls = new CallRecord(new CallJournal(options.hasJournal ? JOURNAL_DESCRIPTOR : null), (figures) =>
@@ -32,6 +36,11 @@ const calls = new CallRecord(new CallJournal(options.hasJournal ? JOURNAL_DESCRI
 // Before it starts anything, so that nobody says that this node runs nothing while it does.
 if (!options.isCommon) noteMonitor(options.directory, options.token);
 const types = await loadTypes();
+// Before it has children, which would stay behind.
+if (options.keepsMachines === true)
+  await leaveServiceUnit().catch((error: unknown) =>
+    console.error(`muster: ${options.nodeName}: virtual machines will stop with the service: ${String(error)}`),
+  );
 
 // At hand before it is needed: when it is, every millisecond is one that clients wait.
 const leasing = options.release === null ? null : await import("../lease/thread/release.ts");
@@ -55,11 +64,12 @@ const monitor = new Monitor({
     void endWith(MonitorExitCode.Deadlock, `its monitor ended: ${problem}`);
   },
 });
+if (options.keepsMachines === true) next = new NextService(options, monitor, endAsOrphan);
 
 // What a terminal or an administrator sends to the whole group is the service's to decide about.
 for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
 process.on("message", (order: MonitorOrder) => monitor.handle(order));
-process.on("disconnect", () => void endWith(MonitorExitCode.Orphaned, "the monitor lost its service"));
+process.on("disconnect", () => (next === null ? endAsOrphan() : next.await()));
 // A type may end the process itself.
 process.on("exit", () => !ending && calls.blame());
 process.on("uncaughtException", (error) => {
@@ -76,7 +86,11 @@ if (options.isGated && options.staleAddresses?.length !== 0)
     console.error(`muster: ${options.nodeName}: addresses of an earlier life could not be removed: ${String(error)}`),
   );
 if (process.connected) send({ kind: "ready", processId: process.pid });
-else void endWith(MonitorExitCode.Orphaned, "the monitor lost its service");
+else endAsOrphan();
+
+function endAsOrphan(): void {
+  void endWith(MonitorExitCode.Orphaned, "the monitor lost its service");
+}
 
 async function loadTypes(): Promise<LoadedTypes> {
   const loaded = await loadResourceTypes(builtInTypes, options.resourceTypeDirectory);
@@ -98,9 +112,10 @@ async function endWith(code: number, reason: string): Promise<void> {
     opened?.catch(() => undefined);
     await ended;
     await guard.stop();
+    if (readKeptMonitor(options)?.token === options.token) forgetKeptMonitor(options);
     if (!options.isCommon) forgetMonitor(options.directory, options.token);
     else if (isOrphaned) await othersEnded(options);
-    if (isOrphaned) await leasing?.announceRelease(options.release as ReleaseOptions, opened);
+    if (isOrphaned) await leasing?.announceRelease(options.release as ReleaseOptions, opened, hasKeptMonitor(options));
   } catch (error) {
     // The others wait out the hold then.
     console.error(
@@ -127,6 +142,7 @@ function closeTheGate(): void {
 function send(report: MonitorReport): void {
   // A channel that broke is noticed by "disconnect"; there is nobody to tell.
   if (process.connected) process.send?.(report, undefined, undefined, () => undefined);
+  else next?.report(report);
 }
 
 function readOptions(): MonitorOptions {

@@ -201,7 +201,7 @@ function createMonitor(options: IncarnationOptions, incarnation: Beginning): Mon
     resourceTypeDirectory: clusterPaths.resourceTypes(directory),
     limits: engines.limits,
     ...(engines.releaseOf === undefined ? {} : { release: engines.releaseOf(incarnation.member) }),
-    ...(engines.createLease === undefined ? {} : { addresses: addressesOf(incarnation) }),
+    ...(engines.createLease === undefined ? {} : { addresses: addressesOf(incarnation), keepsMachines: true }),
   });
   return new MonitorWithFiles(monitor, files);
 }
@@ -281,7 +281,11 @@ function environmentOf(
       : { heardThrough: (addresses: readonly string[]) => engines.heardThrough!(addresses) }),
     ...(lease === null
       ? {}
-      : { lease, takeoverWaitsOf: (_excluded: readonly Member[], install: AcceptedInstall) => lease.accept(install) }),
+      : {
+          lease,
+          keepsMachines: true,
+          takeoverWaitsOf: (_excluded: readonly Member[], install: AcceptedInstall) => lease.accept(install),
+        }),
     ...(engines.connectWitness === undefined ? {} : { connectWitness: engines.connectWitness }),
     ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
     adapters: engines.adapters ?? machineAdapters,

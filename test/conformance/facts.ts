@@ -57,6 +57,7 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   49: /order create/,
   50: /GroupPreempted|preempt|20018|makes room|Priority/,
   51: /resume/,
+  52: /isolated/,
   53: /[Qq]uarantine/,
   54: /site|rack|fault domain/i,
   55: /AutoBalancerMode/,

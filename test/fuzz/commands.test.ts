@@ -396,6 +396,7 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     { verb: "update.set", properties: { Schedule: "0 3 * * *" } },
     { verb: "update.due", atWallMs: 9_000_000 },
   ]),
+  "node.resiliency": fc.constant([{ verb: "node.resiliency", node: 1, incarnation: 1, periods: {} }]),
   "disk.promise": fc.constant([
     { verb: "disk.promise", id: "data", node: 1, start: "1.1.1", device: "/dev/watchdog", timeoutMs: 5_000 },
   ]),

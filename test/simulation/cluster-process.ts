@@ -46,6 +46,8 @@ export class SimulatedCluster {
   readonly nodes = new Map<number, ClusterNode>();
   /** Monitors between two lives of a service, while the cluster is on hold. */
   readonly kept = new Map<number, { readonly monitor: SimulatedMonitor; readonly untilMs: number }>();
+  /** Monitors without a service, which keep machines running for their resiliency periods. */
+  readonly orphans = new Map<number, SimulatedMonitor>();
   readonly checks = new CoreChecks();
   readonly #coverage: CoreCoverage;
   readonly #world: World;
@@ -152,9 +154,24 @@ export class SimulatedCluster {
     );
   }
 
+  /** The service has ended. @returns whether its monitor keeps machines running */
+  keepMachines(monitor: SimulatedMonitor, released: Member): boolean {
+    const { coverage, random, scheduler, slots } = this.#world;
+    if (this.machine.isolation === null || !monitor.keepMachines()) return false;
+    this.orphans.set(released.node, monitor);
+    coverage.count("machine: outlives its service");
+    const reporter = random.pick(slots);
+    const { member } = reporter;
+    const tell = (): void => this.nodes.get(reporter.node)!.onReleased({ ...released, keepsMachines: true });
+    if (member !== null) scheduler.after(random.next() * 50, () => this.#world.run(reporter, member, tell));
+    return true;
+  }
+
   /** The machine of a node without a service loses its power. */
   powerOff({ node }: Slot): void {
     const { disks } = this.machine;
+    this.orphans.get(node)?.end(0);
+    this.orphans.delete(node);
     const side = disks.replicated?.sideOf(node);
     if (side !== undefined) disks.replicated!.drbd.powerOff(side);
     disks.unmountAll(node);
@@ -205,8 +222,12 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
       world.run(slot, self, () => {
         if (slot.process === this) this.node.onReport(report);
       });
-    this.monitor = kept?.monitor ?? new SimulatedMonitor(world, cluster.machine, slot, self, onReport);
-    kept?.monitor.continueFor(self, onReport);
+    const orphan = cluster.orphans.get(slot.node);
+    cluster.orphans.delete(slot.node);
+    // As a new monitor does.
+    if (orphan !== undefined) cluster.powerOff(slot);
+    this.monitor = kept?.monitor ?? orphan ?? new SimulatedMonitor(world, cluster.machine, slot, self, onReport);
+    (kept?.monitor ?? orphan)?.continueFor(self, onReport);
     this.#heldUntilMs = kept?.untilMs ?? null;
     this.node = new ClusterNode(options, durable, weights, this.#surroundings(environment));
     this.#checkReadiness();
@@ -248,6 +269,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
       ...(this.#heldUntilMs === null ? {} : { heldUntilMs: this.#heldUntilMs }),
       order: (order) => environment.act(() => this.monitor.order(order)),
       inventory: () => this.monitor.inventory(),
+      keepsMachines: true,
       connectWitness: (record) => this.#witness(record.id),
       ...this.#cluster.cables.of(this.#slot.node),
       onClaim: (outcome) => world.countClaim(this.#slot, outcome),
@@ -310,7 +332,8 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     this.node.end();
     // On hold its roles go on, and the next life takes them over.
     if (untilMs !== null) this.#cluster.kept.set(this.#slot.node, { monitor: this.monitor, untilMs });
-    else this.monitor.end(this.#world.random.chance(0.5) ? 0 : this.#world.random.next() * 100);
+    else if (!this.#cluster.keepMachines(this.monitor, this.#self))
+      this.monitor.end(this.#world.random.chance(0.5) ? 0 : this.#world.random.next() * 100);
     const { random, scheduler } = this.#world;
     if (!this.#world.isCalm && random.chance(0.3))
       scheduler.after(random.integer(200, 2_000), () => this.#cluster.fence(this.#slot, this.#self.incarnation));

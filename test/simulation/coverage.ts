@@ -104,6 +104,8 @@ const EXPECTED_OF_UPDATES: readonly string[] = [
   ...UPDATE_EVENTS.map((name) => `event ${name}`),
 ];
 
+const ISOLATION_EVENTS = ["NodeIsolated", "NodeLeftIsolation", "GroupUnmonitored", "GroupMonitored"];
+
 const EXPECTED_OF_MACHINES: readonly string[] = [
   ...[
     "migrated",
@@ -112,6 +114,8 @@ const EXPECTED_OF_MACHINES: readonly string[] = [
     "only the target knows that it is the owner",
     "the source goes on beside a complete copy",
     "stopped by save",
+    "runs without a permit",
+    "outlives its service",
     ...["succeeded", "failed", "cancelled"].map((status) => `an operation is ${status}`),
     ...["copying", "sent", "resumed"].flatMap((moment) =>
       ["source", "target"].flatMap((side) =>
@@ -120,6 +124,7 @@ const EXPECTED_OF_MACHINES: readonly string[] = [
     ),
   ].map((rule) => `machine: ${rule}`),
   "event MigrationNotLive",
+  ...ISOLATION_EVENTS.map((name) => `event ${name}`),
 ];
 
 const EXPECTED_FROM_SEEDS = 300;
@@ -159,6 +164,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   ...DISK_EVENTS,
   ...VOLUME_EVENTS,
   ...UPDATE_EVENTS,
+  ...ISOLATION_EVENTS,
   "MigrationNotLive",
   "UpdateMissed",
   "ClusterStarting",
@@ -181,12 +187,14 @@ const EVENTS_ELSEWHERE: readonly string[] = [
 const ELSEWHERE: readonly string[] = [
   "reason of a group: cluster stopped",
   "reason of a group: inventories",
+  "reason of a group: isolated",
   "reason of a group: no majority",
   "reason of a group: node stops",
   "reason of a group: unmanaged copy",
   "reason of a node: evicted",
   "reason of a node: initial",
   "reason of a node: no majority",
+  "reason of a resource: isolated",
   "reason of a resource: no majority",
   "reason of a resource: permit",
   "reason of a resource: provider stopped",

@@ -2,6 +2,7 @@ import type { Command } from "../../src/model/inputs.ts";
 import { clusterHooks } from "./cluster-hooks.ts";
 import { SimulatedCluster, genesisRows } from "./cluster-process.ts";
 import { diskHooks } from "./disk-hooks.ts";
+import { withIsolation } from "./isolation.ts";
 import type { Kind } from "./kind.ts";
 import { logProcessFactory } from "./log-process.ts";
 import { machineHooks } from "./machine-hooks.ts";
@@ -30,7 +31,8 @@ const SIZES: Partial<Record<Kind, readonly number[]>> = {
 
 /** Plays one seed: two to nine nodes, faults, recovery, checks after every step. */
 export function play(kind: Kind, seed: number, trace: boolean): RunResult {
-  return run(kind, seed, quorumModeOf(seed, SIZES[kind]), trace);
+  const mode = quorumModeOf(seed, SIZES[kind]);
+  return run(kind, seed, kind === "machines" ? withIsolation(mode, seed) : mode, trace);
 }
 
 /** A failure written down as configuration and faults, so that it does not depend on what a seed draws. */

@@ -6,6 +6,7 @@ import { volumePath } from "../../src/model/volumes.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { askAnybody, replaceSwitch, shutDown } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
+import { IsolationChecks } from "./isolation.ts";
 import type { RunHooks } from "./run.ts";
 import { mustServe } from "./settled.ts";
 import { SharedVolumes, VOLUMES } from "./shared-volumes.ts";
@@ -138,7 +139,11 @@ function aimAtMigrations(world: World, cluster: SimulatedCluster): void {
 function disturb(world: World, cluster: SimulatedCluster): void {
   const { random, scheduler } = world;
   const [slot, draw] = [random.pick(world.slots), random.next()];
-  if (draw < 0.004) cluster.killMonitor(slot);
+  const { isolation } = cluster.machine;
+  if (isolation !== null && draw > 0.985) isolation.disturb(slot, (one) => askAnybody(world, cluster, [one]));
+  // A machine that moves has no period.
+  else if (isolation !== null && random.chance(0.75)) return;
+  else if (draw < 0.004) cluster.killMonitor(slot);
   else if (draw < 0.01) cluster.monitors.get(slot.node)?.failOne();
   else if (draw < 0.016) shutDown(world, cluster, slot, random.chance(0.7));
   else if (draw < 0.019) replaceSwitch(world, cluster);
@@ -185,8 +190,12 @@ export function machineHooks(clusterOf: (world: World) => SimulatedCluster): Run
       const isHeld = (node: number): boolean => cluster.kept.has(node) || cluster.nodes.get(node)?.heldUntilMs != null;
       cluster.machine.volumes = new SharedVolumes(world, isHeld);
       aimAtMigrations(world, cluster);
+      const isolation = world.mode.permitMs === undefined ? null : new IsolationChecks(world);
+      cluster.machine.isolation = isolation;
+      const period = isolation === null ? [] : [isolation.setPeriod()];
       const ask = (): void => {
-        if (!world.isCalm && !askAnybody(world, cluster, firstCommands(world))) world.scheduler.after(200, ask);
+        if (!world.isCalm && !askAnybody(world, cluster, [...period, ...firstCommands(world)]))
+          world.scheduler.after(200, ask);
       };
       world.scheduler.after(400, ask);
     },

@@ -6,9 +6,11 @@ import { isMachine } from "../../src/model/machines.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
+import { MachineDeadlines } from "../../src/monitor/runtime/machine-deadlines.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { Guests } from "./guests.ts";
 import type { Installations } from "./installations.ts";
+import type { IsolationChecks } from "./isolation.ts";
 import { SharedDisks } from "./shared-disks.ts";
 import type { DriverWay } from "./shared-disks.ts";
 import type { SharedVolumes } from "./shared-volumes.ts";
@@ -33,6 +35,8 @@ interface Copy {
   owner: Member;
   /** It runs on without a quorum, because the cluster is on hold. */
   readonly isOnHold: () => boolean;
+  /** False once its monitor has begun to kill everything. */
+  readonly isWatched: () => boolean;
   /** Epoch in which the owner was active when it started the copy. */
   readonly slot: Slot;
   ended: () => void;
@@ -54,6 +58,8 @@ export class Machine {
   readonly disks: SharedDisks;
   /** Is set before a node starts, or never. */
   volumes: SharedVolumes | null = null;
+  /** Is set before a node starts, or never. */
+  isolation: IsolationChecks | null = null;
 
   constructor(world: World, installations: Installations) {
     this.#world = world;
@@ -79,6 +85,7 @@ export class Machine {
     if (spares.some(({ generation }) => generation > copy.generation && current === undefined)) return false;
     for (const older of current === undefined ? spares : [current, ...spares]) {
       this.#mustBeOut(older, copy);
+      this.isolation?.onSecondCopy(older, copy);
       this.#world.trace.add(
         this.#world.scheduler.nowMs,
         copy.owner.node,
@@ -192,6 +199,7 @@ export class SimulatedMonitor {
   readonly #ledgerRequests = new Map<string, (answer: LedgerAnswer | string) => void>();
   #ledgerNumber = 0;
   #permitUntilMs = 0;
+  readonly #deadlines = new MachineDeadlines();
   #ended = false;
 
   constructor(world: World, machine: Machine, slot: Slot, member: Member, report: (report: MonitorReport) => void) {
@@ -233,6 +241,7 @@ export class SimulatedMonitor {
     if (this.#ended) return;
     if (order.kind === "permit")
       this.#permitUntilMs = order.replaces === true ? order.untilMs : Math.max(this.#permitUntilMs, order.untilMs);
+    if (order.kind === "resiliency") this.#deadlines.set(order.permitUntilMs, order.periods);
     if (order.kind === "online") this.#online(order);
     if (order.kind === "resume") this.#resume(order);
     if (order.kind === "migrate") this.#migrate(order);
@@ -295,6 +304,28 @@ export class SimulatedMonitor {
     this.#levels.clear();
   }
 
+  /** The service is gone, and so is everything but the machines with a period. @returns false if there is none */
+  keepMachines(): boolean {
+    this.#deadlines.endPermit(this.#world.clockOf(this.#slot).nowMs);
+    if (![...this.#levels.values()].some((level) => this.#outlasts(level))) return false;
+    this.#machine.disks.writeLate(this.#slot.node);
+    this.#machine.volumes?.writeLate(this.#slot.node);
+    this.#permitUntilMs = 0;
+    this.#report = () => undefined;
+    for (const level of this.#levels.values()) {
+      if (this.#outlasts(level)) continue;
+      if (level.copy !== null) this.#machine.end(level.copy);
+      this.#giveUp(level.resource);
+      this.#levels.delete(level.resource);
+    }
+    return true;
+  }
+
+  #outlasts({ resource, state, status }: Level): boolean {
+    const isSteady = !this.#ended && state === "online" && (status?.sending?.phase ?? "failed") === "failed";
+    return isSteady && this.#deadlines.leftMs(resource, this.#world.clockOf(this.#slot).nowMs) > 0;
+  }
+
   /** The service is gone: everything is killed, at once or a little later. */
   end(lateMs: number): void {
     this.#ended = true;
@@ -341,6 +372,7 @@ export class SimulatedMonitor {
         startGeneration: generationOfEffect(effect),
         owner: this.#member,
         isOnHold: () => this.#isOnHold,
+        isWatched: () => !this.#ended,
         slot: this.#slot,
         ended: () => this.#set(level, "failed", "ended by the new owner"),
       };
@@ -472,7 +504,8 @@ export class SimulatedMonitor {
     this.#later(100, () => {
       if (this.#world.clockOf(this.#slot).nowMs > this.#permitUntilMs) {
         for (const level of this.#levels.values())
-          if (level.copy !== null || this.#acquiring.has(level.resource))
+          if (this.#outlasts(level)) this.#world.coverage.count("machine: runs without a permit");
+          else if (level.copy !== null || this.#acquiring.has(level.resource))
             this.#set(level, "offline", "the permit ran out", { permitEnded: true });
       }
       for (const level of this.#levels.values())

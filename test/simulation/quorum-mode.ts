@@ -12,6 +12,8 @@ export interface QuorumMode {
   readonly lowerQuorumPriorityNode: number;
   /** How long a node that was left out may still be serving, as the nodes tell; 0 = the machine proves more. */
   readonly takeoverWaitMs: number;
+  /** Present if the takeover wait covers a whole permit, as it does between real machines. */
+  readonly permitMs?: number;
 }
 
 const SIZES = [3, 4, 5, 2, 3, 4, 5, 2, 3, 7, 4, 5, 2, 3, 4, 6, 2, 3, 5, 9] as const;

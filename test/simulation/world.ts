@@ -117,8 +117,11 @@ const LOG_LIMITS = {
 /** The token that weights without one stand for, and another one: silence counts twice the longest that is about. */
 export const TOKENS_MS = [500, 400] as const;
 
-function timesUnder(weights: WeightsInForce, takeoverWaitMs: number): TokenTimes {
-  return { ...LOG_LIMITS, takeoverWaitMs, detectionMs: 2 * waitingTokenMs(weights, TOKENS_MS[0]) };
+function timesUnder(
+  weights: WeightsInForce,
+  { takeoverWaitMs, permitMs = LOG_LIMITS.permitMs }: QuorumMode,
+): TokenTimes {
+  return { ...LOG_LIMITS, permitMs, takeoverWaitMs, detectionMs: 2 * waitingTokenMs(weights, TOKENS_MS[0]) };
 }
 
 /** A cluster on simulated machines, network and disks. Everything random comes from the seed. */
@@ -225,7 +228,8 @@ export class World {
         self: member,
         store: durable.storeId,
         takeoverWaitMs: this.mode.takeoverWaitMs,
-        timesUnder: (weights) => timesUnder(weights, this.mode.takeoverWaitMs),
+        permitMs: this.mode.permitMs ?? LOG_LIMITS.permitMs,
+        timesUnder: (weights) => timesUnder(weights, this.mode),
         direct: this.hasDatagrams,
         ...(start === undefined ? {} : { start }),
       },

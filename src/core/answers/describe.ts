@@ -14,7 +14,7 @@ import { groupProperties, nodeProperties, resourceProperties, resourceTypeProper
 import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { hideSecrets } from "../../model/secrets.ts";
-import { NodeDrainStatus, NodeStatus } from "../../model/states.ts";
+import { GroupStatus, NodeDrainStatus, NodeStatus } from "../../model/states.ts";
 import type { GroupState, NodeState } from "../../model/states.ts";
 import { effectiveProperties } from "../../model/views.ts";
 import type { GroupView, NodeView, ReasonView, ResourceTypeView, ResourceView } from "../../model/views.ts";
@@ -33,6 +33,7 @@ import { roleOnHold } from "../state/on-hold.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { initialGroupRow, initialNodeRow, initialResourceRow } from "../state/records.ts";
 import type { GroupRow, NodeRow } from "../state/records.ts";
+import { isIsolated, isolationOfRole } from "../state/resiliency.ts";
 import { findGroup, findNode, findResource, findType, resourceTypes } from "../state/resolve.ts";
 import { nodeStops, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
@@ -45,6 +46,7 @@ import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
 import { nowOf } from "./looking.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
+import { isolationReason, waitsForIsolatedNode } from "./resiliency.ts";
 import { pendingOfResource, pendingOfRole } from "./restart-pending.ts";
 import { groupAsSeen, nodeAsSeen, resourceAsSeen } from "./sight.ts";
 
@@ -103,14 +105,16 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
       NodeDrainTarget: row.drain?.target ?? -1,
       NodeFailbackStatus: NodeDrainStatus[row.failbackStatus],
       StatusInformation:
-        nodeStatusBits(node, row) | (state.tables.quarantines.has(String(node.id)) ? NodeStatus.Quarantined : 0),
+        nodeStatusBits(node, row) |
+        (isIsolated(state, node.id) ? NodeStatus.Isolated : 0) |
+        (state.tables.quarantines.has(String(node.id)) ? NodeStatus.Quarantined : 0),
     },
   });
 }
 
 function reasonOfNode(state: ClusterState, row: NodeRow): Reason {
   if (row.state === "Up" && !row.inventoryKnown) return { ...row.reason, text: "It has not caught up yet." };
-  return (row.state === "Down" ? refusalOf(state, row.id) : null) ?? row.reason;
+  return (row.state === "Down" ? (isolationReason(state, row) ?? refusalOf(state, row.id)) : null) ?? row.reason;
 }
 
 /** Why the members refuse a node that is trying to join; null = they do not. */
@@ -149,6 +153,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
   const { failoversMs, threshold, hours } = countedFailovers(state, group, row.failoversMs, nowOf(state));
   const reason =
     waitsForInventories(state, group, row) ??
+    waitsForIsolatedNode(state, group, row) ??
     inMaintenance(state, group, row) ??
     waitsForCopy(state, group, row) ??
     waitsForVolume(state, group) ??
@@ -184,7 +189,9 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
         groupStatusBits(
           row,
           resourcesOf(state, group.id).map((resource) => resource.row),
-        ) | placementBits(state, group),
+        ) |
+        placementBits(state, group) |
+        (isolationOfRole(state, group.id) === null ? 0 : GroupStatus.Unmonitored),
     },
   };
   return groupAsSeen(state, view, state.resourceIdsOf(group.id));

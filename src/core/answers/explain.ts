@@ -16,6 +16,7 @@ import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from
 import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
 import { hasCheckedRole } from "./readiness.ts";
+import { explainResiliency } from "./resiliency.ts";
 import { pausedVolume, volumeAdvice } from "./volumes.ts";
 
 /** "Why?": the state of a group, the rule that made it so, the facts, and what would change it. */
@@ -134,7 +135,7 @@ function changes(
   if (isOnHold(state, group)) sentences.push("If it fails, or its node, it stays as it is until the hold ends.");
   else if (view.state === "Online") {
     const others = nodesToGoTo(contextOf(state), group).map((node) => nodeName(state, node));
-    sentences.push(ifNodeFails(state, group, others));
+    sentences.push(ifNodeFails(state, group, others), ...explainResiliency(state, group));
     for (const resource of resources) {
       sentences.push(`If '${resource.resource}' fails: ${resourceAllows(resource.failures)}`);
     }

@@ -70,7 +70,7 @@ export function groupAsSeen(state: ClusterState, view: GroupView, parts: readonl
   return {
     ...seen,
     state: now,
-    reason: now === view.state && !isRunning(own) ? view.reason : whyOwn(state, sight, own),
+    reason: now === view.state && !isRunning(own) ? view.reason : whyOwn(state, sight, own, parts),
   };
 }
 
@@ -87,8 +87,13 @@ export function resourceAsSeen(state: ClusterState, view: ResourceView, lastOwne
     return { ...seen, state: "StateUnknown", processId: null, reason };
   }
   const now = stateOfResource[own[0] ?? "offline"];
-  if (isRunning(own)) return { ...seen, state: now, reason: whyOwn(state, sight, own) };
-  return { ...seen, state: now, processId: null, reason: now === view.state ? view.reason : whyOwn(state, sight, own) };
+  if (isRunning(own)) return { ...seen, state: now, reason: whyOwn(state, sight, own, [view.id]) };
+  return {
+    ...seen,
+    state: now,
+    processId: null,
+    reason: now === view.state ? view.reason : whyOwn(state, sight, own, [view.id]),
+  };
 }
 
 /** What is known of networks is what nodes told each other. */
@@ -135,14 +140,16 @@ function stateOfParts(parts: readonly ReportedState[]): GroupState {
 }
 
 /** A node ends what it runs without a majority, which may take some seconds (docs/safety.md, "The lease"). */
-function whyOwn(state: ClusterState, sight: Sight, own: readonly ReportedState[]): ReasonView {
+function whyOwn(state: ClusterState, sight: Sight, own: readonly ReportedState[], ids: readonly string[]): ReasonView {
+  const periods = state.tables.resiliency.get(String(sight.self))?.periods ?? {};
+  const when = ids.some((id) => id in periods) ? "after its resiliency period" : "in a few seconds";
   const name = nameOf(state, sight.self);
   const cause = lacksMajority(state, sight) ? "No majority" : "No active view";
   const text = !isRunning(own)
     ? `${cause}: ${name} ended it, because other nodes may run it now.`
     : sight.isOnHold
       ? `${cause}: it continues on ${name}, because the cluster is on hold.`
-      : `${cause}: it still runs on ${name}, and ends in a few seconds unless that changes.`;
+      : `${cause}: it still runs on ${name}, and ends ${when} unless that changes.`;
   return reasonOf(state, sight, text);
 }
 

@@ -30,6 +30,7 @@ import { onHoldHandlers } from "./on-hold.ts";
 import { operationsHandlers } from "./operations.ts";
 import { quorumHandlers } from "./quorum.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
+import { resiliencyHandlers } from "./resiliency.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
@@ -70,6 +71,7 @@ const handlers: Handlers = {
   ...clusterStopHandlers,
   ...upgradeHandlers,
   ...coreRecordHandlers,
+  ...resiliencyHandlers,
   ...resourceTypesHandlers,
   ...databaseHandlers,
   ...quorumHandlers,
@@ -99,7 +101,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   // It changes the secrets of instances together with those of their roles, and neither has to follow the other.
   if (verb === "keys.record") return handler(configuring, command);
   // A hold must not keep a replicated disk frozen.
-  if (verb === "disk.ledger") return handler(configuring, command);
+  if (verb === "disk.ledger" || verb === "node.resiliency") return handler(configuring, command);
   refuseOnHold(configuring.state, command as Command);
   const reactions = commandsFor(configuring.state, withWholeFields(configuring.state, command as Command)).map((one) =>
     handler(configuring, one as CommandOf<Verb>),

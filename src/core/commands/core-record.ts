@@ -56,7 +56,8 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
     for (const [id, node] of owners) {
       const { owner } = context.group(id);
       const exists = state.tables.groups.has(id);
-      if (exists && owner !== null) noteOwner(context, id, owner);
+      // An evicted node cannot be recorded, but keeps a machine that it may still be running.
+      if (exists && owner !== null && state.tables.nodes.has(String(owner))) noteOwner(context, id, owner);
       // A role without an owner has had its last one remembered; left here it would be asked for without end.
       else if (!exists || unrecorded.get(id)?.node === node) unrecorded.remove(id);
     }

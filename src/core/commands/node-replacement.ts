@@ -6,6 +6,7 @@ import { quoteWord } from "../../model/quote.ts";
 import { forgetQuarantine } from "../nodes/quarantine.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
+import { isIsolated } from "../state/resiliency.ts";
 import { findNode } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -126,6 +127,7 @@ export function refuseLiveMachine(
   if (holds.keys().some((key) => holds.get(key)!.node === node.id))
     throw refusal(node, "its roles may not have stopped yet", "Try again in a few seconds.");
   if (copiesOnNode(state, node.id).length > 0) throw mayBeOn(node, "may still run a service outside the cluster");
+  if (isIsolated(state, node.id)) throw mayBeOn(node, "may still be running virtual machines");
   if (awaitedNodes(state).includes(node.name)) throw mayBeOn(node, "was left out by a forced start or a restore");
 }
 

@@ -5,6 +5,7 @@ import { groupProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { StepContext } from "../context/context.ts";
 import { askAgain } from "../context/recording.ts";
+import { isolatedNodeOff } from "../inputs/isolation.ts";
 import { expectHoldEnd } from "../inputs/on-hold.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { retryDrains } from "../nodes/drain.ts";
@@ -141,8 +142,9 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     if (context.node(node.id).state !== "Down") return `${node.name} is up: nothing was changed.`;
     const hadCopies = forgetCopies(context, node.id);
     const hadClaims = endClaims(context, node.id);
+    const hadMachines = isolatedNodeOff(context, node.id);
     if (wasAwaited) touchUnfencedRoles(context);
-    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited) return `Nothing waits for ${node.name}.`;
+    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited && !hadMachines) return `Nothing waits for ${node.name}.`;
     const cause = sayChanged(context, null, `An administrator states that ${node.name} is off.`);
     if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;

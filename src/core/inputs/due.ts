@@ -11,6 +11,7 @@ import { rebalancingDue } from "../roles/rebalancing.ts";
 import type { DeadlineKind } from "../state/deadlines.ts";
 import { ONLY } from "../state/state.ts";
 import { interfaceSettled } from "./connectivity.ts";
+import { isolationDue } from "./isolation.ts";
 import { holdEndDue } from "./on-hold.ts";
 import { takeoverWaitDue } from "./released.ts";
 import { openWhenAllReported } from "./view.ts";
@@ -23,6 +24,7 @@ const reactions: Readonly<Record<DeadlineKind, (context: StepContext, id: string
   hold: takeoverWaitDue,
   holdEnd: holdEndDue,
   interface: interfaceSettled,
+  isolation: isolationDue,
   owner: ownerWaitDue,
   quarantine: (context, id) => quarantineOver(context, Number(id)),
   resource: attemptDue,

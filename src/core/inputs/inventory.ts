@@ -17,6 +17,7 @@ import { mayRunOn } from "../state/on-hold.ts";
 import { compareText } from "../state/order.ts";
 import { initialResourceRow } from "../state/records.ts";
 import { noteDiskOnline, reviewClaims } from "../storage/claims.ts";
+import { isolatedNodeReturned } from "./isolation.ts";
 import { noteIncoming, noteSending, reviewMigrations } from "./migration.ts";
 import { noteHoldOver } from "./on-hold.ts";
 import { failBackWhenChecked } from "./readiness.ts";
@@ -58,6 +59,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
       noteSending(context, resource, item.status?.sending);
     } else if (item.state !== "failed") endStray(context, item.resource, item.generation, node);
   }
+  isolatedNodeReturned(context, input);
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node))) {
     for (const resource of context.resourcesOf(group.id)) {
       const item = items.get(resource.id);

@@ -10,6 +10,7 @@ import { machineOf } from "../state/machines.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { endClaims } from "../storage/claims.ts";
+import { isolationReleased, machineSeenRunning } from "./isolation.ts";
 import { noteEndOfIncarnation } from "./on-hold.ts";
 
 /** What ACTIVE tells of those who are not in the view; a takeover wait that runs already ends no sooner for it. */
@@ -78,6 +79,7 @@ export function takeoverWaitDue(context: StepContext, key: string): void {
 
 /** The monitor of a dead service has ended everything: nobody needs to wait for that incarnation, or an earlier one. */
 export function reactToReleased(context: StepContext, { released }: ReleasedInput): void {
+  isolationReleased(context, released);
   noteEndOfIncarnation(context, released.node, released.incarnation);
   endClaims(context, released.node, released.incarnation);
   cancelTakeoverWaits(
@@ -120,6 +122,7 @@ function resumeWaitingRoles(context: StepContext): void {
 
 /** A member of this view has a resource online: then none of those that were left out has its role. */
 export function seenRunning(context: StepContext, resource: ResourceRecord): void {
+  machineSeenRunning(context, resource);
   const { holds, holdFree } = context.state.tables;
   // What a fence covers has started without waiting, so it says nothing about the rest of its role. Its declaration
   // may have been withdrawn since.

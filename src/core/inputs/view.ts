@@ -20,6 +20,7 @@ import { recordForcedStart } from "../storage/lost-claims.ts";
 import { startResetTimes } from "../storage/watchdogs.ts";
 import { lookAtNetworksAgain } from "./connectivity.ts";
 import { forgetFindings } from "./findings.ts";
+import { noteIsolations } from "./isolation.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
 import { noteQuorum } from "./quorum.ts";
 import { noteTakeoverWaits } from "./released.ts";
@@ -73,6 +74,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     if (present) nodePresent(context, id, incarnation, learners.includes(id), sameIncarnation, cause);
   }
 
+  noteIsolations(context, input);
   for (const { id, why } of lost) migrationsLost(context, id, why);
   // All states of nodes are settled before the first group is placed.
   for (const node of lost) {

@@ -4,6 +4,7 @@ import type { StepContext } from "../context/context.ts";
 import { quoteWhole } from "../context/words.ts";
 import { isPending, isRunning } from "../state/group-state.ts";
 import { clusterHold, isOnHold, mayRunOn, resourceOnHold, roleOnHold, unheardOwner } from "../state/on-hold.ts";
+import { isolationOfRole } from "../state/resiliency.ts";
 import type { ClusterState } from "../state/state.ts";
 import { ownerLost } from "./moving.ts";
 import { endOwnerWait } from "./owner-wait.ts";
@@ -12,7 +13,7 @@ import { endOwnerWait } from "./owner-wait.ts";
 
 /** Whether the role is left as it is. One that was under way when the hold began comes to its end first. */
 export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {
-  if (isOnHold(context.state, group)) return true;
+  if (isOnHold(context.state, group) || isolationOfRole(context.state, group.id) !== null) return true;
   const node = unheardOwner(context.state, group.id);
   if (node === null) return false;
   if (clusterHold(context.state) === null) sayUnheard(context, group, node);
@@ -72,14 +73,20 @@ export function ownerGone(context: StepContext, group: GroupRecord, node: NodeId
   leaveWith(context, group, "Offline", text);
 }
 
-function leaveWith(context: StepContext, group: GroupRecord, state: "Offline" | "StateUnknown", text: string): void {
+function leaveWith(
+  context: StepContext,
+  group: GroupRecord,
+  state: "Offline" | "StateUnknown",
+  text: string,
+  rule: "on hold" | "isolated" = "on hold",
+): void {
   for (const resource of context.resourcesOf(group.id)) {
     const row = context.resource(resource.id);
     if (!isRunning(row)) continue;
     context.setResource(resource.id, {
       state,
       pendingEffect: null,
-      reason: context.reason("on hold", text),
+      reason: context.reason(rule, text),
     });
   }
   context.state.tables.settling.remove(group.id);
@@ -87,7 +94,7 @@ function leaveWith(context: StepContext, group: GroupRecord, state: "Offline" | 
     movingTo: null,
     moveKind: null,
     queuedMove: null,
-    reason: context.reason("on hold", text, releaseOf(context.state, group)),
+    reason: context.reason(rule, text, rule === "on hold" ? releaseOf(context.state, group) : undefined),
   });
   context.touched.add(group.id);
 }
@@ -146,9 +153,13 @@ export function startAgain(context: StepContext, group: GroupRecord): void {
   context.touched.add(group.id);
 }
 
-/** The owner is lost: the role gets another one, unless it is on hold itself. */
+/** The owner is lost: the role gets another one, unless it is on hold itself or its machine may still run there. */
 export function ownerLostOrHeld(context: StepContext, group: GroupRecord, why: string, cause: EventId): void {
-  if (roleOnHold(context.state, group)) ownerGone(context, group, context.group(group.id).owner!);
+  const owner = context.group(group.id).owner!;
+  if (isolationOfRole(context.state, group.id)?.node === owner) {
+    const text = `It is unmonitored: it may still be running on ${context.nodeName(owner)}.`;
+    leaveWith(context, group, "StateUnknown", text, "isolated");
+  } else if (roleOnHold(context.state, group)) ownerGone(context, group, owner);
   else ownerLost(context, group, why, cause);
 }
 

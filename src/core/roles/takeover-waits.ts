@@ -5,6 +5,7 @@ import type { ProtectionClass } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCoveredByFence } from "../state/disks.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
+import { isolationOf } from "../state/resiliency.ts";
 import { resourceTypes } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { takeoverAtMs } from "./protection.ts";
@@ -21,6 +22,8 @@ import { takeoverAtMs } from "./protection.ts";
  */
 export function whyTakeoverWaits(context: StepContext, resource: ResourceId): string | null {
   const { holds, holdFree, held, resources } = context.state.tables;
+  const isolation = isolationOf(context.state, resource);
+  if (isolation !== null) return `${context.nodeName(isolation.node)} is isolated and may still be running it`;
   if (holds.size === 0) return null;
   const record = resources.get(resource);
   if (record === undefined || holdFree.has(record.group) || isCoveredByFence(context.state, record)) return null;

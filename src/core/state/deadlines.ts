@@ -14,6 +14,7 @@ export type DeadlineKind =
   | "hold"
   | "holdEnd"
   | "interface"
+  | "isolation"
   | "owner"
   | "quarantine"
   | "resource"

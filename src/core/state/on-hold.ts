@@ -31,7 +31,7 @@ export function holdInForceUntilMs(state: ClusterState): number | null {
 }
 
 /** A node's clock may be so much slower than the cluster's (docs/safety.md, "The lease": two clocks, each 10 % off). */
-const SLOW_CLOCK = 0.25;
+export const SLOW_CLOCK = 0.25;
 /** The state in which the hold began may have been late at a node. */
 const LATE_MS = 60_000;
 

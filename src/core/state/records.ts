@@ -8,6 +8,7 @@ import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime
 import type { OperationOutcome } from "../../model/operations.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ReadinessProblem } from "../../model/readiness.ts";
+import type { Periods } from "../../model/resiliency.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import type { Release } from "../../model/version.ts";
@@ -90,6 +91,24 @@ export interface TakeoverWaitRow {
   readonly leaseUntilMs: number;
   readonly permitUntilMs: number;
   /** Which of them ends next. */
+  readonly nextMs: number | null;
+}
+
+/** What an incarnation of a node has announced (docs/safety.md, "Isolated machines"). */
+export interface ResiliencyRow {
+  readonly incarnation: number;
+  /** That of the announcement's own entry. */
+  readonly generation: number;
+  readonly periods: Periods;
+}
+
+/** The machines that a node may be running without reporting them. */
+export interface IsolationRow extends ResiliencyRow {
+  /** It is back, and has not sent its inventory yet. */
+  readonly isInView: boolean;
+  /** Cluster time from which the periods count; null = no view has left the node out. */
+  readonly permitUntilMs: number | null;
+  /** When the next period has passed. */
   readonly nextMs: number | null;
 }
 

@@ -353,6 +353,9 @@ export class ClusterState {
     this.tables.holds.hook = (_before, after, key) => {
       deadlines.set(deadlineKey("hold", key), after?.nextMs ?? null);
     };
+    this.tables.isolations.hook = (_before, after, key) => {
+      deadlines.set(deadlineKey("isolation", key), after?.nextMs ?? null);
+    };
     this.tables.holdEnd.hook = (_before, after, key) => {
       this.#indices.deadlines.set(deadlineKey("holdEnd", key), after?.atMs ?? null);
     };

@@ -39,6 +39,7 @@ import type {
   GroupRow,
   HoldEndRow,
   InterfaceRow,
+  IsolationRow,
   LeftoverRow,
   LocalTimeRow,
   MarkRow,
@@ -55,6 +56,7 @@ import type {
   RecordingRow,
   RefusalRow,
   RequestRow,
+  ResiliencyRow,
   ResourceRow,
   TakeoverWaitRow,
   UnmanagedCopiesRow,
@@ -129,6 +131,9 @@ export interface Rows {
   readonly accounted: MarkRow;
   readonly away: AwayRow;
   readonly holdEnd: HoldEndRow;
+  /** Both by node. */
+  readonly resiliency: ResiliencyRow;
+  readonly isolations: IsolationRow;
   /** Has a row from `muster cluster stop` until `start`. */
   readonly clusterStop: MarkRow;
   readonly findings: FindingsRow;
@@ -212,6 +217,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   accounted: "volatile",
   away: "volatile",
   holdEnd: "volatile",
+  resiliency: "durable",
+  isolations: "volatile",
   clusterStop: "volatile",
   findings: "volatile",
   readiness: "volatile",

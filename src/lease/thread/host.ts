@@ -1,6 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { ReleasedMember } from "../../model/inputs.ts";
 import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import type { WatchdogView } from "../../model/views.ts";
@@ -50,7 +51,7 @@ export interface LeaseHostOptions {
    * Nothing is left of an incarnation of another node: its service died, and its monitor has ended everything. May be
    * told again.
    */
-  onReleased?(member: Member): void;
+  onReleased?(member: ReleasedMember): void;
   /** Somebody else had changed the gate's tables, and it was made anew. For a short time nothing was gated. */
   onRepaired(problem: string): void;
   /**

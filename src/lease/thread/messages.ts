@@ -1,5 +1,6 @@
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Member } from "../../model/identifiers.ts";
+import type { ReleasedMember } from "../../model/inputs.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import type { GateState } from "../../network/gate-state.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
@@ -74,7 +75,7 @@ export type FromWorker =
   /** Little was left of the lease when it was renewed, or nothing. */
   | { readonly type: "late"; readonly renewal: Renewal }
   /** The monitor of a service that died says that nothing of that incarnation is left. */
-  | { readonly type: "released"; readonly member: Member }
+  | { readonly type: "released"; readonly member: ReleasedMember }
   /** Somebody else had changed the gate's tables; it is whole again. */
   | { readonly type: "repaired"; readonly problem: string }
   | { readonly type: "watchdog"; readonly view: WatchdogView | null }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Member } from "../../model/identifiers.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
+import type { ReleasedMember } from "../../model/inputs.ts";
 import { closeBatch } from "../../network/gate-rules.ts";
 import { NftablesSocket } from "../../network/nftables-batch.ts";
 import type { ChannelDescription, LeaseChannel } from "./channel.ts";
@@ -13,6 +14,8 @@ import { openChannel, prepareChannel } from "./open-channel.ts";
  */
 
 const MARK = 0x4d4c5231;
+/** Virtual machines are left. Earlier releases ignore this message, and wait. */
+const MARK_WITH_MACHINES = 0x4d4c524d;
 const CLUSTER_BYTES = 8;
 const RELEASE_BYTES = 4 + CLUSTER_BYTES + 1 + 8;
 
@@ -27,9 +30,9 @@ export interface ReleaseOptions {
   readonly channel: ChannelDescription;
 }
 
-export function encodeRelease(clusterId: string, { node, incarnation }: Member): Buffer {
+export function encodeRelease(clusterId: string, { node, incarnation, keepsMachines }: ReleasedMember): Buffer {
   const bytes = Buffer.alloc(RELEASE_BYTES);
-  let at = bytes.writeUInt32BE(MARK, 0);
+  let at = bytes.writeUInt32BE(keepsMachines === true ? MARK_WITH_MACHINES : MARK, 0);
   at += markOf(clusterId).copy(bytes, at);
   at = bytes.writeUInt8(node, at);
   bytes.writeBigUInt64BE(BigInt(incarnation), at);
@@ -37,17 +40,18 @@ export function encodeRelease(clusterId: string, { node, incarnation }: Member):
 }
 
 /** null = it is no release of this cluster. */
-export function decodeRelease(clusterId: string, data: Uint8Array): Member | null {
+export function decodeRelease(clusterId: string, data: Uint8Array): ReleasedMember | null {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (
     bytes.length !== RELEASE_BYTES ||
-    bytes.readUInt32BE(0) !== MARK ||
+    ![MARK, MARK_WITH_MACHINES].includes(bytes.readUInt32BE(0)) ||
     !bytes.subarray(4, 4 + CLUSTER_BYTES).equals(markOf(clusterId))
   )
     return null;
   const node = bytes.readUInt8(4 + CLUSTER_BYTES);
   const incarnation = Number(bytes.readBigUInt64BE(4 + CLUSTER_BYTES + 1));
-  return node >= 1 && node <= NODES_MAX && Number.isSafeInteger(incarnation) ? { node, incarnation } : null;
+  if (node < 1 || node > NODES_MAX || !Number.isSafeInteger(incarnation)) return null;
+  return bytes.readUInt32BE(0) === MARK ? { node, incarnation } : { node, incarnation, keepsMachines: true };
 }
 
 function markOf(clusterId: string): Buffer {
@@ -80,16 +84,18 @@ export async function openRelease({ channel: description }: ReleaseOptions): Pro
  * Tells the others that nothing of this incarnation is left. Resolves when it was said often enough.
  *
  * @param opened by {@link openRelease}; it is closed afterwards
+ * @param keepsMachines virtual machines are left running for their resiliency periods
  */
 export async function announceRelease(
   options: ReleaseOptions,
   opened: Promise<LeaseChannel> = openRelease(options),
+  keepsMachines = false,
 ): Promise<void> {
   const { clusterId, self } = options;
   const channel = await opened;
   try {
     await channel.start(() => undefined);
-    const message = encodeRelease(clusterId, self);
+    const message = encodeRelease(clusterId, keepsMachines ? { ...self, keepsMachines } : self);
     for (let times = 0; times < SEND_TIMES; times++) {
       channel.send(message);
       await new Promise((resolve) => setTimeout(resolve, SEND_EVERY_MS));

@@ -3,6 +3,7 @@ import type { GroupId, NodeId, ResourceId } from "../identifiers.ts";
 import type { KeyStep } from "../keys.ts";
 import type { DatabaseValue } from "../objects.ts";
 import type { PropertyBag } from "../property-definition.ts";
+import type { Periods } from "../resiliency.ts";
 import { WitnessKinds } from "../states.ts";
 import type { WitnessKind } from "../states.ts";
 import { command } from "./declaration.ts";
@@ -206,6 +207,17 @@ export const clusterCommands = {
           additionalProperties: false,
         },
       }),
+    },
+  }),
+  /** Sent by each node for itself, and by the core when the wait for an isolated node is over. */
+  "node.resiliency": command({
+    names: [],
+    api: null,
+    words: "Note which virtual machines of a node keep running without its permit",
+    fields: {
+      node: data<NodeId>("the id of the node", { type: "integer" }),
+      incarnation: data<number>("of the node", { type: "integer" }),
+      periods: data<Periods>("milliseconds by the id of the resource", { type: "object" }),
     },
   }),
   /**

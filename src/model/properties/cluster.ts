@@ -372,12 +372,13 @@ export const clusterProperties = propertyTable([
   {
     name: "ResiliencyDefaultPeriod",
     type: "number",
-    default: 240,
+    default: 0,
     minimum: 0,
     maximum: UNSET,
-    stored: true,
     unit: "s",
-    description: "Time an isolated node's roles may stay before they fail over (types that support it); 0 = none.",
+    description:
+      "How long virtual machines on RBD images keep running on a node that is cut off or has lost its service. " +
+      "Their failover from a dead node is delayed by 1.25 times that. At most one day counts; 0 = off.",
   },
   {
     name: "ResiliencyLevel",

@@ -202,7 +202,6 @@ export const groupProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: UNSET,
-    stored: true,
     unit: "s",
     description: "Its own ResiliencyDefaultPeriod; 0 = the cluster's.",
   },

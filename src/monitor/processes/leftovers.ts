@@ -27,6 +27,8 @@ export interface LeftoverSelector {
   readonly monitor?: { readonly token: string; readonly runs: (resource: ResourceId) => boolean };
   /** Only what was last started by this node (and this node's monitors); default: by any. */
   readonly node?: NodeId;
+  /** A monitor and those of its resources that are left alone. */
+  readonly spared?: { readonly token: string; readonly resources: readonly ResourceId[] } | null;
   /** Longest time for each resource; default 5000 ms. */
   readonly limitMs?: number;
 }
@@ -56,7 +58,10 @@ export async function endLeftovers(selector: LeftoverSelector): Promise<Leftover
   const ended = new Set<number>();
   const remaining = new Set<number>();
   const isMeant = ({ clusterId, node, resource }: { clusterId: string; node: NodeId; resource: ResourceId }): boolean =>
-    clusterId === selector.clusterId && (selector.node ?? node) === node && (selector.monitor?.runs(resource) ?? true);
+    clusterId === selector.clusterId &&
+    (selector.node ?? node) === node &&
+    (selector.monitor?.runs(resource) ?? true) &&
+    selector.spared?.resources.includes(resource) !== true;
   // Monitors first, so that none starts something behind our back.
   await endMonitors(selector, limitMs, ended, remaining);
   for (const path of lockFiles(selector.directory)) {
@@ -91,7 +96,7 @@ async function endMonitors(
     if (hasEnded(entry) || lineage.has(entry.processId)) continue;
     const token = readVariable(entry.processId, MONITOR_VARIABLE) ?? "";
     if (selector.monitor === undefined ? !token.startsWith(prefix) : token !== selector.monitor.token) continue;
-    if (killProcess(entry.processId)) killed.push(entry.processId);
+    if (token !== selector.spared?.token && killProcess(entry.processId)) killed.push(entry.processId);
   }
   const deadlineMs = monotonicMs() + limitMs;
   for (const processId of killed) {

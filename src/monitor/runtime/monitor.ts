@@ -11,12 +11,15 @@ import { typeNamed } from "../type-loader.ts";
 import type { LoadedTypes } from "../type-loader.ts";
 import type { CallRecord } from "./call-record.ts";
 import { LedgerRequests } from "./ledger-requests.ts";
+import { MachineDeadlines } from "./machine-deadlines.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { ResourceRunner } from "./resource-runner.ts";
 import type { OnlineOrder, RunnerOptions } from "./resource-runner.ts";
 
 /** Ids of orders that are remembered: far more than can be on their way at one time. */
 const EFFECTS_MAX = 4096;
+/** How often machines are checked while they run without a permit. It is part of the time allowed for killing. */
+const DEADLINE_POLL_MS = 50;
 
 export interface MonitorDependencies {
   readonly options: MonitorOptions;
@@ -41,6 +44,7 @@ export class Monitor {
   #permitUntilMs: number | null = null;
   #permitTimer: NodeJS.Timeout | null = null;
   #held: "all" | ReadonlySet<ResourceId> = new Set();
+  readonly #deadlines = new MachineDeadlines();
   #ended = false;
   #types: LoadedTypes;
 
@@ -68,6 +72,9 @@ export class Monitor {
       case "permit":
         if (order.replaces === true) this.#permitUntilMs = order.untilMs;
         this.#permit(order.untilMs);
+        return;
+      case "resiliency":
+        this.#deadlines.set(order.permitUntilMs, order.periods);
         return;
       case "hold":
         this.#held = order.resources === "all" ? "all" : new Set(order.resources);
@@ -118,6 +125,26 @@ export class Monitor {
     if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
   }
 
+  /** The permit ends now. Resolves when everything has ended but what is {@link outlasting} it. */
+  loseService(): Promise<unknown> {
+    this.#deadlines.endPermit(monotonicMs());
+    this.#permitUntilMs = 0;
+    return this.#checkPermit();
+  }
+
+  /** The machines that may run at this moment without a permit. */
+  outlasting(): ResourceId[] {
+    const nowMs = monotonicMs();
+    return [...this.#runners]
+      .filter(([id, runner]) => !this.#ended && runner.isSteady && this.#deadlines.leftMs(id, nowMs) > 0)
+      .map(([id]) => id);
+  }
+
+  /** Reports every resource again, for a new service. */
+  reportLevels(): void {
+    for (const runner of this.#runners.values()) runner.reportLevel();
+  }
+
   /** For a service that stops without a view, so that the core cannot give the orders. */
   async #stopDependentsFirst(reason: string): Promise<void> {
     const stops = new Map<ResourceId, Promise<void>>();
@@ -147,10 +174,10 @@ export class Monitor {
       }
   }
 
-  #kill(end: (runner: ResourceRunner) => void): Promise<unknown> {
-    const runners = [...this.#runners.values()].filter(
-      (runner) => runner.state !== "offline" && runner.state !== "failed",
-    );
+  #kill(end: (runner: ResourceRunner) => void, spared: readonly ResourceId[] = []): Promise<unknown> {
+    const runners = [...this.#runners]
+      .filter(([id, { state }]) => state !== "offline" && state !== "failed" && !spared.includes(id))
+      .map(([, runner]) => runner);
     for (const runner of runners) runner.killNow();
     for (const runner of runners) end(runner);
     // Those that had failed may still be on their way out.
@@ -264,18 +291,21 @@ export class Monitor {
 
   #permit(untilMs: number): void {
     this.#permitUntilMs = Math.max(this.#permitUntilMs ?? 0, untilMs);
-    if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
-    this.#permitTimer = setTimeout(
-      () => this.#checkPermit(),
-      clampTimerMs(Math.ceil(this.#permitUntilMs - monotonicMs())),
-    );
+    this.#checkPermitIn(this.#permitUntilMs - monotonicMs());
   }
 
-  #checkPermit(): void {
-    const lateMs = monotonicMs() - (this.#permitUntilMs ?? 0);
-    if (lateMs < 0) return this.#permit(0);
-    void this.#kill((runner) =>
-      runner.endWithPermit("the permit of the node has expired, because its service did not renew it"),
+  #checkPermitIn(delayMs: number): void {
+    if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
+    this.#permitTimer = setTimeout(() => void this.#checkPermit(), clampTimerMs(Math.ceil(delayMs)));
+  }
+
+  async #checkPermit(): Promise<void> {
+    if (monotonicMs() < (this.#permitUntilMs ?? 0)) return this.#permit(0);
+    const spared = this.outlasting();
+    if (spared.length > 0) this.#checkPermitIn(DEADLINE_POLL_MS);
+    await this.#kill(
+      (runner) => runner.endWithPermit("the permit of the node has expired, because its service did not renew it"),
+      spared,
     );
   }
 }

@@ -85,6 +85,11 @@ export class ResourceRunner {
     return this.#life === null || this.#outcome !== null;
   }
 
+  /** True while it is online, and is not being stopped or migrated. */
+  get isSteady(): boolean {
+    return this.#state === "online" && !this.isStopped && (this.#status.sending?.phase ?? "failed") === "failed";
+  }
+
   /** True when a later order for this resource has been carried out; remembers the order otherwise. */
   isOvertaken(effect: EffectId): boolean {
     if (this.#newestOrder !== null && compareOrdinalIds(effect, this.#newestOrder) < 0) return true;

@@ -14,13 +14,16 @@ import type { AddressOwner, MonitorHost, MonitorListener, MonitorOrder, MonitorR
 import { examineLimitMs } from "../examine.ts";
 import type { Examined, Proposal } from "../examine.ts";
 import type { MonitorOptions } from "../options.ts";
+import { forgetMonitor, forgetMonitors } from "../processes/extra-monitors.ts";
+import { forgetKeptMonitor, readKeptMonitor } from "../processes/kept-monitor.ts";
+import type { KeptMonitor, NodePlace } from "../processes/kept-monitor.ts";
 import { endLeftovers, leftText } from "../processes/leftovers.ts";
 import { formatMonitorToken } from "../processes/token.ts";
+import { AdoptedProcess } from "./adopted-process.ts";
 import { Culprits } from "./culprits.ts";
-import { forgetMonitor, forgetMonitors } from "./extra-monitors.ts";
 import { GateOwners } from "./gate-owners.ts";
 import { MonitorProcess } from "./monitor-process.ts";
-import { COMMON, monitorOf, monitorOfType } from "./placement.ts";
+import { COMMON, MACHINES, monitorOf, monitorOfKind } from "./placement.ts";
 import type { MonitorName } from "./placement.ts";
 
 export interface MonitorHostOptions {
@@ -44,14 +47,16 @@ export interface MonitorHostOptions {
   readonly hangTimeoutMs?: number;
   /** A monitor beside the common one is ended when it was found without resources twice, this far apart. */
   readonly idleMs?: number;
+  /** Virtual machines with a resiliency period outlast a stop without grace, and are adopted at the next start. */
+  readonly keepsMachines?: boolean;
   /** It is killed when the thread that started it ends; otherwise it ends by itself, unless it hangs. */
   readonly diesWithParent?: boolean;
 }
 
 interface Placed {
   readonly name: MonitorName;
-  /** The newest order to start it. */
-  readonly effect: EffectId;
+  /** The newest order to start it; null = an earlier service gave it. */
+  readonly effect: EffectId | null;
 }
 
 /** Ready for whatever needs a monitor of its own next. */
@@ -89,6 +94,8 @@ export class ProcessMonitorHost implements MonitorHost {
   #hold: MonitorOrder | null = null;
   #processNumber = 0;
   #idleTimer: NodeJS.Timeout | null = null;
+  /** A monitor that was adopted may run an earlier release, so it is not kept for readiness checks. */
+  #adopted: MonitorProcess | null = null;
   #stopping = false;
 
   constructor(options: MonitorHostOptions) {
@@ -99,16 +106,43 @@ export class ProcessMonitorHost implements MonitorHost {
   /** @throws MusterError when leftovers would not end, or no monitor could be started */
   async start(listener: MonitorListener): Promise<void> {
     this.#listener = listener;
-    const left = await this.#endAllLeft();
-    if (left !== null)
-      throw new MusterError("MUSTER_INTERNAL", {
-        problem: `an earlier run of node ${this.#options.node.name} left something: ${left}`,
-      });
+    const kept = this.#kept();
+    await this.#requireNothingLeft(kept);
+    if (kept !== null && !(await this.#adopt(kept))) await this.#requireNothingLeft(null);
     const problem = await this.#add(COMMON).start();
     if (problem !== null)
       throw new MusterError("MUSTER_INTERNAL", { problem: `the resource monitor cannot be started: ${problem}` });
     this.#keepSpare();
     this.#idleTimer = setInterval(() => this.#endIdle(), this.#options.idleMs ?? IDLE_MS).unref();
+  }
+
+  async #requireNothingLeft(spared: KeptMonitor | null): Promise<void> {
+    const left = await this.#endAllLeft(spared);
+    if (left !== null)
+      throw new MusterError("MUSTER_INTERNAL", {
+        problem: `an earlier run of node ${this.#options.node.name} left something: ${left}`,
+      });
+  }
+
+  /** @returns whether the monitor has answered, and reported its machines */
+  async #adopt(kept: KeptMonitor): Promise<boolean> {
+    for (const resource of kept.resources) this.#placed.set(resource, { name: MACHINES, effect: null });
+    this.#adopted = this.#add(MACHINES);
+    const problem = await this.#adopted.adopt(new AdoptedProcess(this.#nodePlace, kept), kept.token);
+    if (problem === null) return true;
+    this.#complain(`the virtual machines of the last service cannot be adopted: ${problem}`);
+    this.#monitors.delete(MACHINES);
+    this.#placed.clear();
+    this.#levels.clear();
+    return false;
+  }
+
+  get #nodePlace(): NodePlace {
+    return { directory: this.#options.directory, nodeId: this.#options.node.id };
+  }
+
+  #kept(): KeptMonitor | null {
+    return this.#options.keepsMachines === true ? readKeptMonitor(this.#nodePlace) : null;
   }
 
   send(order: MonitorOrder): void {
@@ -118,6 +152,8 @@ export class ProcessMonitorHost implements MonitorHost {
         this.#permitMs = order.replaces === true ? order.untilMs : Math.max(this.#permitMs ?? 0, order.untilMs);
         for (const monitor of this.#monitors.values()) monitor.deliver(order);
         return;
+      case "resiliency":
+        return this.#monitors.get(MACHINES)?.deliver(order);
       case "hold":
         this.#hold = order.resources === "all" || order.resources.length > 0 ? order : null;
         for (const monitor of this.#monitors.values()) monitor.enqueue(order);
@@ -163,8 +199,9 @@ export class ProcessMonitorHost implements MonitorHost {
     if (this.#stopping) return undefined;
     const number = ++this.#examinationNumber;
     const answer = new Promise<Examined>((resolve) => this.#examinations.set(number, resolve));
-    const name = monitorOfType(proposal.type);
-    if (proposal.readiness !== undefined) this.#checkedAtMs.set(name, monotonicMs());
+    const name = monitorOfKind(proposal, this.#options.keepsMachines === true);
+    if (proposal.readiness !== undefined && this.#monitors.get(name) !== this.#adopted)
+      this.#checkedAtMs.set(name, monotonicMs());
     this.#monitorNamed(name).enqueue({ kind: "examine", number, proposal });
     const problem = await withinMs(answer, examineLimitMs(proposal) + EXAMINE_MARGIN_MS, undefined);
     this.#examinations.delete(number);
@@ -176,7 +213,9 @@ export class ProcessMonitorHost implements MonitorHost {
     if (this.#idleTimer !== null) clearInterval(this.#idleTimer);
     const common = this.#monitors.get(COMMON);
     const others = Promise.all(
-      [...this.#monitors.values()].filter((monitor) => monitor !== common).map((monitor) => monitor.stop(options)),
+      [...this.#monitors]
+        .filter(([, monitor]) => monitor !== common)
+        .map(([name, monitor]) => (name === MACHINES && !options.graceful ? monitor.detach() : monitor.stop(options))),
     );
     // The last word is the common one's: that nothing of this node is left.
     await common?.stop(options, others);
@@ -184,7 +223,7 @@ export class ProcessMonitorHost implements MonitorHost {
     this.#monitors.clear();
     await this.#gate.settled();
     // Nothing should be left; this proves it, and covers a monitor that died on the way.
-    if ((await this.#endAllLeft()) === null) this.#levels.clear();
+    if ((await this.#endAllLeft(options.graceful ? null : this.#kept())) === null) this.#levels.clear();
   }
 
   // ---- which monitor -----------------------------------------------------------
@@ -202,8 +241,8 @@ export class ProcessMonitorHost implements MonitorHost {
     const state = this.#levels.get(resource.id)?.state ?? "offline";
     const isHere = state !== "offline" && state !== "failed";
     // An order that was overtaken is known as that only where the later one went.
-    const isLate = placed !== undefined && compareOrdinalIds(effect, placed.effect) < 0;
-    const name = isHere || isLate ? (placed?.name ?? COMMON) : monitorOf(resource);
+    const isLate = placed?.effect != null && compareOrdinalIds(effect, placed.effect) < 0;
+    const name = isHere || isLate ? (placed?.name ?? COMMON) : monitorOf(resource, this.#options.keepsMachines);
     if (!isLate && (placed !== undefined || name !== COMMON)) this.#placed.set(resource.id, { name, effect });
     return this.#monitorNamed(name);
   }
@@ -261,7 +300,7 @@ export class ProcessMonitorHost implements MonitorHost {
 
   #takeSpare(name: MonitorName): MonitorProcess | undefined {
     const spare = this.#monitors.get(SPARE);
-    if (spare === undefined) return undefined;
+    if (spare === undefined || name === MACHINES) return undefined;
     this.#monitors.delete(SPARE);
     this.#monitors.set(name, spare);
     setTimeout(() => this.#keepSpare(), NEXT_SPARE_MS).unref();
@@ -281,8 +320,9 @@ export class ProcessMonitorHost implements MonitorHost {
       token: formatMonitorToken(clusterId, node.id, incarnation, ++this.#processNumber),
       workingDirectory,
       // Modules of users may do anything when they are loaded.
-      resourceTypeDirectory: isCommon ? null : (rest.resourceTypeDirectory ?? null),
+      resourceTypeDirectory: isCommon || name === MACHINES ? null : (rest.resourceTypeDirectory ?? null),
       isCommon,
+      ...(name === MACHINES ? { keepsMachines: true } : {}),
       isGated: rest.addresses !== undefined,
       staleAddresses: this.#gate.leftBy(monitor, isCommon),
       release: isCommon ? (rest.release ?? null) : null,
@@ -379,11 +419,13 @@ export class ProcessMonitorHost implements MonitorHost {
     return left;
   }
 
-  async #endAllLeft(): Promise<string | null> {
+  async #endAllLeft(spared: KeptMonitor | null): Promise<string | null> {
     const { directory, clusterId, node } = this.#options;
-    const left = leftText(await endLeftovers({ directory, clusterId, node: node.id }));
-    if (left === null) forgetMonitors({ directory, clusterId, nodeId: node.id });
-    return left;
+    const left = leftText(await endLeftovers({ directory, clusterId, node: node.id, spared }));
+    if (left !== null) return left;
+    forgetMonitors({ directory, clusterId, nodeId: node.id });
+    if (spared === null) forgetKeptMonitor(this.#nodePlace);
+    return null;
   }
 
   #complain(problem: string): void {

@@ -1,4 +1,3 @@
-import type { ChildProcess } from "node:child_process";
 import { fork } from "node:child_process";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { Chore } from "../../platform/chores.ts";
@@ -11,6 +10,7 @@ import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { describeMonitorExit } from "../exit-codes.ts";
 import type { MonitorOptions } from "../options.ts";
 import { MONITOR_VARIABLE } from "../processes/token.ts";
+import type { MonitorHandle } from "./adopted-process.ts";
 
 export interface MonitorProcessOptions {
   /** What the next process is started with. Its token is its own. */
@@ -50,7 +50,7 @@ const STOP_LIMIT_MS = 10_000;
  */
 export class MonitorProcess {
   readonly #options: MonitorProcessOptions;
-  #process: ChildProcess | null = null;
+  #process: MonitorHandle | null = null;
   #token = "";
   #journal: number | null = null;
   #ready = false;
@@ -101,6 +101,24 @@ export class MonitorProcess {
       if (problem === null || this.#stopping || attempt >= FIRST_STARTS_MAX) return problem;
       await sleepMs(BACKOFF_FIRST_MS * attempt);
     }
+  }
+
+  /** Takes over a process that is running. @returns null when it is ready, else what was wrong (it is gone then) */
+  adopt(monitor: MonitorHandle, token: string): Promise<string | null> {
+    const adopting = this.#attach(monitor, token);
+    this.#recovery = adopting;
+    return adopting;
+  }
+
+  /** Disconnects as if the service had died, so that the process decides by itself what keeps running. */
+  async detach(): Promise<void> {
+    this.#stopping = true;
+    this.#waiting = [];
+    await this.#recovery;
+    const monitor = this.#process;
+    this.#forgetProcess();
+    monitor?.removeAllListeners("message").removeAllListeners("exit");
+    if (monitor?.connected === true) monitor.disconnect();
   }
 
   /** Carried out in turn, by the next process if this one dies before. */
@@ -155,6 +173,10 @@ export class MonitorProcess {
       if (!hasExited(monitor)) monitor.kill("SIGKILL");
       await exited;
     }
+    this.#forgetProcess();
+  }
+
+  #forgetProcess(): void {
     this.#pinging?.stop();
     this.#process = null;
     this.#ready = false;
@@ -166,9 +188,12 @@ export class MonitorProcess {
   async #launch(): Promise<string | null> {
     this.#journal = openJournal();
     const options: MonitorOptions = { ...this.#options.next(), hasJournal: this.#journal !== null };
-    const monitor = launch(options, this.#journal, this.#options.diesWithParent);
+    return this.#attach(launch(options, this.#journal, this.#options.diesWithParent), options.token);
+  }
+
+  async #attach(monitor: MonitorHandle, token: string): Promise<string | null> {
     this.#process = monitor;
-    this.#token = options.token;
+    this.#token = token;
     this.#deathReason = null;
     this.#inChannel = 0;
     this.#startedMs = monotonicMs();
@@ -201,7 +226,7 @@ export class MonitorProcess {
     return problem;
   }
 
-  #becomeReady(monitor: ChildProcess): void {
+  #becomeReady(monitor: MonitorHandle): void {
     this.#ready = true;
     void exitOf(monitor).then((text) => this.#onExit(monitor, text));
     this.#silentMs = 0;
@@ -253,14 +278,14 @@ export class MonitorProcess {
       this.#process.send({ kind: "ping", number: ++this.#pingNumber }, () => undefined);
   }
 
-  #end(monitor: ChildProcess, reason: string): void {
+  #end(monitor: MonitorHandle, reason: string): void {
     this.#deathReason ??= reason;
     monitor.kill("SIGKILL");
     // Not when it is gone: a process that waits for a broken disk may stay for long.
     this.#options.onLost();
   }
 
-  #onExit(monitor: ChildProcess, text: string): void {
+  #onExit(monitor: MonitorHandle, text: string): void {
     this.#pinging?.stop();
     if (monitor !== this.#process) return;
     this.#ready = false;
@@ -306,7 +331,7 @@ export class MonitorProcess {
   }
 }
 
-function launch(options: MonitorOptions, journal: number | null, diesWithParent: boolean): ChildProcess {
+function launch(options: MonitorOptions, journal: number | null, diesWithParent: boolean): MonitorHandle {
   const preloads = process.execArgv.filter((one, at, all) => one.startsWith("--import") || all[at - 1] === "--import");
   const handedOn = [...MONITOR_NODE_OPTIONS, ...preloads];
   return fork(programPath("monitor"), [JSON.stringify(options)], {
@@ -320,15 +345,17 @@ function launch(options: MonitorOptions, journal: number | null, diesWithParent:
   });
 }
 
-function hasExited(child: ChildProcess): boolean {
+function hasExited(child: MonitorHandle): boolean {
   return child.exitCode !== null || child.signalCode !== null;
 }
 
 /** The end of a monitor process, in words. */
-function exitOf(child: ChildProcess): Promise<string> {
+function exitOf(child: MonitorHandle): Promise<string> {
   if (hasExited(child)) return Promise.resolve(describeMonitorExit(child.exitCode, child.signalCode));
   return new Promise((resolve) => {
-    child.once("exit", (code, signal) => resolve(describeMonitorExit(code, signal)));
-    child.once("error", (error) => resolve(`could not be started: ${error.message}`));
+    child.once("exit", (code: number | null, signal: NodeJS.Signals | null) =>
+      resolve(describeMonitorExit(code, signal)),
+    );
+    child.once("error", (error: Error) => resolve(`could not be started: ${error.message}`));
   });
 }

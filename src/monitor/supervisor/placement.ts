@@ -1,6 +1,8 @@
 import { parseAgentName } from "../../model/agents.ts";
+import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { whyNotFenced } from "../../model/resiliency.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 
 /** The name of a monitor process of a node. */
@@ -8,6 +10,9 @@ export type MonitorName = string;
 
 /** What comes with Muster shares it. */
 export const COMMON: MonitorName = "";
+
+/** Runs the virtual machines to which a resiliency period can apply. It can outlive its service (kept-monitor.ts). */
+export const MACHINES: MonitorName = "machines";
 
 const builtIn: ReadonlySet<string> = new Set(builtInResourceTypes.map(({ name }) => name));
 
@@ -20,12 +25,18 @@ export function isOfUsers(type: string): boolean {
  * The monitor process of a resource. Whatever hangs, crashes or eats memory there takes all others in it along, so each
  * type that is code of users has one, and so has each resource with SeparateMonitor.
  */
-export function monitorOf({ id, type, properties }: ResourceRecord): MonitorName {
+export function monitorOf(resource: ResourceRecord, keepsMachines = false): MonitorName {
+  const { id, properties, dependencies } = resource;
   if (numberPropertyOf(resourceProperties, properties, "SeparateMonitor") !== 0) return `resource ${id}`;
-  return monitorOfType(type);
+  // A machine stays with its providers, whose loss the monitor must see.
+  return monitorOfKind(resource, keepsMachines && dependencies.length === 0);
 }
 
-/** That of resources of the type that have none of their own. */
-export function monitorOfType(type: string): MonitorName {
+/** That of such resources that have none of their own. */
+export function monitorOfKind(
+  { type, privateProperties }: Pick<ResourceRecord, "type" | "privateProperties">,
+  keepsMachines: boolean,
+): MonitorName {
+  if (keepsMachines && isMachine({ type }) && whyNotFenced(privateProperties) === null) return MACHINES;
   return isOfUsers(type) ? `type ${type}` : COMMON;
 }

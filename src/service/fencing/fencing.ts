@@ -1,4 +1,4 @@
-import { events, nodeList, nodeNumber, nodeText, steppedMembers } from "../../core/index.ts";
+import { events, isIsolated, nodeList, nodeNumber, nodeText, steppedMembers } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { LogStatus } from "../../log/types.ts";
 import { EventCatalogue } from "../../model/events.ts";
@@ -153,6 +153,7 @@ export class Fencing {
         lost: lost === null ? null : { ...lost, sinceMs: Math.max(lost.sinceMs, ordererSinceMs ?? 0) },
         isHeard: this.#options.hears(id),
         isHeld: lost !== null && holds.has(`${id}.${lost.member.incarnation}`),
+        isIsolated: isIsolated(state, id),
         isOrderer: ordererSinceMs !== null,
         askedMs,
         delayMs: delay === UNSET ? null : delay * 1_000,

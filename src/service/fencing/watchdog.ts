@@ -3,6 +3,7 @@ import { nodeText, unguardedDisks } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { LeaseHost } from "../../lease/thread/host.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import type { Periods } from "../../model/resiliency.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
 import type { ClusterNode } from "../../node/node.ts";
@@ -10,7 +11,7 @@ import type { ClusterNode } from "../../node/node.ts";
 interface Guarded {
   readonly node: { readonly machine: { readonly state: ClusterState } } & Pick<
     ClusterNode,
-    "command" | "commandsWaiting"
+    "command" | "commandsWaiting" | "permitUntilMs"
   >;
   readonly monitor: Pick<MonitorHost, "inventory">;
   readonly lease: Pick<LeaseHost, "watch" | "watchdog"> | null;
@@ -63,7 +64,12 @@ export class WatchdogFollower {
     }
     const { isPromised } = this;
     this.#name(isPromised ? "" : device);
-    guarded.lease?.watch({ device: device === "" ? null : device, isNeeded: isPromised || !isEmpty(guarded.monitor) });
+    const { machine, permitUntilMs } = guarded.node;
+    // Machines with a resiliency period are meant to run after the permit, when the watchdog is no longer fed.
+    const periods =
+      nowMs < permitUntilMs ? {} : machine.state.tables.resiliency.get(String(this.#options.self))?.periods;
+    const isNeeded = isPromised || !isEmpty(guarded.monitor, periods);
+    guarded.lease?.watch({ device: device === "" ? null : device, isNeeded });
   }
 
   #promise({ node, lease }: Guarded, device: string): void {
@@ -96,9 +102,11 @@ export class WatchdogFollower {
   }
 }
 
-/** Whether no program or address of a role is here, as far as is proven. */
-export function isEmpty(monitor: Pick<MonitorHost, "inventory">): boolean {
-  return monitor.inventory().every(({ state }) => state === "offline" || state === "failed");
+/** Whether no program or address of a role is here, as far as is proven. @param except machines that do not count */
+export function isEmpty(monitor: Pick<MonitorHost, "inventory">, except: Periods = {}): boolean {
+  return monitor
+    .inventory()
+    .every(({ resource, state }) => state === "offline" || state === "failed" || resource in except);
 }
 
 /** A whole sentence for people; null = all is healthy. */

@@ -26,7 +26,11 @@ test("a promised watchdog is counting, out of reach of systemd, and kept until t
     watch: (order: { readonly isNeeded: boolean }) => void (isNeeded = order.isNeeded),
   };
   // The inventory is empty, as after the death of a monitor.
-  const guarded = { node: { machine: driver, command, commandsWaiting: 0 }, monitor: { inventory: () => [] }, lease };
+  const guarded = {
+    node: { machine: driver, command, commandsWaiting: 0, permitUntilMs: 0 },
+    monitor: { inventory: () => [] },
+    lease,
+  };
   const until = async (isReached: () => boolean): Promise<void> => {
     for (let turns = 0; !isReached(); turns++, await sleepMs(10)) {
       assert.ok(turns < 3_000);

@@ -2,8 +2,9 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId } from "../../model/identifiers.ts";
 import { sleepMs } from "../../platform/clock.ts";
-import { endLeftovers, leftText } from "../processes/leftovers.ts";
-import { monitorPrefix } from "../processes/token.ts";
+import { readKeptMonitor } from "./kept-monitor.ts";
+import { endLeftovers, leftText } from "./leftovers.ts";
+import { monitorPrefix } from "./token.ts";
 
 /**
  * The monitor processes that a node has beside its common one. Each notes itself before it starts anything, and until
@@ -38,14 +39,18 @@ export function forgetMonitors(node: Node): void {
   for (const token of notedMonitors(node)) forgetMonitor(node.directory, token);
 }
 
-/** Resolves when nothing is left of what the others had started. @throws Error when something does not end */
+/**
+ * Resolves when nothing is left of what the others had started, except for the machines of a kept monitor.
+ *
+ * @throws Error when something does not end
+ */
 export async function othersEnded(node: Node): Promise<void> {
   for (let waitedMs = 0; notedMonitors(node).length > 0; waitedMs += LOOK_MS) {
     if (waitedMs < END_LIMIT_MS) {
       await sleepMs(LOOK_MS);
       continue;
     }
-    const left = leftText(await endLeftovers({ ...node, node: node.nodeId }));
+    const left = leftText(await endLeftovers({ ...node, node: node.nodeId, spared: readKeptMonitor(node) }));
     if (left !== null) throw new Error(left);
     forgetMonitors(node);
   }

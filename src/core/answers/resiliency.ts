@@ -1,0 +1,49 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord, Reason } from "../../model/objects.ts";
+import { duration, roughly } from "../context/words.ts";
+import { machineOf } from "../state/machines.ts";
+import type { GroupRow, NodeRow } from "../state/records.ts";
+import { configuredPeriodMs, isIsolated, isolationOfRole, whyNotResilient } from "../state/resiliency.ts";
+import type { ClusterState } from "../state/state.ts";
+import { untilMs } from "./looking.ts";
+
+/** Explains isolated nodes and their machines (docs/safety.md, "Isolated machines"). */
+
+/** The reason of a role whose machine may be running on a node that does not report; null = it is not one. */
+export function waitsForIsolatedNode(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
+  const isolation = isolationOfRole(state, group.id);
+  if (isolation === null) return null;
+  const name = nameOf(state, isolation.node);
+  const { sinceMs } = row.reason;
+  if (isolation.untilMs === null)
+    return { rule: "isolated", sinceMs, text: `It is unmonitored until ${name} has reported whether it runs there.` };
+  const text =
+    `It is unmonitored: ${name} is isolated, and may still be running it for its resiliency period of ` +
+    `${duration(isolation.periodMs)}. It fails over in ${roughly(untilMs(state, isolation.untilMs))}, or as soon ` +
+    `as ${name} is known to be off.`;
+  return { rule: "isolated", sinceMs, text, command: `muster node declare-off ${name}` };
+}
+
+/** null = the node is not isolated. */
+export function isolationReason(state: ClusterState, { id, reason }: NodeRow): Reason | null {
+  if (!isIsolated(state, id)) return null;
+  const text = `${reason.text} It is isolated, and may still be running virtual machines. If it is off, declare that.`;
+  return { ...reason, text, command: `muster node declare-off ${nameOf(state, id)}` };
+}
+
+/** For "why": what the resiliency period does for the role. Empty if none is set, or it has no machine. */
+export function explainResiliency(state: ClusterState, group: GroupRecord): string[] {
+  const periodMs = configuredPeriodMs(state, group);
+  const machine = periodMs === 0 ? undefined : machineOf(state, group.id);
+  if (machine === undefined) return [];
+  const why = whyNotResilient(state, machine);
+  return [
+    why === null
+      ? `If its node is cut off or loses its service, it keeps running for ${duration(periodMs)} before it fails over.`
+      : `The resiliency period does not apply to it, because ${why}.`,
+  ];
+}
+
+function nameOf(state: ClusterState, node: NodeId): string {
+  return state.tables.nodes.get(String(node))?.name ?? `node ${node}`;
+}
