@@ -10,7 +10,7 @@ import { Committer } from "../test/storage/rounds/watchers.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { Contender } from "./storage/contender.ts";
 import { Muster } from "./storage/muster.ts";
-import { Pacemaker } from "./storage/pacemaker.ts";
+import { startPacemaker } from "./storage/pacemaker.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { needRoot, readOptions, talk } from "./support/options.ts";
 
@@ -55,7 +55,7 @@ await withLab({ hosts: HOSTS, kernel: { ...scsi.kernel, needsGate: true, progres
   const results = [ours, ...steps, managed, bare];
   let ratio: number | null = null;
   try {
-    const pacemaker = await Pacemaker.start(lab, PROFILES[PROFILE]);
+    const pacemaker = await startPacemaker(lab, PROFILES[PROFILE]);
     const theirs = summarize("power-off to next commit, Pacemaker", "ms", await outages(lab, pacemaker, committer));
     results.unshift(theirs);
     ratio = ours.median / theirs.median;

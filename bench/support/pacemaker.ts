@@ -1,0 +1,80 @@
+import type { Lab } from "../../src/lab/lab.ts";
+import { sh, until } from "../../test/storage/rounds/commands.ts";
+import { corosyncText } from "../failover/pacemaker.ts";
+
+const LOOK_MS = 2_000;
+
+const START_SCRIPT = `
+mkdir -p /etc/corosync /var/log/corosync /var/lib/corosync
+cat > /etc/corosync/corosync.conf
+install -d -o hacluster -g haclient -m 0750 /run/crm /var/log/pacemaker
+install -d -o hacluster -g haclient -m 0750 /var/lib/pacemaker /var/lib/pacemaker/cib /var/lib/pacemaker/pengine
+mkdir -p /run/resource-agents
+setsid --fork corosync -f < /dev/null > /dev/null 2>&1
+until corosync-cfgtool -s; do sleep 0.5; done
+setsid --fork pacemakerd < /dev/null > /dev/null 2>&1`;
+
+/** Pacemaker with fencing on all hosts of a lab. */
+export class PacemakerCluster {
+  readonly #lab: Lab;
+  readonly #tokenMs: number;
+  readonly #prepare: string;
+  #status = "";
+
+  private constructor(lab: Lab, tokenMs: number, prepare: string) {
+    this.#prepare = prepare;
+    this.#lab = lab;
+    this.#tokenMs = tokenMs;
+  }
+
+  /**
+   * @param resources the element of its configuration
+   * @param prepare a script that runs on a host before each start
+   */
+  static async start(lab: Lab, tokenMs: number, resources: string, prepare = ""): Promise<PacemakerCluster> {
+    const pacemaker = new PacemakerCluster(lab, tokenMs, prepare);
+    await Promise.all(lab.hosts.map(({ name }) => pacemaker.startNode(name)));
+    await pacemaker.#until("all nodes of Pacemaker are online", () => pacemaker.#areOnline());
+    const script = `cibadmin --replace --scope resources --xml-pipe`;
+    await sh(lab.hosts[0]!, script, resources);
+    return pacemaker;
+  }
+
+  async startNode(name: string): Promise<void> {
+    await sh(this.#lab.host(name), this.#prepare + START_SCRIPT, corosyncText(this.#lab, this.#tokenMs));
+  }
+
+  /** Waits until all these resources run. @returns the node of the first */
+  async settledOwner(ids: readonly string[]): Promise<string> {
+    const ownerOf = (id: string): string | undefined =>
+      new RegExp(`<resource id="${id}"[^>]* role="Started"[^>]*>\\s*<node name="(\\w+)"`).exec(this.#status)?.[1];
+    await this.#until("Pacemaker runs its resources", () => this.#areOnline() && ids.every(ownerOf));
+    // A node that has returned is still being unfenced and probed.
+    await sh(this.#lab.hosts[0]!, "crm_resource --wait");
+    return ownerOf(ids[0]!)!;
+  }
+
+  #areOnline(): boolean {
+    return (
+      this.#status.match(/<node name="\w+"[^>]* online="true"[^>]* pending="false"/g)?.length === this.#lab.hosts.length
+    );
+  }
+
+  async #until(what: string, holds: () => boolean): Promise<void> {
+    const look = async (): Promise<boolean> => {
+      this.#status = await sh(this.#lab.hosts[0]!, "crm_mon -1 --inactive --output-as=xml || :");
+      return holds();
+    };
+    await until(what, look, LOOK_MS).catch((error: unknown) => {
+      throw new Error(`${(error as Error).message}\n${this.#status}`);
+    });
+  }
+}
+
+/** An element such as `instance_attributes` of the object with this id. */
+export function pairs(kind: string, id: string, values: Readonly<Record<string, string>>): string {
+  const all = Object.entries(values).map(
+    ([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
+  );
+  return `<${kind} id="${id}-${kind}">${all.join("")}</${kind}>`;
+}
