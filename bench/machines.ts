@@ -56,8 +56,9 @@ await MachineSite.with({ profile: "standard" }, async (site) => {
   }
   const fenced = await failovers("Muster", site, muster(site, machine));
   await site.muster("role", "stop", machine.name);
-  await site.muster("cluster", "stop");
-  await Promise.all(site.lab.hosts.map(({ name }) => site.cluster.muster(name, "service", "stop")));
+  // The hosts return without Muster.
+  await site.lab.powerOff(...site.lab.hosts.map(({ name }) => name));
+  for (const { name } of site.lab.hosts) await site.boot(name);
 
   const plain = await PlainMachine.start(site, machine);
   const bare = await migrations("plain QEMU", () => plain.migrate());

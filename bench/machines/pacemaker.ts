@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { machineSpecOf, rbdDiskOf } from "../../src/model/machines.ts";
 import type { MachineSite, TestMachine } from "../../test/machines/support/site.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
-import { prepareHost } from "../../test/volumes/ceph.ts";
 import { pairs, PacemakerCluster } from "../support/pacemaker.ts";
 
 /** A second QMP socket, for the benchmark alone. */
@@ -42,7 +41,8 @@ export async function startPacemaker(
     // "off" returns at once for a machine that is off. The default, "reboot", would switch it on first.
     const values = { status_file: powerFile(name), pcmk_host_list: name, pcmk_reboot_action: "off" };
     const id = `fence-${name}`;
-    return `<primitive id="${id}" class="stonith" type="fence_dummy">${pairs("instance_attributes", id, values)}</primitive>`;
+    const attributes = pairs("instance_attributes", id, values);
+    return `<primitive id="${id}" class="stonith" type="fence_dummy">${attributes}</primitive>`;
   });
   const guest = `<primitive id="guest" class="ocf" provider="heartbeat" type="VirtualDomain">
     ${pairs("instance_attributes", "guest", { config, hypervisor: "qemu:///system" })}
@@ -55,8 +55,7 @@ export async function startPacemaker(
   return {
     settledOwner: () => cluster.settledOwner(["guest"]),
     async powerOn(name) {
-      await lab.powerOn(name);
-      await prepareHost(lab.host(name));
+      await site.boot(name);
       await sh(lab.host(name), START_LIBVIRT);
       await cluster.startNode(name);
     },

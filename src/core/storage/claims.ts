@@ -185,9 +185,9 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | 
       };
     return {
       text:
-        `${subjectOf(state, resource)} has no fence, and ${name} may still be writing to it. The role starts when ${name} ` +
-        `is back, or when a fence agent reports that it is off. Declare ${name} off only after you have checked that ` +
-        "the machine is powered off, or the file system may be destroyed.",
+        `${subjectOf(state, resource)} has no fence, and ${name} may still be writing to it. ` +
+        `The role starts when ${name} is back, or when a fence agent reports that it is off. Declare ${name} off ` +
+        "only after you have checked that the machine is powered off, or the file system may be destroyed.",
       command: `muster node declare-off ${name}`,
     };
   }

@@ -148,11 +148,16 @@ export class MachineSite {
     return ownerNode!;
   }
 
-  /** Switches a host on, and waits until it is a node again. */
-  async powerOn(name: string): Promise<void> {
+  /** Switches a host on, without starting Muster. */
+  async boot(name: string): Promise<void> {
     await this.lab.powerOn(name);
     await prepare(this.lab.host(name));
-    await this.cluster.muster(name, "service", "start");
+  }
+
+  /** Switches a host on, and waits until it is a node again. */
+  async powerOn(name: string): Promise<void> {
+    await this.boot(name);
+    await this.cluster.muster(name, "node", "start");
     await this.cluster.untilUp(name, HOSTS.length);
   }
 
