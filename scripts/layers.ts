@@ -143,7 +143,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
   qemu: {
-    uses: ["model", "platform"],
+    uses: ["model", "platform", "storage"],
     about: "talks to QEMU and its guest agent, and finds out what this node's QEMU can run",
   },
   domain: {

@@ -32,6 +32,7 @@ import { tryCommands } from "./commands/try.ts";
 import { updateCommands } from "./commands/update.ts";
 import { userCommands } from "./commands/users.ts";
 import { validateCommand } from "./commands/validate.ts";
+import { vmCommands } from "./commands/vm/index.ts";
 import { volumeCommands } from "./commands/volumes.ts";
 import { witnessCommands } from "./commands/witness.ts";
 import { print, printing } from "./common.ts";
@@ -46,7 +47,10 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
     "See how it is:",
     ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history", "support-bundle"],
   ],
-  ["Keep roles running:", ["role", "resource", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"]],
+  [
+    "Keep roles running:",
+    ["role", "resource", "vm", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"],
+  ],
   [
     "The cluster itself:",
     ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "database"],
@@ -71,6 +75,7 @@ export function createProgram(): Program {
   supportBundleCommand(program);
   roleCommands(program);
   resourceCommands(program);
+  vmCommands(program);
   diskCommands(program);
   volumeCommands(program);
   shareCommands(program);

@@ -4,6 +4,8 @@ import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
 import { ApiClient } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
+import { MACHINE_REQUEST_MS } from "./machines.ts";
+import type { MachineRequest } from "./machines.ts";
 import { queries } from "./queries.ts";
 import type { AnswerOf, QueryName } from "./queries.ts";
 
@@ -73,6 +75,13 @@ export class ClusterClient extends ApiClient {
       query: { ...query, dryRun: dryRun === true ? "true" : undefined, timeoutMs: String(timeoutMs) },
       timeoutMs: timeoutMs + ANSWER_MARGIN_MS,
     });
+  }
+
+  /** Sends one of `machineRequests`, and resolves when it is done. @throws MusterError */
+  machine<Answer>({ method, path, query, body }: MachineRequest<Answer>, { dryRun }: RunOptions = {}): Promise<Answer> {
+    const all = { ...query, dryRun: dryRun === true ? "true" : undefined };
+    const options = { body, query: all, timeoutMs: MACHINE_REQUEST_MS };
+    return method === "GET" ? this.get(`/v1${path}`, options) : this.send(method, `/v1${path}`, options);
   }
 
   /** For a program that writes to the Cluster Database all the time. Several writers work side by side. */

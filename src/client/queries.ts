@@ -6,6 +6,7 @@ import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
+import type { MachineView } from "../model/machine-requests.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
@@ -70,6 +71,8 @@ export const queries = {
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Why a resource is as it is"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
+  "vm list": query<readonly MachineView[]>("/machines", "All virtual machines"),
+  "vm show": query<MachineView>("/machines/:group", "One virtual machine, with its hardware"),
   "volume list": query<readonly VolumeView[]>("/volumes", "All shared volumes, with their state on each node"),
   "share list": query<readonly FileServerView[]>("/file-servers", "All file servers, with their shares and users"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),

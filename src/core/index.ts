@@ -125,6 +125,7 @@ export { changeOfFileServer } from "./commands/shares.ts";
 export { scaleOutDuty } from "./storage/scale-out.ts";
 export { findFileServer } from "./state/file-servers.ts";
 export { describeIscsiTargets } from "./answers/iscsi.ts";
+export { describeMachine, describeMachines } from "./answers/machines.ts";
 export { describeVolumes } from "./answers/volumes.ts";
 export { resourceOfVolume } from "./commands/volumes.ts";
 export { clientsToAdmit, expectedVolumesReport, hasVolumesReport, volumeDuties } from "./storage/volume-duties.ts";

@@ -5,6 +5,7 @@ import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { RBD_PREFIX, rbdImageOf } from "./rbd.ts";
 import type { RbdImage } from "./rbd.ts";
+import { quoteWord } from "./quote.ts";
 
 /** Virtual machines on QEMU (docs/virtual-machines.md; Windows: Virtual Machine resource). */
 
@@ -105,6 +106,15 @@ export type MachineProperty = (typeof virtualMachineProperties)[number]["name"];
 /** The value of a private property of a machine, or its default. */
 export function machineValue(values: PropertyBag, name: MachineProperty): PropertyBag[string] {
   return values[name] ?? virtualMachineProperties.find((one) => one.name === name)!.default;
+}
+
+/** Why the machine must not start now, as a clause with the next step; null = it may. */
+export function whyLocked(resource: string, values: PropertyBag): string | null {
+  if ((machineValue(values, "DiskLocks") as readonly string[]).length === 0) return null;
+  return (
+    "a snapshot or a resize is changing its disks. If that was interrupted, remove its lock and repeat it: " +
+    `muster resource set ${quoteWord(resource)} DiskLocks=`
+  );
 }
 
 export function isMachine({ type }: Pick<ResourceRecord, "type">): boolean {

@@ -7,7 +7,7 @@ import { VOLUME_ACCESS, volumesNamedIn } from "./volumes.ts";
 /** What a role runs beside its address: a resource to be. */
 export interface RolePart {
   /** Its name is the role's with this word behind it. */
-  readonly word: "program" | "service" | "agent" | "script" | "database" | "server" | "resource";
+  readonly word: "program" | "service" | "agent" | "script" | "database" | "server" | "machine" | "resource";
   readonly type: string;
   readonly properties?: PropertyBag;
   readonly privateProperties: PropertyBag;

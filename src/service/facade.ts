@@ -8,6 +8,7 @@ import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
+import type { MachineAnswer, MachineOrder, MachineOrderName } from "../model/machine-requests.ts";
 import type { OperationProgress } from "../model/operations.ts";
 import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
 import type { RunSliced } from "../model/sliced.ts";
@@ -115,6 +116,12 @@ export interface ServiceFacade {
   shareSessions(role: string, filter: SessionFilter, closes: boolean): Promise<readonly ShareSession[]>;
   /** Has a node create or inspect a Ceph image; null when it does not answer. */
   imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
+  /** Has a node do its part of a `muster vm` command; null when it does not answer. */
+  machineOrder<Name extends MachineOrderName>(
+    nodeName: string,
+    name: Name,
+    order: MachineOrder<Name>,
+  ): Promise<MachineAnswer<Name> | null>;
   /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */
   testFence(name: string, dryRun: boolean): Promise<FenceTest>;
   /** Validates the cluster, and has the earlier reports of this node. */

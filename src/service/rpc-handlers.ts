@@ -23,6 +23,7 @@ import type { OutputRequest } from "./events/role-log.ts";
 import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { informationOf } from "./information.ts";
+import type { NamedOrder } from "./machine-orders.ts";
 import { askNode } from "./peers/rpc.ts";
 import type { NodeAnswered, RpcMethod, Rpc } from "./peers/rpc.ts";
 import type { UserTypes } from "./user-types.ts";
@@ -47,6 +48,10 @@ const CRASH_AFTER_MS = 100;
 function crashSoon(): true {
   setTimeout(() => process.kill(process.pid, "SIGKILL"), CRASH_AFTER_MS);
   return true;
+}
+
+async function machineOrder({ monitor }: Incarnation, about: unknown): Promise<unknown> {
+  return (await import("./machine-orders.ts")).answerMachineOrder(about as NamedOrder, monitor);
 }
 
 /** What nodes ask each other beside the log, and how this one answers. */
@@ -84,6 +89,8 @@ export class RpcHandlers implements Rpc {
       growDisk: async (_life, order) => ({ problem: await growFileSystem(order as GrowOrder) }),
       rbdImage: async (_life, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order as ImageOrder),
+      machineQuery: machineOrder,
+      machineChange: machineOrder,
       shareSessions: async (_life, order) => (await import("./share-sessions.ts")).sessionsHere(order as SessionOrder),
       fenceStep: ({ node }, step) => fenceStepHere(node, step as FenceStep),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about as UnitFixRequest),

@@ -11,6 +11,7 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
+import { LONG_ORDERS } from "../model/machine-requests.ts";
 import { propertyTexts } from "../model/secrets.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
@@ -361,6 +362,9 @@ export class ClusterService implements ServiceFacade {
     (await import("./share-sessions.ts")).shareSessions(this.state(), this.#rpc, ...words);
 
   readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
+
+  readonly machineOrder: ServiceFacade["machineOrder"] = (node, name, order) =>
+    this.#rpc.ask(node, LONG_ORDERS.includes(name) ? "machineChange" : "machineQuery", { name, order });
 
   readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.#rpc, name, dryRun);
 

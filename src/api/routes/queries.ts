@@ -20,6 +20,8 @@ import {
   describeFaultDomains,
   describeGroupSet,
   describeGroupSets,
+  describeMachine,
+  describeMachines,
   describeNetwork,
   describeNetworkInterfaces,
   describeNetworks,
@@ -61,6 +63,7 @@ import { FileServerSchema } from "../schemas/file-servers.ts";
 import { GroupSetSchema } from "../schemas/group-sets.ts";
 import { IscsiTargetSchema } from "../schemas/iscsi.ts";
 import { LeaseSchema } from "../schemas/lease.ts";
+import { MachineSchema } from "../schemas/machines.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "../schemas/networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "../schemas/nodes.ts";
 import { OperationSchema } from "../schemas/operations.ts";
@@ -127,6 +130,8 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "disk list": all(DiskSchema, describeDisks),
   "share list": all(FileServerSchema, describeFileServers),
   "iscsi list": all(IscsiTargetSchema, describeIscsiTargets),
+  "vm list": all(MachineSchema, describeMachines),
+  "vm show": one(MachineSchema, describeMachine),
   "volume list": all(VolumeSchema, describeVolumes),
   "operation list": {
     schema: Type.Array(ref(OperationSchema)),

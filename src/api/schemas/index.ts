@@ -18,6 +18,7 @@ import { FileServerSchema } from "./file-servers.ts";
 import { GroupSetSchema } from "./group-sets.ts";
 import { IscsiTargetSchema } from "./iscsi.ts";
 import { LeaseSchema } from "./lease.ts";
+import { MachineOutcomeSchema, MachineSchema } from "./machines.ts";
 import { NetworkInterfaceSchema, NetworkSchema } from "./networks.ts";
 import { NodeAnswerSchema, ReadinessSchema } from "./nodes.ts";
 import { OperationSchema } from "./operations.ts";
@@ -50,6 +51,8 @@ export const components = [
   ClusterDocumentSchema,
   NetworkSchema,
   DiskSchema,
+  MachineSchema,
+  MachineOutcomeSchema,
   IscsiTargetSchema,
   VolumeSchema,
   FileServerSchema,

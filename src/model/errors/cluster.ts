@@ -110,6 +110,7 @@ export const clusterErrors = {
     message: "Disk '{name}' was not grown: {reason}.",
     next: "When that is fixed: muster disk grow {name}",
   },
+  MUSTER_MACHINE_REFUSED: { httpStatus: 409, exitCode: 1, message: "{problem}.", next: "{next}" },
   MUSTER_OPERATION_FAILED: {
     httpStatus: 409,
     exitCode: 1,

@@ -44,6 +44,12 @@ export const requestsErrors = {
     message: "There is no role named '{name}'.",
     next: "Roles: muster role list",
   },
+  MUSTER_NO_MACHINE: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "Role '{name}' is not a virtual machine.",
+    next: "Virtual machines: muster vm list",
+  },
   MUSTER_RESOURCE_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

@@ -45,6 +45,13 @@ export const virtualMachineProperties = propertyTable([
   { name: "Initrd", type: "string", default: "", description: "With Kernel: its initial file system." },
   { name: "KernelArguments", type: "string", default: "", description: "With Kernel: its command line." },
   {
+    name: "DiskLocks",
+    type: "stringList",
+    default: [],
+    live: true,
+    description: "Set by Muster while it changes the disks of the stopped machine. It does not start meanwhile.",
+  },
+  {
     name: "OfflineAction",
     type: "number",
     default: 3,

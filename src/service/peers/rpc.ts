@@ -14,6 +14,8 @@ export const ANSWER_LIMITS_MS = {
   rescanDisk: 120_000,
   growDisk: 120_000,
   rbdImage: 120_000,
+  machineQuery: 60_000,
+  machineChange: 880_000,
   shareSessions: 60_000,
   fenceStep: 120_000,
   fixUnits: 120_000,

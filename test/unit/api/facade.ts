@@ -67,6 +67,7 @@ export class FacadeOfCore implements ServiceFacade {
 
   disksOf: ServiceFacade["disksOf"] = async () => [];
   shareSessions: ServiceFacade["shareSessions"] = async () => [];
+  machineOrder: ServiceFacade["machineOrder"] = async () => null;
   imageOn: ServiceFacade["imageOn"] = async () => null;
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {

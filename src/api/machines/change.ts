@@ -1,0 +1,119 @@
+import { describeMachine, describeMachines, describeResource, describeResources } from "../../core/index.ts";
+import type { Command } from "../../model/inputs.ts";
+import { hardwareValues, isOwnDisk, planChange } from "../../model/machine-plans.ts";
+import type { MachineChange, MachineOutcome } from "../../model/machine-requests.ts";
+import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import { pendingLines } from "../../model/restart-pending.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../model/volumes.ts";
+import { checkNodes, checkNotShared, clusterDisksOf, nodeWithFiles } from "./checks.ts";
+import { imageStep } from "./create.ts";
+import { whileStopped } from "./disk-lock.ts";
+import { permit, sharedDiskUrl, withdraw } from "./shared-disks.ts";
+import { refused } from "./work.ts";
+import type { MachineWork, ValidMachine } from "./work.ts";
+
+/** Changes the hardware of a machine. A running one gets it at its next start. @throws MusterError */
+export async function changeMachine(work: MachineWork, name: string, wish: MachineChange): Promise<MachineOutcome> {
+  const machine = await work.machine(name);
+  const { hardware: before, resource } = machine;
+  const addSharedDisk = wish.addSharedDisk && sharedDiskUrl(work, wish.addSharedDisk);
+  const plan = planChange(machine.name, before, { ...wish, addSharedDisk }, work.newMac);
+  const { spec, images } = plan;
+  const [old, values] = [hardwareValues(before), hardwareValues(spec)];
+  const changed = Object.entries(values).filter(([key, value]) => String(value) !== String(old[key]));
+  if (changed.length === 0) return work.outcome(machine.name);
+  const set: Command = { verb: "resource.set", resource, privateProperties: Object.fromEntries(changed) };
+  await work.rehearse([set]);
+  checkNotShared(work, spec);
+  const mounted = clusterDisksOf(work, machine.name).map((disk) => String(disk.privateProperties["MountPoint"]));
+  await checkNodes(work, plan, mounted, wish.force);
+  const created = images.map(({ disk }) => disk);
+  const attached = onlyIn(spec, before).filter((disk) => !created.includes(disk));
+  const files = attached.filter(({ kind, media }) => kind === "file" && media === "disk");
+  const node = images.length + files.length > 0 ? nodeWithFiles(work, machine) : work.here;
+  await work.on(node, "checkDisks", { disks: files });
+  await work.on(node, "create", { directory: null, images, dryRun: work.dryRun });
+  for (const image of images) work.step(imageStep(image));
+  try {
+    await addVolumes(work, machine, values);
+    await permit(work, spec, attached);
+    // Disks and Networks are replaced whole, so a change that another request made meanwhile would be lost.
+    if (JSON.stringify((await work.machine(name)).hardware) !== JSON.stringify(before))
+      throw refused(`Another request has changed '${machine.name}' meanwhile`);
+    if (!work.dryRun) await work.command(set);
+  } catch (error) {
+    // After a timeout the change may have been made.
+    const { hardware } = await work.machine(name).catch(() => Promise.reject(error));
+    const unused = created.filter(({ source }) => !hardware.disks.some((disk) => disk.source === source));
+    if (!work.dryRun) await work.tryOn(node, "remove", { directory: null, disks: unused });
+    throw error;
+  }
+  for (const text of changeSteps(before, spec, changed)) work.step(text);
+  await withdraw(work, machine, spec.disks);
+  for (const line of pendingLines(describeMachine(work.state, name).restartPending)) work.warn(line);
+  return work.outcome(machine.name);
+}
+
+function onlyIn(one: MachineSpec, other: MachineSpec): MachineDisk[] {
+  return one.disks.filter(({ source }) => !other.disks.some((disk) => disk.source === source));
+}
+
+function changeSteps(before: MachineSpec, after: MachineSpec, changed: readonly (readonly [string, unknown])[]) {
+  const adapters = (one: MachineSpec, other: MachineSpec) =>
+    one.networks.filter(({ mac }) => !other.networks.some((network) => network.mac === mac));
+  return [
+    ...changed.filter(([, value]) => !Array.isArray(value)).map(([key, value]) => `Set ${key} to ${String(value)}`),
+    ...onlyIn(before, after).map(({ name, source }) => `Remove ${name}, and keep ${source}`),
+    ...onlyIn(after, before).map(({ name, source, slot }) => `Add ${name} in slot ${slot}: ${source}`),
+    ...adapters(before, after).map(({ name }) => `Remove ${name}`),
+    ...adapters(after, before).map(({ name, slot, mac, bridge }) => `Add ${name} in slot ${slot}: ${mac} on ${bridge}`),
+  ];
+}
+
+/** A machine must not start on a node where one of its volumes is not mounted. */
+async function addVolumes(work: MachineWork, { name, resource, state }: ValidMachine, values: PropertyBag) {
+  const accesses = describeResources(work.state).filter(({ group, type }) => group === name && type === VOLUME_ACCESS);
+  for (const Volume of volumesNamedIn(values).filter((one) => !accesses.map(volumeNameOf).includes(one))) {
+    const own = `${name} volume ${Volume}`;
+    work.step(`Create the resource '${own}'`);
+    if (work.dryRun) continue;
+    const privateProperties = { Volume };
+    await work.command({ verb: "resource.create", name: own, group: name, type: VOLUME_ACCESS, privateProperties });
+    if (state === "Online") {
+      await work.command({ verb: "resource.online", resource: own });
+      await work.untilOnline(own);
+    }
+    const { dependency } = describeResource(work.state, resource);
+    const needs = `${dependency === "" ? "" : `${dependency} and `}[${own}]`;
+    await work.command({ verb: "resource.depend", resource, dependency: needs });
+  }
+}
+
+/**
+ * Deletes a machine that is off, with its role.
+ *
+ * @param deleteFiles also the disks that Muster created for it, and its directory
+ * @throws MusterError
+ */
+export async function deleteMachine(work: MachineWork, name: string, deleteFiles: boolean): Promise<MachineOutcome> {
+  const machine = await work.machine(name);
+  const { hardware, name: group } = machine;
+  const command: Command = { verb: "group.delete", group, force: true };
+  const others = describeMachines(work.state).flatMap((one) => (one.name === group ? [] : (one.hardware?.disks ?? [])));
+  const own = hardware.disks.filter(
+    (disk) => deleteFiles && isOwnDisk(group, hardware, disk) && !others.some(({ source }) => source === disk.source),
+  );
+  await whileStopped(work, machine, async () => {
+    await work.rehearse([command]);
+    const node = deleteFiles ? nodeWithFiles(work, machine) : null;
+    if (node !== null && !work.dryRun) await work.on(node, "remove", { directory: hardware.stateDirectory, disks: own });
+    await withdraw(work, machine, []);
+    await work.command(command);
+  });
+  for (const { source } of own) work.step(`Delete ${source}`);
+  work.step(`Delete the role '${group}'`);
+  const kept = hardware.disks.filter((disk) => !own.includes(disk) && disk.media === "disk" && disk.kind !== "iscsi");
+  if (kept.length > 0) work.warn(`These disks are kept: ${kept.map(({ source }) => source).join(", ")}.`);
+  return work.outcome(group);
+}

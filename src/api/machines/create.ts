@@ -1,0 +1,118 @@
+import { randomUUID } from "node:crypto";
+import { describeDisks, describeRole } from "../../core/index.ts";
+import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { checkMachineName, commonCpuModel, commonMachineType, hardwareValues, planMachine } from "../../model/machine-plans.ts";
+import type { MachinePlan } from "../../model/machine-plans.ts";
+import type { MachineOutcome, NewImage, NewMachine } from "../../model/machine-requests.ts";
+import { VIRTUAL_MACHINE } from "../../model/machines.ts";
+import { newRole } from "../../model/new-role.ts";
+import type { NewRole } from "../../model/new-role.ts";
+import { writeSize } from "../../model/sizes.ts";
+import { GroupType } from "../../model/states.ts";
+import { checkVolumeName, volumePath } from "../../model/volumes.ts";
+import { checkNodes, checkNotShared, supportOfNodes } from "./checks.ts";
+import type { MachineWork } from "./work.ts";
+
+/** A machine to be, with its role. */
+export type Blueprint = MachinePlan & Pick<NewRole, "name" | "preferredOwners" | "disks" | "force">;
+
+/** Creates a machine, which stays off. @throws MusterError, after removing whatever it had created */
+export async function createMachine(work: MachineWork, wish: NewMachine): Promise<MachineOutcome> {
+  const { name, volume, clusterDisk, path, preferredOwners, force } = wish;
+  checkMachineName(name);
+  if ([volume, clusterDisk, path].filter((one) => one !== undefined).length > 1)
+    throw invalid("volume", "give only one of --volume, --cluster-disk and --path");
+  await work.refresh();
+  const disks = clusterDisk === undefined ? [] : [availableDisk(work, clusterDisk)];
+  const parent = volume === undefined ? (disks[0]?.mountPoint ?? path) : volumePath(checkVolumeName(volume, "volume"));
+  const support = await supportOfNodes(work);
+  const plan = planMachine(wish, {
+    uuid: randomUUID(),
+    machineType: commonMachineType(support, wish.machineType),
+    cpuModel: wish.cpuModel ?? commonCpuModel(support),
+    stateDirectory: directoryIn(parent, name),
+    newMac: work.newMac,
+  });
+  if (wish.image !== undefined && (wish.userData ?? wish.sshKeys?.[0]) === undefined)
+    work.warn("Most cloud images allow no login without --ssh-key or --user-data.");
+  await build(work, { ...plan, name, preferredOwners, disks, force });
+  return work.outcome(name);
+}
+
+/** The StateDirectory of a new machine. */
+export function directoryIn(parent: string | undefined, name: string): string | null {
+  return parent === undefined ? null : `${parent.replace(/\/+$/, "")}/${name}`;
+}
+
+function availableDisk(work: MachineWork, wanted: string): { name: string; mountPoint: string } {
+  const disk = describeDisks(work.state).find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
+  if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
+  if (disk.role !== AVAILABLE_STORAGE) throw invalid("clusterDisk", `'${disk.name}' belongs to role '${disk.role}'`);
+  return { name: disk.name, mountPoint: `/srv/${disk.name}` };
+}
+
+/** The step that creates an image. */
+export function imageStep({ disk, content }: NewImage): string {
+  if (content.kind === "seed") return `Create ${disk.source} for cloud-init`;
+  const size = content.sizeBytes === null ? "" : ` with ${writeSize(content.sizeBytes)}`;
+  return `Create ${disk.source}${size}${content.kind === "copy" ? ` from ${content.path}` : ""}`;
+}
+
+/**
+ * Checks everything, then creates the role, the files and the resource: all of them or none.
+ *
+ * @param beforeResource runs when only the machine's resource is missing; a failure undoes the rest
+ */
+export async function build(work: MachineWork, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
+  const { name, spec, images, disks = [], preferredOwners } = plan;
+  const { stateDirectory: directory } = spec;
+  const commands = newRole({
+    name,
+    properties: { GroupType: GroupType.VirtualMachine },
+    preferredOwners,
+    disks,
+    address: null,
+    port: null,
+    part: { word: "machine", type: VIRTUAL_MACHINE, privateProperties: hardwareValues(spec) },
+  });
+  await work.rehearse(commands);
+  checkNotShared(work, spec);
+  const following = [...disks.map(({ mountPoint }) => mountPoint), ...(directory === null ? [] : [directory])];
+  const existing = spec.disks.filter((disk) => disk.media === "disk" && !images.some((image) => image.disk === disk));
+  await checkNodes(work, plan, following, plan.force);
+  if (disks.length === 0) await work.on(work.here, "checkDisks", { disks: existing });
+  await work.on(work.here, "create", { directory, images, dryRun: true });
+  for (const image of images) work.step(imageStep(image));
+  const { memoryMib, processors, cpuModel, machineType } = spec;
+  work.step(`Create the role '${name}': ${memoryMib} MiB, ${processors} × ${cpuModel}, ${machineType}`);
+  if (work.dryRun) return beforeResource?.();
+  // The role comes first: it reserves the name, and brings a cluster disk.
+  await work.command(commands[0]!);
+  let hasFiles = false;
+  try {
+    for (const command of commands.slice(1, -1)) await work.command(command);
+    for (const disk of disks) await mountHere(work, name, disk.name);
+    if (disks.length > 0) await work.on(work.here, "checkDisks", { disks: existing });
+    await work.on(work.here, "create", { directory, images, dryRun: false });
+    hasFiles = true;
+    await beforeResource?.();
+    await work.command(commands.at(-1)!);
+  } catch (error) {
+    // The role goes first unless it holds the files: after a timeout, the resource may exist.
+    const removeRole = (): Promise<void> => work.command({ verb: "group.delete", group: name, force: true });
+    if (disks.length === 0) await removeRole().catch(() => Promise.reject(error));
+    if (hasFiles) await work.tryOn(work.here, "remove", { directory, disks: images.map(({ disk }) => disk) });
+    if (disks.length > 0) await removeRole().catch(() => undefined);
+    throw error;
+  }
+}
+
+/** The image to copy is on this node, so the disk must be too. */
+async function mountHere(work: MachineWork, group: string, resource: string): Promise<void> {
+  await work.command({ verb: "resource.online", resource });
+  await work.untilOnline(resource);
+  if (describeRole(work.state, group).ownerNode === work.here) return;
+  await work.command({ verb: "group.move", group, node: work.here });
+  await work.untilOnline(resource, work.here);
+}

@@ -1,0 +1,67 @@
+import { randomBytes } from "node:crypto";
+import { describeResource, describeRole } from "../../core/index.ts";
+import { whyLocked } from "../../model/machines.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { refused } from "./work.ts";
+import type { MachineWork, ValidMachine } from "./work.ts";
+
+/** Keeps a machine from starting or moving while its disks are changed. All of them throw MusterError. */
+
+export function refuseMoving(work: MachineWork, name: string): void {
+  const { movingTo, queuedMoveTo } = describeRole(work.state, name);
+  const target = movingTo ?? queuedMoveTo;
+  if (target !== null) throw refused(`'${name}' is moving to ${target}. Try again when it has arrived`, `muster why ${quoteWord(name)}`);
+}
+
+/**
+ * Runs `action` while no QEMU has the machine's disks open. The lock enters the log before the state is read, so a
+ * start is either seen here or sees the lock. If this node dies meanwhile the lock stays: the disks may be half
+ * changed, and the machine stays off until an administrator removes it.
+ */
+export async function whileStopped(work: MachineWork, machine: ValidMachine, action: () => Promise<void>) {
+  const { name, resource } = machine;
+  const lock = `${work.here}-${randomBytes(4).toString("hex")}`;
+  const check = (): void => {
+    refuseMoving(work, name);
+    const { state, wantedState, privateProperties } = describeResource(work.state, resource);
+    const isWanted = wantedState === "Online" && describeRole(work.state, name).wantedState === "Online";
+    if (isWanted || (state !== "Offline" && state !== "Failed"))
+      throw refused(`'${name}' must be stopped for this`, `muster vm stop ${quoteWord(name)}`);
+    const others = (privateProperties["DiskLocks"] as readonly string[]).filter((one) => one !== lock);
+    const why = whyLocked(resource, { DiskLocks: others });
+    if (why !== null) throw refused(`'${name}' is locked: ${why}`);
+  };
+  check();
+  if (work.dryRun) return action();
+  const set = (key: string): Promise<void> =>
+    work.internally({ verb: "resource.set", resource, privateProperties: { [key]: [lock] }, force: true });
+  try {
+    await set("DiskLocks+");
+    await work.refresh();
+    check();
+    await action();
+  } finally {
+    // It fails if the action has deleted the resource. Otherwise the next start reports the lock.
+    await set("DiskLocks-").catch(() => undefined);
+  }
+}
+
+/** Runs `action` while the running machine stays on its node. A failover is not held back. */
+export async function whileInPlace(work: MachineWork, machine: ValidMachine, action: () => Promise<void>) {
+  const { name: group, ownerNode } = machine;
+  refuseMoving(work, group);
+  if (work.dryRun) return action();
+  const wasLocked = describeRole(work.state, group).properties["LockedFromMoving"] === 1;
+  const set = async (LockedFromMoving: number): Promise<void> => {
+    if (!wasLocked) await work.internally({ verb: "group.set", group, properties: { LockedFromMoving } });
+  };
+  try {
+    await set(1);
+    await work.refresh();
+    refuseMoving(work, group);
+    if (describeRole(work.state, group).ownerNode !== ownerNode) throw refused(`'${group}' has just moved`);
+    await action();
+  } finally {
+    await set(0).catch(() => work.warn(`It may still be locked: muster role set ${quoteWord(group)} LockedFromMoving=no`));
+  }
+}

@@ -1,0 +1,75 @@
+import { invalid } from "../../model/errors.ts";
+import type { MachineOutcome, MachineSnapshot, SnapshotAction } from "../../model/machine-requests.ts";
+import type { MachineDisk } from "../../model/machines.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { writeSize } from "../../model/sizes.ts";
+import { nodeWithFiles } from "./checks.ts";
+import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
+import { refused } from "./work.ts";
+import type { MachineWork, ValidMachine } from "./work.ts";
+
+/** Snapshots and resizing. All of them throw MusterError. */
+
+const isOwn = ({ media, kind }: MachineDisk): boolean => media === "disk" && kind !== "iscsi";
+const takesSnapshots = (disk: MachineDisk): boolean => isOwn(disk) && (disk.kind === "rbd" || disk.format === "qcow2");
+const namesOf = (disks: readonly MachineDisk[]): string => disks.map(({ name }) => name).join(", ");
+
+function orderFor(work: MachineWork, machine: ValidMachine, disks: readonly MachineDisk[]) {
+  const { name, resource, state, hardware, restartPending } = machine;
+  refuseMoving(work, name);
+  if (state !== "Online" && state !== "Offline" && state !== "Failed")
+    throw refused(`'${name}' is starting or stopping. Try again when that is done`, `muster why ${quoteWord(name)}`);
+  if (state === "Online" && restartPending.some((change) => change.name === "Disks"))
+    throw refused(`'${name}' runs with other disks than are configured`, `muster resource restart ${quoteWord(resource)}`);
+  return { uuid: hardware.uuid, isRunning: state === "Online", disks, directory: hardware.stateDirectory };
+}
+
+/** Oldest first. */
+export async function listSnapshots(work: MachineWork, name: string): Promise<readonly MachineSnapshot[]> {
+  const machine = await work.machine(name);
+  const order = orderFor(work, machine, machine.hardware.disks.filter(takesSnapshots));
+  return work.on(nodeWithFiles(work, machine), "snapshots", order);
+}
+
+/** Creates, deletes or reverts to a snapshot of the machine's disks. Only a stopped machine can be reverted. */
+export async function changeSnapshot(work: MachineWork, machineName: string, action: SnapshotAction, name: string): Promise<MachineOutcome> {
+  // QEMU takes a number for the id of a snapshot.
+  if (!/^[A-Za-z][\w.-]{0,62}$/.test(name))
+    throw invalid("snapshot", "use up to 63 letters, digits, '_', '.' and '-', beginning with a letter");
+  const machine = await work.machine(machineName);
+  const own = machine.hardware.disks.filter(isOwn);
+  const raw = own.find((disk) => !takesSnapshots(disk));
+  if (action === "create" && (raw !== undefined || own.length === 0))
+    throw invalid("disk", `snapshots need qcow2 files or RBD images, and ${raw ? `'${raw.name}' is a raw file` : "it has none"}`);
+  const order = orderFor(work, machine, own.filter(takesSnapshots));
+  const node = nodeWithFiles(work, machine);
+  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, machine, async () => {
+    const found = (await work.on(node, "snapshots", order)).find((one) => one.name === name);
+    const see = `See: muster vm snapshot list ${quoteWord(machine.name)}`;
+    if ((found === undefined) !== (action === "create"))
+      throw invalid("snapshot", `'${name}' ${found ? "exists already" : "does not exist"}. ${see}`);
+    const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);
+    if (!work.dryRun) await work.on(node, "snapshot", { ...order, disks, action, name });
+    const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
+    work.step(`${verb} the snapshot '${name}' of ${namesOf(disks)}`);
+    const left = machine.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
+    if (action !== "delete" && left.length > 0) work.warn(`The snapshot does not include ${namesOf(left)}.`);
+  });
+  return work.outcome(machine.name);
+}
+
+/** Grows a disk. @param diskName absent = its only one */
+export async function resizeDisk(work: MachineWork, machineName: string, sizeBytes: number, diskName?: string): Promise<MachineOutcome> {
+  const machine = await work.machine(machineName);
+  const own = machine.hardware.disks.filter(isOwn);
+  const disks = own.filter(({ name }) => name === (diskName ?? name));
+  if (disks.length !== 1) throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
+  const order = { ...orderFor(work, machine, disks), sizeBytes, dryRun: work.dryRun };
+  const node = nodeWithFiles(work, machine);
+  await (order.isRunning ? whileInPlace : whileStopped)(work, machine, async () => {
+    await work.on(node, "resize", order);
+  });
+  work.step(`Grow ${namesOf(disks)} to ${writeSize(sizeBytes)}`);
+  work.warn("The guest must still grow its partitions and file systems.");
+  return work.outcome(machine.name);
+}

@@ -1,0 +1,59 @@
+import { describeIscsiTargets } from "../../core/index.ts";
+import { invalid } from "../../model/errors.ts";
+import type { IscsiTargetView } from "../../model/iscsi.ts";
+import { initiatorOf } from "../../model/machine-plans.ts";
+import { ISCSI_PREFIX } from "../../model/machines.ts";
+import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { MachineWork, ValidMachine } from "./work.ts";
+
+/** Disks that the guests of a guest cluster share through an iSCSI target. All of them throw MusterError. */
+
+/** @param wanted a virtual disk as DISK or ROLE/DISK; a URL is returned as it is */
+export function sharedDiskUrl(work: MachineWork, wanted: string): string {
+  if (wanted.startsWith(ISCSI_PREFIX)) return wanted;
+  const [found, another] = describeIscsiTargets(work.state).flatMap((target) =>
+    target.disks.filter(({ name }) => [name, `${target.role}/${name}`].includes(wanted)).map(({ lun }) => ({ ...target, lun })),
+  );
+  const field = "addSharedDisk";
+  if (found === undefined) throw invalid(field, `there is no virtual disk '${wanted}'. See: muster iscsi disk list`);
+  if (another !== undefined) throw invalid(field, `several roles have it: write ${found.role}/${wanted}`);
+  if (found.chapUser !== null) throw invalid(field, `the target '${found.name}' requires CHAP, which machines do not support`);
+  return `${ISCSI_PREFIX}${found.portals[0]}/${found.iqn}/${found.lun}`;
+}
+
+/** Those of Muster's own targets that serve one of the disks. */
+function targetsOf(work: MachineWork, disks: readonly MachineDisk[]): IscsiTargetView[] {
+  return describeIscsiTargets(work.state).filter(({ iqn }) =>
+    disks.some(({ kind, source }) => kind === "iscsi" && source.includes(`/${iqn}/`)),
+  );
+}
+
+/** Lets the machine log in to the targets of these disks. */
+export async function permit(work: MachineWork, { uuid }: MachineSpec, disks: readonly MachineDisk[]): Promise<void> {
+  const initiator = initiatorOf(uuid);
+  const targets = targetsOf(work, disks);
+  for (const { role, name } of targets.filter(({ initiators }) => !initiators.includes(initiator))) {
+    await work.command({ verb: "iscsi.target-set", group: role, target: name, addInitiators: [initiator] });
+    work.step(`Allow ${initiator} at the target '${name}'`);
+  }
+  if (!disks.some(({ kind }) => kind === "iscsi")) return;
+  if (targets.length === 0) work.warn(`The target must allow the initiator ${initiator}.`);
+  work.warn("A machine with a shared disk moves only by a restart: its reservations would not survive a migration.");
+}
+
+/** Takes the machine's access from the targets of which it keeps no disk, unless it still runs with them. */
+export async function withdraw(work: MachineWork, { hardware, state }: ValidMachine, kept: readonly MachineDisk[]) {
+  const initiator = initiatorOf(hardware.uuid);
+  const needed = targetsOf(work, kept).map(({ iqn }) => iqn);
+  for (const { role, name, iqn, initiators } of targetsOf(work, hardware.disks)) {
+    if (needed.includes(iqn) || !initiators.includes(initiator)) continue;
+    if (state === "Offline" || state === "Failed") {
+      await work.command({ verb: "iscsi.target-set", group: role, target: name, removeInitiators: [initiator] });
+      work.step(`Remove ${initiator} from the target '${name}'`);
+    } else {
+      const command = `muster iscsi target set ${name} --role ${quoteWord(role)} --remove-initiators ${initiator}`;
+      work.warn(`After the restart: ${command}`);
+    }
+  }
+}

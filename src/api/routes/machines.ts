@@ -1,0 +1,92 @@
+import type { FastifyRequest } from "fastify";
+import * as Type from "typebox";
+import { failures, mutable } from "../../http/answers.ts";
+import type { ApiServer } from "../../http/http-server.ts";
+import { choice, closed, ref } from "../../http/schemas.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { changeMachine, deleteMachine } from "../machines/change.ts";
+import { createMachine } from "../machines/create.ts";
+import { changeSnapshot, listSnapshots, resizeDisk } from "../machines/disks.ts";
+import { MachineWork } from "../machines/work.ts";
+import { NameSchema } from "../schemas/common.ts";
+import { DiskSizeSchema, MachineChangeSchema, MachineOutcomeSchema } from "../schemas/machines.ts";
+import { MachineSnapshotSchema, NewMachineSchema } from "../schemas/machines.ts";
+
+/** These name paths of the nodes and start programs there, so all of them need full access. */
+
+const BODY_BYTES_MAX = 1024 ** 2;
+const flag = Type.Optional(choice(["true", "false"]));
+const params = Type.Object({ group: NameSchema });
+const ofSnapshot = Type.Object({ group: NameSchema, snapshot: Type.String() });
+
+/** The options of a route that changes a machine. */
+function changing<More extends object>(operationId: string, summary: string, more: More) {
+  const response = { 200: ref(MachineOutcomeSchema), ...failures };
+  const schema = { operationId, summary, tags: ["vm"], querystring: Type.Object({ dryRun: flag }), response };
+  return { config: { needs: "Full" }, bodyLimit: BODY_BYTES_MAX, schema: { ...schema, ...more } } as const;
+}
+
+export function machineRoutes(server: ApiServer, facade: ServiceFacade): void {
+  const work = (request: FastifyRequest): MachineWork => new MachineWork(facade, request);
+  server.post(
+    "/machines",
+    changing("vmCreate", "Create a virtual machine with its disks and its role; it stays off", {
+      body: NewMachineSchema,
+    }),
+    async (request) => mutable(await createMachine(work(request), request.body)),
+  );
+  server.patch(
+    "/machines/:group",
+    changing("vmSet", "Change the hardware of a virtual machine", { params, body: MachineChangeSchema }),
+    async (request) => mutable(await changeMachine(work(request), request.params.group, request.body)),
+  );
+  server.delete(
+    "/machines/:group",
+    changing("vmDelete", "Delete a virtual machine that is off", {
+      params,
+      querystring: Type.Object({ dryRun: flag, deleteFiles: flag }),
+    }),
+    async (request) => {
+      const { deleteFiles } = request.query as { readonly deleteFiles?: string };
+      return mutable(await deleteMachine(work(request), request.params.group, deleteFiles === "true"));
+    },
+  );
+  server.post(
+    "/machines/:group/resize",
+    changing("vmResize", "Grow a disk of a virtual machine", {
+      params,
+      body: Type.Object({ disk: Type.Optional(Type.String()), sizeBytes: DiskSizeSchema }, closed),
+    }),
+    async (request) =>
+      mutable(await resizeDisk(work(request), request.params.group, request.body.sizeBytes, request.body.disk)),
+  );
+  snapshotRoutes(server, work);
+}
+
+function snapshotRoutes(server: ApiServer, work: (request: FastifyRequest) => MachineWork): void {
+  server.get(
+    "/machines/:group/snapshots",
+    {
+      config: { needs: "Full" },
+      schema: {
+        operationId: "vmSnapshotList",
+        tags: ["vm"],
+        summary: "The snapshots of a virtual machine, oldest first",
+        params,
+        response: { 200: Type.Array(MachineSnapshotSchema), ...failures },
+      },
+    },
+    async (request) => mutable(await listSnapshots(work(request), request.params.group)),
+  );
+  for (const [action, method, path, id, summary] of [
+    ["create", "put", "", "vmSnapshotCreate", "Take a snapshot of the disks of a virtual machine"],
+    ["delete", "delete", "", "vmSnapshotDelete", "Delete a snapshot"],
+    ["revert", "post", "/revert", "vmSnapshotRevert", "Return the disks of a stopped machine to a snapshot"],
+  ] as const)
+    server[method](
+      `/machines/:group/snapshots/:snapshot${path}`,
+      changing(id, summary, { params: ofSnapshot }),
+      async (request) =>
+        mutable(await changeSnapshot(work(request), request.params.group, action, request.params.snapshot)),
+    );
+}

@@ -1,0 +1,86 @@
+import { Option } from "commander";
+import type { Command as Program } from "commander";
+import { machineRequests } from "../../../client/machines.ts";
+import type { Command } from "../../../model/commands/index.ts";
+import { namedCommands } from "../../../model/commands/words.ts";
+import type { MachineView } from "../../../model/machine-requests.ts";
+import { pendingLines } from "../../../model/restart-pending.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import { changing, waiting } from "../../common.ts";
+import type { ChangeOptions } from "../../common.ts";
+import { connect } from "../../connect.ts";
+import { runCommands } from "../../declared.ts";
+import { headline, listCommand, nextLine, showCommand } from "../../looking.ts";
+import { table } from "../../output.ts";
+import { stateWord } from "../../where.ts";
+import { createCommand, setCommand } from "./create.ts";
+import { diskCommands } from "./disks.ts";
+import { carryOut } from "./request.ts";
+
+type StopOptions = ChangeOptions & { readonly [Key in "save" | "turnOff" | "shutDown"]?: boolean };
+
+const memoryOf = ({ hardware }: MachineView): string => (hardware ? writeSize(hardware.memoryMib * 1024 ** 2) : "-");
+
+export function vmCommands(program: Program): void {
+  const vm = program.command("vm").description("virtual machines that survive their host and move while they run");
+  listCommand(vm, "vm", "all virtual machines", {
+    MACHINE: ({ name }) => name,
+    STATE: stateWord,
+    OWNER: ({ ownerNode, movingTo }) => `${ownerNode ?? "-"}${movingTo === null ? "" : ` → ${movingTo}`}`,
+    MEMORY: memoryOf,
+    PROCESSORS: ({ hardware }) => String(hardware?.processors ?? "-"),
+    WHY: ({ problem, reason, restartPending }) => problem ?? `${reason.text}${restartPending.length > 0 ? " A restart is pending." : ""}`,
+  });
+  showCommand(vm, "vm", "a virtual machine, with its hardware", machineText);
+  createCommand(vm);
+  setCommand(vm);
+  const several = (verb: string, words: string): Program =>
+    waiting(vm.command(verb).argument("<name...>", "several are possible").description(words));
+  several("start", "Start a machine, or restore one that was saved").action((names: string[], options: ChangeOptions) =>
+    runOnRoles("role start", names, options, (group) => ({ verb: "group.online", group })),
+  );
+  several("stop", "Stop a machine as its OfflineAction says: by default the guest shuts down")
+    .addOption(new Option("--save", "save its memory, to go on from there").conflicts(["turnOff", "shutDown"]))
+    .addOption(new Option("--turn-off", "cut its power").conflicts("shutDown"))
+    .option("--shut-down", "ask the guest to shut down")
+    .action((names: string[], options: StopOptions) => {
+      const mode = (["save", "turnOff", "shutDown"] as const).find((one) => options[one] === true);
+      return runOnRoles("role stop", names, options, (group) => ({ verb: "group.offline", group, mode }));
+    });
+  changing(vm.command("delete").argument("<name>").description("Delete a machine that is off. Its disks are kept"))
+    .option("--delete-files", "also delete the disks that Muster created for it, with their snapshots")
+    .action(async (name: string, options: ChangeOptions & { readonly deleteFiles?: boolean }) => {
+      await carryOut(await connect(options), machineRequests.delete(name, options.deleteFiles === true), options);
+    });
+  diskCommands(vm);
+}
+
+/** @throws MusterError if one of the names is not that of a machine, before anything is sent */
+async function runOnRoles(as: "role start" | "role stop", names: readonly string[], options: ChangeOptions, commandFor: (group: string) => Command): Promise<void> {
+  const client = await connect(options);
+  const machines = await Promise.all(names.map((name) => client.ask("vm show", name)));
+  const commands = machines.map(({ name }) => commandFor(name));
+  await runCommands(client, namedCommands.get(as)!, commands, options);
+}
+
+function machineText(one: MachineView): string {
+  const { hardware } = one;
+  const head = headline(one, ` on ${one.ownerNode ?? "no node"}`);
+  if (hardware === null) return `${head}\n\nIts properties are invalid. ${one.problem}`;
+  const { kernel, disks, networks } = hardware;
+  const facts = [
+    `Memory: ${memoryOf(one)}`,
+    `Processors: ${hardware.processors} × ${hardware.cpuModel}`,
+    `Machine type: ${hardware.machineType}, with ${hardware.firmware.toUpperCase()}`,
+    `UUID: ${hardware.uuid}`,
+    `Directory: ${hardware.stateDirectory ?? "none, so it cannot be saved"}`,
+    ...(kernel === null ? [] : [`Kernel: ${kernel.path} ${kernel.arguments}`]),
+    ...pendingLines(one.restartPending),
+  ];
+  const rows = [
+    ...disks.map(({ name, slot, media, format, source }) => [name, `${slot}`, media === "disk" ? format : media, source]),
+    ...networks.map(({ name, slot, mac, bridge }) => [name, `${slot}`, "network", `${mac} on ${bridge}`]),
+  ];
+  const devices = rows.length === 0 ? [] : [table(["DEVICE", "SLOT", "KIND", "SOURCE"], rows)];
+  return [head, facts.join("\n"), ...devices, ...nextLine(one.reason)].join("\n\n");
+}

@@ -1,0 +1,124 @@
+import type { MachineDisks, MachineOrder, MachineSnapshot } from "../model/machine-requests.ts";
+import { machineSockets, rbdDiskOf } from "../model/machines.ts";
+import type { MachineDisk } from "../model/machines.ts";
+import { writeSize } from "../model/sizes.ts";
+import { checkDisks, discardSavedMemory, hasSavedMemory, LONG_MS , run, runRbd, sizeOfDisk } from "./images.ts";
+import { Qmp } from "./qmp.ts";
+
+/**
+ * Snapshots and resizing. The disks of a running machine are changed only through its QEMU. Every function throws an
+ * Error that is a clause.
+ */
+
+const CONNECT_MS = 10_000;
+
+interface Qcow2Info {
+  readonly snapshots?: readonly { readonly name: string; readonly "date-sec": number }[];
+  readonly "virtual-size": number;
+}
+
+async function withQemu<Result>(uuid: string, work: (qmp: Qmp) => Promise<Result>): Promise<Result> {
+  const qmp = await Qmp.connect(machineSockets(uuid).control, CONNECT_MS);
+  try {
+    return await work(qmp);
+  } finally {
+    qmp.close();
+  }
+}
+
+/** The cluster's state may be a moment behind; QEMU knows whether a migration has begun. */
+function changeRunning(uuid: string, command: string, args: object): Promise<unknown> {
+  return withQemu(uuid, async (qmp) => {
+    const migration = await qmp.execute<{ status?: string }>("query-migrate");
+    const { status } = await qmp.execute<{ status: string }>("query-status");
+    if (/migrate/.test(status) || !/^(none|completed|failed|cancelled)$/.test(migration.status ?? "none"))
+      throw new Error("the machine is being moved or saved. Try again when that is done");
+    return qmp.execute(command, args, { limitMs: LONG_MS });
+  });
+}
+
+async function infoOf({ uuid, isRunning }: MachineDisks, disk: MachineDisk): Promise<Qcow2Info> {
+  if (!isRunning) {
+    await checkDisks([disk]);
+    // It takes no lock, so a start at the same moment does not fail.
+    return JSON.parse(await run(["qemu-img", "info", "-U", "-f", "qcow2", "--output=json", disk.source]));
+  }
+  const nodes = await withQemu(uuid, (qmp) =>
+    qmp.execute<{ "node-name": string; image: Qcow2Info }[]>("query-named-block-nodes"),
+  );
+  const node = nodes.find((one) => one["node-name"] === disk.name);
+  if (node === undefined) throw new Error(`the running machine has no disk '${disk.name}'. Restart it first`);
+  return node.image;
+}
+
+async function snapshotsOf(machine: MachineDisks, disk: MachineDisk): Promise<Omit<MachineSnapshot, "disks">[]> {
+  if (disk.kind === "file")
+    return ((await infoOf(machine, disk)).snapshots ?? []).map(({ name, "date-sec": at }) => ({
+      name,
+      atMs: at * 1e3,
+    }));
+  const text = await runRbd(disk, ["snap", "list", "--format=json", rbdDiskOf(disk).path]);
+  const found = JSON.parse(text) as { name: string; timestamp: string }[];
+  return found.map(({ name, timestamp }) => ({ name, atMs: Date.parse(timestamp) || 0 }));
+}
+
+/** Oldest first. @param machine its disks are qcow2 files and RBD images */
+export async function listSnapshots(machine: MachineDisks): Promise<MachineSnapshot[]> {
+  const found = new Map<string, MachineSnapshot>();
+  for (const disk of machine.disks)
+    for (const one of await snapshotsOf(machine, disk))
+      found.set(one.name, { ...one, disks: [...(found.get(one.name)?.disks ?? []), disk.name] });
+  return [...found.values()].sort((one, other) => one.atMs - other.atMs);
+}
+
+/** All disks of a running machine get their snapshot at the same instant. */
+export async function changeSnapshot(order: MachineOrder<"snapshot">): Promise<void> {
+  const { uuid, isRunning, disks, action, name } = order;
+  if (isRunning && action === "revert") throw new Error("a running machine cannot be reverted");
+  if (isRunning && action === "create") {
+    const type = "blockdev-snapshot-internal-sync";
+    const actions = disks.map((disk) => ({ type, data: { device: disk.name, name } }));
+    return void (await changeRunning(uuid, "transaction", { actions }));
+  }
+  if (action === "revert") await discardSavedMemory(order);
+  for (const [at, disk] of disks.entries())
+    try {
+      if (isRunning) await changeRunning(uuid, "blockdev-snapshot-delete-internal-sync", { device: disk.name, name });
+      else await changeStopped(disk, action, name);
+    } catch (error) {
+      if (action === "create") for (const done of disks.slice(0, at)) await changeStopped(done, "delete", name);
+      if (action === "create" || at === 0) throw error;
+      const done = disks.slice(0, at).map((one) => one.name);
+      throw new Error(`${(error as Error).message}. It was done only for ${done.join(", ")}: repeat the command`, {
+        cause: error,
+      });
+    }
+}
+
+async function changeStopped(disk: MachineDisk, action: MachineOrder<"snapshot">["action"], name: string) {
+  if (disk.kind === "rbd") {
+    const verb = { create: "create", revert: "rollback", delete: "remove" }[action];
+    return runRbd(disk, ["snap", verb, "--no-progress", `${rbdDiskOf(disk).path}@${name}`], LONG_MS);
+  }
+  await checkDisks([disk]);
+  const flag = { create: "-c", revert: "-a", delete: "-d" }[action];
+  // `qemu-img snapshot` has no option -f in QEMU 7.2.
+  const options = `driver=qcow2,file.driver=file,file.filename=${disk.source.replaceAll(",", ",,")}`;
+  return run(["qemu-img", "snapshot", flag, name, "--image-opts", options], LONG_MS);
+}
+
+/** Grows the one disk of the order. The guest of a running machine is notified. */
+export async function resizeDisk(order: MachineOrder<"resize">): Promise<void> {
+  const { uuid, isRunning, sizeBytes, dryRun } = order;
+  const disk = order.disks[0]!;
+  const isOpen = isRunning && disk.kind === "file";
+  const now = isOpen ? (await infoOf(order, disk))["virtual-size"] : await sizeOfDisk(disk);
+  if (sizeBytes < now) throw new Error(`'${disk.name}' has ${writeSize(now)}, and a disk cannot shrink`);
+  if (!isRunning && (await hasSavedMemory(order)))
+    throw new Error("the machine is saved, and its guest would not notice the new size. Start it first");
+  if (dryRun) return;
+  if (isRunning) await changeRunning(uuid, "block_resize", { "node-name": disk.name, size: sizeBytes });
+  else if (disk.kind === "file")
+    await run(["qemu-img", "resize", "-f", disk.format, disk.source, `${sizeBytes}`]);
+  else if (sizeBytes > now) await runRbd(disk, ["resize", "--no-progress", `--size=${sizeBytes}B`, rbdDiskOf(disk).path]);
+}

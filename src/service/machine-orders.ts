@@ -1,0 +1,49 @@
+import type { MachineAnswer, MachineOrder, MachineOrderName, MachineResult } from "../model/machine-requests.ts";
+import { VIRTUAL_MACHINE } from "../model/machines.ts";
+import type { MonitorHost } from "../monitor/contract.ts";
+import { qemuCapabilities } from "../qemu/capabilities.ts";
+import { changeSnapshot, listSnapshots, resizeDisk } from "../qemu/disk-changes.ts";
+import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
+import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+
+type Monitor = Pick<MonitorHost, "examine">;
+type Handlers = {
+  readonly [Name in MachineOrderName]: (
+    order: MachineOrder<Name>,
+    monitor: Monitor,
+  ) => Promise<MachineResult<Name> | void>;
+};
+
+const handlers: Handlers = {
+  async support() {
+    const { hasKvm, machineTypes, cpuModels } = await qemuCapabilities();
+    const usable = cpuModels.filter(({ missingFeatures }) => missingFeatures.length === 0);
+    return { hasKvm, machineTypes, cpuModels: usable.map(({ name }) => name) };
+  },
+  examine: ({ values, following }, monitor) =>
+    monitor.examine({ type: VIRTUAL_MACHINE, privateProperties: values, following }),
+  checkDisks: ({ disks }) => checkDisks(disks),
+  create: createFiles,
+  remove: removeFiles,
+  snapshots: listSnapshots,
+  snapshot: changeSnapshot,
+  resize: resizeDisk,
+  leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
+};
+
+export interface NamedOrder<Name extends MachineOrderName = MachineOrderName> {
+  readonly name: Name;
+  readonly order: MachineOrder<Name>;
+}
+
+/** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */
+export async function answerMachineOrder<Name extends MachineOrderName>(
+  { name, order }: NamedOrder<Name>,
+  monitor: Monitor,
+): Promise<MachineAnswer<Name>> {
+  try {
+    return { result: ((await handlers[name](order, monitor)) ?? null) as MachineResult<Name> };
+  } catch (error) {
+    return { problem: (error as Error).message };
+  }
+}
