@@ -6,6 +6,7 @@ import { dirname } from "node:path";
 import { createLocalServer, createPublicServer } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { listen } from "../http/listeners.ts";
+import { routeUpgrades } from "../http/upgrades.ts";
 import { MusterError } from "../model/errors.ts";
 import { limitConnections } from "../platform/connection-limits.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
@@ -143,7 +144,7 @@ class NodeProcess {
 
   #listen(server: Server, where: ListenOptions): Promise<Server> {
     this.#servers.push(server);
-    return listen(server, where, "listen");
+    return listen(routeUpgrades(server), where, "listen");
   }
 
   /** A new certificate is shown from the next connection on. */

@@ -33,6 +33,7 @@ import { failoverRoutes } from "./routes/failovers.ts";
 import { historyRoutes } from "./routes/history.ts";
 import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
 import { keyRoutes } from "./routes/keys.ts";
+import { machineConsoleRoutes } from "./routes/machine-consoles.ts";
 import { machineRoutes } from "./routes/machines.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
@@ -103,6 +104,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       typeRoutes(routes as ApiServer, facade);
       diskRoutes(routes as ApiServer, facade);
       machineRoutes(routes as ApiServer, facade);
+      machineConsoleRoutes(routes as ApiServer, facade, token);
       shareSessionRoutes(routes as ApiServer, facade);
       readinessRoutes(routes as ApiServer, facade);
       validationRoutes(routes as ApiServer, facade);

@@ -1,4 +1,5 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
 import type { EventSourceMessage } from "eventsource-parser";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
@@ -115,6 +116,18 @@ export class ApiClient {
   async *text(path: string, options: RequestOptions, signal?: AbortSignal): AsyncGenerator<string> {
     const response = await this.#open("GET", path, options, signal, {});
     yield* textOf(response);
+  }
+
+  /** Opens a WebSocket, as a stream of bytes. The caller handles its errors. */
+  async webSocket(path: string, query: RequestOptions["query"] = {}): Promise<Duplex> {
+    const { WebSocketStream } = await import("./websocket.ts");
+    const key = Buffer.from(crypto.getRandomValues(new Uint8Array(16))).toString("base64");
+    const headers = { connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13", "sec-websocket-key": key };
+    const late = new AbortController();
+    const limit = setTimeout(() => late.abort(), TIMEOUT_DEFAULT_MS);
+    const response = await this.#open("GET", path, { query }, late.signal, headers).finally(() => clearTimeout(limit));
+    if (response.statusCode !== 101) throw errorFrom(await readAll(response), response.statusCode ?? 0);
+    return new WebSocketStream(response.socket.setNoDelay(), "client");
   }
 
   /** Begins a request with lines of JSON in both directions. Its time limit is for the beginning alone. */

@@ -33,6 +33,10 @@ export async function callHttp(endpoint: Endpoint, call: HttpCall): Promise<Inco
       return (url.protocol === "https:" ? httpsRequest : httpRequest)(url, common, resolve);
     };
     const request = open().on("error", reject);
+    request.on("upgrade", (response, upgraded, head) => {
+      upgraded.unshift(head);
+      resolve(response);
+    });
     if (call.keepOpen === undefined) return void request.end(body);
     request.setNoDelay();
     request.flushHeaders();

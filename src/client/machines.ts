@@ -1,5 +1,5 @@
 import type { MachineChange, MachineImport, MachineOutcome, MachineSnapshot } from "../model/machine-requests.ts";
-import type { NewMachine, SnapshotAction } from "../model/machine-requests.ts";
+import type { ConsoleKind, NewMachine, SnapshotAction } from "../model/machine-requests.ts";
 
 /** The requests about virtual machines, as data, for the command line, scripts and management tools. */
 
@@ -17,6 +17,9 @@ export interface MachineRequest<Answer = MachineOutcome> {
 export const MACHINE_REQUEST_MS = 900_000;
 
 const pathOf = (name: string): string => `/machines/${encodeURIComponent(name)}`;
+
+/** The path of the WebSocket with a machine's console. */
+export const consolePath = (name: string, kind: ConsoleKind): string => `/v1${pathOf(name)}/console/${kind}`;
 
 export const machineRequests = {
   create: (body: NewMachine): MachineRequest => ({ method: "POST", path: "/machines", body }),

@@ -2,7 +2,7 @@ import type { MachineDisks, MachineOrder, MachineSnapshot } from "../model/machi
 import { machineSockets, rbdDiskOf } from "../model/machines.ts";
 import type { MachineDisk } from "../model/machines.ts";
 import { writeSize } from "../model/sizes.ts";
-import { checkDisks, discardSavedMemory, hasSavedMemory, LONG_MS , run, runRbd, sizeOfDisk } from "./images.ts";
+import { checkDisks, discardSavedMemory, hasSavedMemory, LONG_MS, run, runRbd, sizeOfDisk } from "./images.ts";
 import { Qmp } from "./qmp.ts";
 
 /**
@@ -118,7 +118,7 @@ export async function resizeDisk(order: MachineOrder<"resize">): Promise<void> {
     throw new Error("the machine is saved, and its guest would not notice the new size. Start it first");
   if (dryRun) return;
   if (isRunning) await changeRunning(uuid, "block_resize", { "node-name": disk.name, size: sizeBytes });
-  else if (disk.kind === "file")
-    await run(["qemu-img", "resize", "-f", disk.format, disk.source, `${sizeBytes}`]);
-  else if (sizeBytes > now) await runRbd(disk, ["resize", "--no-progress", `--size=${sizeBytes}B`, rbdDiskOf(disk).path]);
+  else if (disk.kind === "file") await run(["qemu-img", "resize", "-f", disk.format, disk.source, `${sizeBytes}`]);
+  else if (sizeBytes > now)
+    await runRbd(disk, ["resize", "--no-progress", `--size=${sizeBytes}B`, rbdDiskOf(disk).path]);
 }

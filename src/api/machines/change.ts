@@ -107,7 +107,8 @@ export async function deleteMachine(work: MachineWork, name: string, deleteFiles
   await whileStopped(work, machine, async () => {
     await work.rehearse([command]);
     const node = deleteFiles ? nodeWithFiles(work, machine) : null;
-    if (node !== null && !work.dryRun) await work.on(node, "remove", { directory: hardware.stateDirectory, disks: own });
+    if (node !== null && !work.dryRun)
+      await work.on(node, "remove", { directory: hardware.stateDirectory, disks: own });
     await withdraw(work, machine, []);
     await work.command(command);
   });

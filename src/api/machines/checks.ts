@@ -14,7 +14,9 @@ import type { MachineWork, ValidMachine } from "./work.ts";
 
 /** What the nodes that have QEMU can run. */
 export async function supportOfNodes(work: MachineWork): Promise<MachineSupport[]> {
-  const answers = await Promise.all(work.nodes.map(async (node) => ({ node, ...(await work.tryOn(node, "support", {})) })));
+  const answers = await Promise.all(
+    work.nodes.map(async (node) => ({ node, ...(await work.tryOn(node, "support", {})) })),
+  );
   const found = answers.flatMap((answer) => ("result" in answer ? [{ node: answer.node, ...answer.result! }] : []));
   if (found.length === 0) await work.on(work.here, "support", {});
   const emulating = found.filter(({ hasKvm }) => !hasKvm).map(({ node }) => node);
@@ -28,7 +30,12 @@ export async function supportOfNodes(work: MachineWork): Promise<MachineSupport[
  * @param following paths that are not there yet, or only on the role's node
  * @param force one node is enough
  */
-export async function checkNodes(work: MachineWork, { spec, images }: MachinePlan, following: readonly string[], force = false): Promise<void> {
+export async function checkNodes(
+  work: MachineWork,
+  { spec, images }: MachinePlan,
+  following: readonly string[],
+  force = false,
+): Promise<void> {
   const disks = spec.disks.filter((disk) => !images.some((image) => image.disk.name === disk.name));
   const values = hardwareValues({ ...spec, disks });
   const volumes = describeVolumes(work.state).map(({ name }) => name);

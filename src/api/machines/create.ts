@@ -2,7 +2,13 @@ import { randomUUID } from "node:crypto";
 import { describeDisks, describeRole } from "../../core/index.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { checkMachineName, commonCpuModel, commonMachineType, hardwareValues, planMachine } from "../../model/machine-plans.ts";
+import {
+  checkMachineName,
+  commonCpuModel,
+  commonMachineType,
+  hardwareValues,
+  planMachine,
+} from "../../model/machine-plans.ts";
 import type { MachinePlan } from "../../model/machine-plans.ts";
 import type { MachineOutcome, NewImage, NewMachine } from "../../model/machine-requests.ts";
 import { VIRTUAL_MACHINE } from "../../model/machines.ts";

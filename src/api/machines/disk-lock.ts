@@ -10,7 +10,8 @@ import type { MachineWork, ValidMachine } from "./work.ts";
 export function refuseMoving(work: MachineWork, name: string): void {
   const { movingTo, queuedMoveTo } = describeRole(work.state, name);
   const target = movingTo ?? queuedMoveTo;
-  if (target !== null) throw refused(`'${name}' is moving to ${target}. Try again when it has arrived`, `muster why ${quoteWord(name)}`);
+  if (target !== null)
+    throw refused(`'${name}' is moving to ${target}. Try again when it has arrived`, `muster why ${quoteWord(name)}`);
 }
 
 /**
@@ -62,6 +63,8 @@ export async function whileInPlace(work: MachineWork, machine: ValidMachine, act
     if (describeRole(work.state, group).ownerNode !== ownerNode) throw refused(`'${group}' has just moved`);
     await action();
   } finally {
-    await set(0).catch(() => work.warn(`It may still be locked: muster role set ${quoteWord(group)} LockedFromMoving=no`));
+    await set(0).catch(() =>
+      work.warn(`It may still be locked: muster role set ${quoteWord(group)} LockedFromMoving=no`),
+    );
   }
 }

@@ -20,7 +20,10 @@ function orderFor(work: MachineWork, machine: ValidMachine, disks: readonly Mach
   if (state !== "Online" && state !== "Offline" && state !== "Failed")
     throw refused(`'${name}' is starting or stopping. Try again when that is done`, `muster why ${quoteWord(name)}`);
   if (state === "Online" && restartPending.some((change) => change.name === "Disks"))
-    throw refused(`'${name}' runs with other disks than are configured`, `muster resource restart ${quoteWord(resource)}`);
+    throw refused(
+      `'${name}' runs with other disks than are configured`,
+      `muster resource restart ${quoteWord(resource)}`,
+    );
   return { uuid: hardware.uuid, isRunning: state === "Online", disks, directory: hardware.stateDirectory };
 }
 
@@ -32,7 +35,12 @@ export async function listSnapshots(work: MachineWork, name: string): Promise<re
 }
 
 /** Creates, deletes or reverts to a snapshot of the machine's disks. Only a stopped machine can be reverted. */
-export async function changeSnapshot(work: MachineWork, machineName: string, action: SnapshotAction, name: string): Promise<MachineOutcome> {
+export async function changeSnapshot(
+  work: MachineWork,
+  machineName: string,
+  action: SnapshotAction,
+  name: string,
+): Promise<MachineOutcome> {
   // QEMU takes a number for the id of a snapshot.
   if (!/^[A-Za-z][\w.-]{0,62}$/.test(name))
     throw invalid("snapshot", "use up to 63 letters, digits, '_', '.' and '-', beginning with a letter");
@@ -40,7 +48,10 @@ export async function changeSnapshot(work: MachineWork, machineName: string, act
   const own = machine.hardware.disks.filter(isOwn);
   const raw = own.find((disk) => !takesSnapshots(disk));
   if (action === "create" && (raw !== undefined || own.length === 0))
-    throw invalid("disk", `snapshots need qcow2 files or RBD images, and ${raw ? `'${raw.name}' is a raw file` : "it has none"}`);
+    throw invalid(
+      "disk",
+      `snapshots need qcow2 files or RBD images, and ${raw ? `'${raw.name}' is a raw file` : "it has none"}`,
+    );
   const order = orderFor(work, machine, own.filter(takesSnapshots));
   const node = nodeWithFiles(work, machine);
   await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, machine, async () => {
@@ -59,11 +70,17 @@ export async function changeSnapshot(work: MachineWork, machineName: string, act
 }
 
 /** Grows a disk. @param diskName absent = its only one */
-export async function resizeDisk(work: MachineWork, machineName: string, sizeBytes: number, diskName?: string): Promise<MachineOutcome> {
+export async function resizeDisk(
+  work: MachineWork,
+  machineName: string,
+  sizeBytes: number,
+  diskName?: string,
+): Promise<MachineOutcome> {
   const machine = await work.machine(machineName);
   const own = machine.hardware.disks.filter(isOwn);
   const disks = own.filter(({ name }) => name === (diskName ?? name));
-  if (disks.length !== 1) throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
+  if (disks.length !== 1)
+    throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
   const order = { ...orderFor(work, machine, disks), sizeBytes, dryRun: work.dryRun };
   const node = nodeWithFiles(work, machine);
   await (order.isRunning ? whileInPlace : whileStopped)(work, machine, async () => {

@@ -13,12 +13,15 @@ import type { MachineWork, ValidMachine } from "./work.ts";
 export function sharedDiskUrl(work: MachineWork, wanted: string): string {
   if (wanted.startsWith(ISCSI_PREFIX)) return wanted;
   const [found, another] = describeIscsiTargets(work.state).flatMap((target) =>
-    target.disks.filter(({ name }) => [name, `${target.role}/${name}`].includes(wanted)).map(({ lun }) => ({ ...target, lun })),
+    target.disks
+      .filter(({ name }) => [name, `${target.role}/${name}`].includes(wanted))
+      .map(({ lun }) => ({ ...target, lun })),
   );
   const field = "addSharedDisk";
   if (found === undefined) throw invalid(field, `there is no virtual disk '${wanted}'. See: muster iscsi disk list`);
   if (another !== undefined) throw invalid(field, `several roles have it: write ${found.role}/${wanted}`);
-  if (found.chapUser !== null) throw invalid(field, `the target '${found.name}' requires CHAP, which machines do not support`);
+  if (found.chapUser !== null)
+    throw invalid(field, `the target '${found.name}' requires CHAP, which machines do not support`);
   return `${ISCSI_PREFIX}${found.portals[0]}/${found.iqn}/${found.lun}`;
 }
 

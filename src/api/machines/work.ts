@@ -4,7 +4,13 @@ import { describeMachine, describeMachines, describeNodes, describeResource } fr
 import type { ClusterState } from "../../core/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { MachineOrder, MachineOrderName, MachineOutcome, MachineResult, MachineView } from "../../model/machine-requests.ts";
+import type {
+  MachineOrder,
+  MachineOrderName,
+  MachineOutcome,
+  MachineResult,
+  MachineView,
+} from "../../model/machine-requests.ts";
 import type { MachineSpec } from "../../model/machines.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -93,7 +99,11 @@ export class MachineWork {
   }
 
   /** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */
-  async on<Name extends MachineOrderName>(node: string, name: Name, order: MachineOrder<Name>): Promise<MachineResult<Name>> {
+  async on<Name extends MachineOrderName>(
+    node: string,
+    name: Name,
+    order: MachineOrder<Name>,
+  ): Promise<MachineResult<Name>> {
     const answer = await this.tryOn(node, name, order);
     if (answer === null) throw refused(`${node} does not answer`, `muster why ${quoteWord(node)}`);
     if ("problem" in answer) throw refused(`On ${node}, ${answer.problem}`);
@@ -114,7 +124,9 @@ export class MachineWork {
 
   /** A locally administered address in QEMU's range that no machine of the cluster has. */
   readonly newMac = (): string => {
-    const taken = describeMachines(this.state).flatMap(({ hardware }) => hardware?.networks.map(({ mac }) => mac) ?? []);
+    const taken = describeMachines(this.state).flatMap(
+      ({ hardware }) => hardware?.networks.map(({ mac }) => mac) ?? [],
+    );
     for (;;) {
       const mac = `52:54:00${randomBytes(3).toString("hex").replaceAll(/../g, ":$&")}`;
       if (!taken.includes(mac)) return mac;

@@ -7,12 +7,13 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { changeMachine, deleteMachine } from "../machines/change.ts";
 import { createMachine } from "../machines/create.ts";
 import { changeSnapshot, listSnapshots, resizeDisk } from "../machines/disks.ts";
+import { exportMachine, importMachine } from "../machines/libvirt.ts";
 import { MachineWork } from "../machines/work.ts";
 import { NameSchema } from "../schemas/common.ts";
 import { DiskSizeSchema, MachineChangeSchema, MachineOutcomeSchema } from "../schemas/machines.ts";
-import { MachineSnapshotSchema, NewMachineSchema } from "../schemas/machines.ts";
+import { MachineImportSchema, MachineSnapshotSchema, NewMachineSchema } from "../schemas/machines.ts";
 
-/** These name paths of the nodes and start programs there, so all of them need full access. */
+/** These name paths of the nodes and start programs there, so all but the export need full access. */
 
 const BODY_BYTES_MAX = 1024 ** 2;
 const flag = Type.Optional(choice(["true", "false"]));
@@ -61,6 +62,28 @@ export function machineRoutes(server: ApiServer, facade: ServiceFacade): void {
       mutable(await resizeDisk(work(request), request.params.group, request.body.sizeBytes, request.body.disk)),
   );
   snapshotRoutes(server, work);
+  libvirtRoutes(server, work);
+}
+
+function libvirtRoutes(server: ApiServer, work: (request: FastifyRequest) => MachineWork): void {
+  server.post(
+    "/machine-imports",
+    changing("vmImport", "Make a virtual machine of a stopped libvirt domain", { body: MachineImportSchema }),
+    async (request) => mutable(await importMachine(work(request), request.body)),
+  );
+  server.get(
+    "/machines/:group/libvirt",
+    {
+      schema: {
+        operationId: "vmExport",
+        tags: ["vm"],
+        summary: "The hardware of a virtual machine as libvirt's domain XML",
+        params,
+        response: { 200: Type.Object({ xml: Type.String() }), ...failures },
+      },
+    },
+    async (request) => ({ xml: await exportMachine(work(request), request.params.group) }),
+  );
 }
 
 function snapshotRoutes(server: ApiServer, work: (request: FastifyRequest) => MachineWork): void {

@@ -68,7 +68,14 @@ async function create(name: string, options: CreateOptions): Promise<void> {
   const { volume, clusterDisk, cephUser, cephConf, uefi, machineType, force, userData, networkConfig } = options;
   const keys = (options.sshKey ?? []).flatMap((file) => textOf("--ssh-key", file).split("\n"));
   const request = machineRequests.create({
-    name, volume, clusterDisk, cephUser, cephConf, uefi, machineType, force,
+    name,
+    volume,
+    clusterDisk,
+    cephUser,
+    cephConf,
+    uefi,
+    machineType,
+    force,
     ...sizeOf(options),
     cpuModel: options.cpu,
     path: sourceOf(options.path),
@@ -112,7 +119,10 @@ export function setCommand(vm: Program): void {
       const { addSharedDisk, removeDisk, addNetwork, removeNetwork, force } = options;
       if (options.eject === true && options.iso !== undefined) throw invalid("--eject", "leave out --iso");
       const change = {
-        addSharedDisk, removeDisk, addNetwork, removeNetwork,
+        addSharedDisk,
+        removeDisk,
+        addNetwork,
+        removeNetwork,
         ...sizeOf(options),
         cpuModel: options.cpu,
         addDiskBytes: bytesOf("--add-disk", options.addDisk),

@@ -16,17 +16,21 @@ const ACTIONS = [
 /** `vm snapshot` and `vm resize`. */
 export function diskCommands(vm: Program): void {
   const snapshot = vm.command("snapshot").description("snapshots of a machine's disks, inside its qcow2 or RBD images");
-  const about = (verb: string, words: string): Program => snapshot.command(verb).argument("<name>", "the machine").description(words);
+  const about = (verb: string, words: string): Program =>
+    snapshot.command(verb).argument("<name>", "the machine").description(words);
   asking(about("list", "its snapshots, oldest first")).action(async (name: string, options: CommonOptions) => {
     const all = await (await connect(options)).machine(machineRequests.snapshots(name));
     const rows = all.map((one) => [one.name, moment(one.atMs), list(one.disks)]);
-    const text = (): string => (all.length === 0 ? "It has no snapshots." : table(["SNAPSHOT", "TAKEN", "DISKS"], rows));
+    const text = (): string =>
+      all.length === 0 ? "It has no snapshots." : table(["SNAPSHOT", "TAKEN", "DISKS"], rows);
     print(options, all, text, () => all.map((one) => one.name));
   });
   for (const [action, words] of ACTIONS)
-    changing(about(action, words).argument("<snapshot>")).action(async (name: string, which: string, options: ChangeOptions) => {
-      await carryOut(await connect(options), machineRequests.snapshot(name, action, which), options);
-    });
+    changing(about(action, words).argument("<snapshot>")).action(
+      async (name: string, which: string, options: ChangeOptions) => {
+        await carryOut(await connect(options), machineRequests.snapshot(name, action, which), options);
+      },
+    );
   changing(vm.command("resize").argument("<name>").description("Grow a disk of a machine, running or stopped"))
     .requiredOption("--size <size>", "the new size, such as 40G")
     .option("--disk <name>", "if it has several")

@@ -13,8 +13,10 @@ import { runCommands } from "../../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../../looking.ts";
 import { table } from "../../output.ts";
 import { stateWord } from "../../where.ts";
+import { consoleCommand } from "./console.ts";
 import { createCommand, setCommand } from "./create.ts";
 import { diskCommands } from "./disks.ts";
+import { libvirtCommands } from "./libvirt.ts";
 import { carryOut } from "./request.ts";
 
 type StopOptions = ChangeOptions & { readonly [Key in "save" | "turnOff" | "shutDown"]?: boolean };
@@ -29,7 +31,8 @@ export function vmCommands(program: Program): void {
     OWNER: ({ ownerNode, movingTo }) => `${ownerNode ?? "-"}${movingTo === null ? "" : ` → ${movingTo}`}`,
     MEMORY: memoryOf,
     PROCESSORS: ({ hardware }) => String(hardware?.processors ?? "-"),
-    WHY: ({ problem, reason, restartPending }) => problem ?? `${reason.text}${restartPending.length > 0 ? " A restart is pending." : ""}`,
+    WHY: ({ problem, reason, restartPending }) =>
+      problem ?? `${reason.text}${restartPending.length > 0 ? " A restart is pending." : ""}`,
   });
   showCommand(vm, "vm", "a virtual machine, with its hardware", machineText);
   createCommand(vm);
@@ -52,11 +55,18 @@ export function vmCommands(program: Program): void {
     .action(async (name: string, options: ChangeOptions & { readonly deleteFiles?: boolean }) => {
       await carryOut(await connect(options), machineRequests.delete(name, options.deleteFiles === true), options);
     });
+  consoleCommand(vm);
   diskCommands(vm);
+  libvirtCommands(vm);
 }
 
 /** @throws MusterError if one of the names is not that of a machine, before anything is sent */
-async function runOnRoles(as: "role start" | "role stop", names: readonly string[], options: ChangeOptions, commandFor: (group: string) => Command): Promise<void> {
+async function runOnRoles(
+  as: "role start" | "role stop",
+  names: readonly string[],
+  options: ChangeOptions,
+  commandFor: (group: string) => Command,
+): Promise<void> {
   const client = await connect(options);
   const machines = await Promise.all(names.map((name) => client.ask("vm show", name)));
   const commands = machines.map(({ name }) => commandFor(name));
@@ -78,7 +88,12 @@ function machineText(one: MachineView): string {
     ...pendingLines(one.restartPending),
   ];
   const rows = [
-    ...disks.map(({ name, slot, media, format, source }) => [name, `${slot}`, media === "disk" ? format : media, source]),
+    ...disks.map(({ name, slot, media, format, source }) => [
+      name,
+      `${slot}`,
+      media === "disk" ? format : media,
+      source,
+    ]),
     ...networks.map(({ name, slot, mac, bridge }) => [name, `${slot}`, "network", `${mac} on ${bridge}`]),
   ];
   const devices = rows.length === 0 ? [] : [table(["DEVICE", "SLOT", "KIND", "SOURCE"], rows)];

@@ -14,14 +14,25 @@ import { talk } from "../../output.ts";
 const MIB = 1024 ** 2;
 
 /** Options that take one text. */
-export type Given<Name extends string> = ChangeOptions & { readonly force?: boolean } & { readonly [Key in Name]?: string };
+export type Given<Name extends string> = ChangeOptions & { readonly force?: boolean } & {
+  readonly [Key in Name]?: string;
+};
 
 /** Sends the request, and prints its steps and warnings. */
-export async function carryOut(client: ClusterClient, request: MachineRequest, options: ChangeOptions): Promise<MachineOutcome> {
+export async function carryOut(
+  client: ClusterClient,
+  request: MachineRequest,
+  options: ChangeOptions,
+): Promise<MachineOutcome> {
   const outcome = await client.machine(request, options);
   const { name, steps, warnings } = outcome;
   const lines = steps.map((step) => `${options.dryRun === true ? "To do" : "Done"}: ${step}`);
-  print(options, outcome, () => lines.join("\n") || `'${name}' is like that already.`, () => [name]);
+  print(
+    options,
+    outcome,
+    () => lines.join("\n") || `'${name}' is like that already.`,
+    () => [name],
+  );
   for (const warning of warnings) talk(warning);
   if (options.dryRun === true) talk("Nothing was changed.");
   return outcome;

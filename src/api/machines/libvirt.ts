@@ -1,0 +1,45 @@
+import { randomUUID } from "node:crypto";
+import { invalid } from "../../model/errors.ts";
+import { checkMachineName, commonCpuModel, commonMachineType } from "../../model/machine-plans.ts";
+import type { MachineImport, MachineOutcome } from "../../model/machine-requests.ts";
+import { volumePath, volumesNamedIn } from "../../model/volumes.ts";
+import { writeDomain } from "../../qemu/libvirt-export.ts";
+import { readDomain } from "../../qemu/libvirt-import.ts";
+import { supportOfNodes } from "./checks.ts";
+import { build, directoryIn } from "./create.ts";
+import type { MachineWork } from "./work.ts";
+
+/**
+ * Makes a machine of a libvirt domain. Its disks stay where they are, and it stays off. Every node must answer: one
+ * that is down would start the domain at its next boot.
+ *
+ * @throws MusterError
+ */
+export async function importMachine(work: MachineWork, wish: MachineImport): Promise<MachineOutcome> {
+  await work.refresh();
+  const { name: domain, spec: read, notCarried } = readDomain(wish.xml, { uuid: randomUUID(), newMac: work.newMac });
+  const name = checkMachineName(wish.name ?? domain);
+  const leave = (node: string, dryRun: boolean) => work.on(node, "leaveLibvirt", { domain, dryRun });
+  await Promise.all(work.nodes.map((node) => leave(node, true)));
+  const support = await supportOfNodes(work);
+  const [volume] = volumesNamedIn({ sources: read.disks.map(({ source }) => source) });
+  const spec = {
+    ...read,
+    machineType: commonMachineType(support, read.machineType),
+    cpuModel: wish.cpuModel ?? (read.cpuModel || commonCpuModel(support)),
+    stateDirectory: directoryIn(wish.path ?? (volume && volumePath(volume)), `${name}.state`),
+  };
+  if (spec.firmware === "uefi" && spec.stateDirectory === null) throw invalid("path", "the UEFI variables need a directory on shared storage");
+  for (const sentence of notCarried) work.warn(sentence);
+  await build(work, { name, spec, images: [], force: wish.force }, async () => {
+    for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);
+  });
+  work.warn(`Do not start it with libvirt again. On each node that has it: virsh undefine --keep-nvram ${domain}`);
+  return work.outcome(name);
+}
+
+/** The machine's hardware as libvirt's domain XML. @throws MusterError */
+export async function exportMachine(work: MachineWork, name: string): Promise<string> {
+  const machine = await work.machine(name);
+  return writeDomain(machine.name, machine.hardware);
+}
