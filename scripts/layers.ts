@@ -142,9 +142,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform"],
     about: "cluster disks and shared volumes on this machine: fence, check and mount, written once for all engines",
   },
+  "providers/xml": { uses: ["model"], about: "reading XML from any client, writing it for every tool", isPure: true },
   qemu: {
-    uses: ["model", "platform", "storage"],
-    about: "talks to QEMU and its guest agent, and finds out what this node's QEMU can run",
+    uses: ["model", "platform", "storage", "providers/xml"],
+    about: "QEMU: its protocols, what it can run on this node, disk images, and libvirt's domain XML",
   },
   domain: {
     uses: ["model", "platform", "network"],
@@ -352,7 +353,6 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "what tools can ask, without a protocol: objects, methods, associations, queries",
     isPure: true,
   },
-  "providers/xml": { uses: ["model"], about: "reading XML from any client, writing it for every tool", isPure: true },
   "providers/cim-xml": {
     uses: ["model", "providers/schema", "providers/core", "providers/xml"],
     about: "CIM-XML: requests in, answers out",
