@@ -55,6 +55,7 @@ export function typescriptModel(): string {
     `import type { AnswerOf } from "../client/queries.ts";`,
     `import type { DomainOutcome } from "../model/domain.ts";`,
     `import type { ShareSession } from "../model/file-servers.ts";`,
+    `import type { MachineOutcome, MachineSnapshot } from "../model/machine-requests.ts";`,
     `import type { ValidationReport } from "../model/validation.ts";`,
     `import type { FieldsOf } from "./requests.ts";`,
     `import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";`,
@@ -132,9 +133,9 @@ function collectionType({ object, creates, deletes, changes }: Collection): stri
 }
 
 function parameter(of: { readonly command: Method["command"] }, field: string): string {
-  // The targets and disks of iSCSI are neither nodes nor cluster disks.
+  // The targets and disks of iSCSI and of machines are neither nodes nor cluster disks.
   const type =
-    field in KINDS && !of.command.startsWith("iscsi ")
+    field in KINDS && !/^(iscsi|vm) /.test(of.command)
       ? `string | ${KINDS[field]}`
       : `FieldsOf<"${of.command}">["${field}"]`;
   return `${field}${isOptional(of, field) ? "?" : ""}: ${type}`;

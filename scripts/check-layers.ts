@@ -66,7 +66,8 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
   if (layer === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
   checkWidth(file, text);
   const lines = text.split("\n").length - 1;
-  if (lines > LINES_MAX) problems.push(`${file}: ${lines} lines; is it about one thing? (at most ${LINES_MAX})`);
+  if (lines > LINES_MAX && !text.includes("/** Made by `npm run docs`"))
+    problems.push(`${file}: ${lines} lines; is it about one thing? (at most ${LINES_MAX})`);
 }
 const acyclic = new Set<string>();
 for (const file of graph.keys()) checkCycles(file, []);

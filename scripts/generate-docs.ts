@@ -23,6 +23,7 @@ import { createNlbApi } from "../src/nlb/api/server.ts";
 import type { NlbFacade } from "../src/nlb/host/facade.ts";
 import { failoverCluster } from "../src/providers/schema/cluster/index.ts";
 import { iscsiTarget } from "../src/providers/schema/iscsi.ts";
+import { virtualization } from "../src/providers/schema/machines.ts";
 import type { ServiceFacade } from "../src/service/facade.ts";
 import { pythonModel, pythonTables, typescriptModel } from "./automation-model.ts";
 import { controlCodes } from "./cluster-api/control-codes.ts";
@@ -207,7 +208,7 @@ function layersTable(): string {
 }
 
 function classesTable(): string {
-  const rows = [failoverCluster, iscsiTarget, loadBalancing].flatMap(({ classes }) =>
+  const rows = [failoverCluster, iscsiTarget, virtualization, loadBalancing].flatMap(({ classes }) =>
     classes
       .filter(({ isAbstract }) => isAbstract !== true)
       .map(({ name, about, methods = [] }) => [code(name), about, methods.map((one) => code(one.name)).join(", ")]),

@@ -143,7 +143,9 @@ async function namespaces(): Promise<readonly Namespace[]> {
   const { failoverCluster } = await import("../providers/schema/cluster/index.ts");
   const { interop } = await import("../providers/schema/interop.ts");
   const { iscsiTarget } = await import("../providers/schema/iscsi.ts");
-  return [failoverCluster, iscsiTarget, interop([failoverCluster, iscsiTarget])];
+  const { virtualization } = await import("../providers/schema/machines.ts");
+  const all = [failoverCluster, iscsiTarget, virtualization];
+  return [...all, interop(all)];
 }
 
 function filesOfConsole(facade: ServiceFacade): ConsoleFiles {

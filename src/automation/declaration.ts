@@ -1,6 +1,4 @@
-import type { QueryName } from "../client/queries.ts";
-import type { ErrorCode } from "../model/errors.ts";
-import type { ReasonRule } from "../model/reasons.ts";
+import type { Method, ObjectDeclaration, ObjectName, Settles } from "./declaration-types.ts";
 import type { CommandName } from "./requests.ts";
 
 /**
@@ -8,114 +6,7 @@ import type { CommandName } from "./requests.ts";
  * Python follow from it, and so do their descriptions. Names are those of Windows.
  */
 
-export type ObjectName =
-  | "Cluster"
-  | "Node"
-  | "ResourceGroup"
-  | "Resource"
-  | "ResourceType"
-  | "Disk"
-  | "SharedVolume"
-  | "FileServer"
-  | "IscsiTarget"
-  | "Network"
-  | "NetInterface";
-
-/** The command that changes something, and the field of it that has the new value. */
-export interface Change {
-  readonly command: CommandName;
-  readonly field: string;
-}
-
-/** What is asked for each time it is read. */
-export interface Value {
-  readonly words: string;
-  /** Where it stands in the answer: "answeredBy.version". */
-  readonly reads: string;
-  /** The question, when it is not the one that describes the object. */
-  readonly asks?: QueryName;
-  /** It is the name of such an object, which is returned. */
-  readonly object?: ObjectName;
-  /** There may be none. */
-  readonly isOptional?: true;
-  readonly changes?: Change;
-}
-
-/** Properties by their names, read at once and written together. */
-export interface Bag {
-  readonly words: string;
-  readonly reads: string;
-  /** null = nobody may change them. */
-  readonly changes: Change | null;
-}
-
-export interface Collection {
-  readonly words: string;
-  readonly object: ObjectName;
-  /** The question that lists them. */
-  readonly lists: QueryName;
-  /** Only those that the object names here. null there = all of them. */
-  readonly reads?: string;
-  /** Only those that have the name of the object here. */
-  readonly where?: string;
-  /** It belongs to a role, and other roles may have objects with the same names. */
-  readonly isPerRole?: true;
-  readonly creates?: Creation;
-  /** The method of one that deletes it. */
-  readonly deletes?: string;
-  /** Who is in it can be changed: the command takes all their names. */
-  readonly changes?: Change;
-}
-
-export interface Creation {
-  readonly command: CommandName;
-  readonly fields: readonly string[];
-}
-
-export interface Method {
-  /** When the command's own words do not fit. */
-  readonly words?: string;
-  readonly command: CommandName;
-  /** In the order in which they are given. */
-  readonly fields: readonly string[];
-  readonly settles?: Settles;
-  /** It waits until the object's server has applied the change. */
-  readonly confirms?: Confirms;
-  /** It returns the answer of the API, which has this type. */
-  readonly answers?: "readonly ShareSession[]" | "DomainOutcome" | "ValidationReport";
-}
-
-/** The part of an object that must not have failed then: the list that has it, and the field with its name. */
-export type Confirms = readonly [] | readonly [list: string, field: string];
-
-/** What a method waits for, by what the object says of itself. */
-export interface Settles {
-  readonly reads: string;
-  /** Everything is healthy then. "Failed" is the end as well: of what was asked, unless it stands here. */
-  readonly until: readonly string[];
-  /** While something stands here, it is on its way. */
-  readonly unless?: string;
-  /** While it is as it is by this rule, it is on its way. */
-  readonly unlessRule?: ReasonRule;
-  /** Where the node must stand then that was asked for. */
-  readonly at?: string;
-}
-
-export interface ObjectDeclaration {
-  readonly words: string;
-  /** The question that describes one. */
-  readonly asks: QueryName;
-  /** The field of commands for its name; null = commands are about the only one. */
-  readonly field: string | null;
-  /** The field of commands for the name of its role. */
-  readonly roleField?: string;
-  /** What is thrown when it has failed at the end of what was asked. */
-  readonly failure: ErrorCode;
-  readonly values: Readonly<Record<string, Value>>;
-  readonly bags: Readonly<Record<string, Bag>>;
-  readonly collections: Readonly<Record<string, Collection>>;
-  readonly methods: Readonly<Record<string, Method>>;
-}
+export type * from "./declaration-types.ts";
 
 const nodeSettles = (reads: string): Settles => ({ reads, until: ["NotInitiated", "Completed"] });
 const roleSettles = (...until: readonly string[]): Settles => ({ reads: "state", until, unless: "movingTo" });
@@ -124,6 +15,7 @@ const resourceSettles = (...until: readonly string[]): Settles => ({ reads: "sta
 const PROPERTIES_OF_NEW = ["privateProperties", "dependency"];
 const CHAP = ["chapUser", "chapSecret", "mutualUser", "mutualSecret"];
 const SHARE_SETTINGS = ["write", "read", "comment", "rootAccess"];
+const NEW_MACHINE = ["name", "volume", "image", "sizeBytes", "memoryMib", "processors", "bridges", "sshKeys"];
 const SESSION_FILTER = ["file", "user", "client", "share"];
 
 const Cluster: ObjectDeclaration = {
@@ -180,6 +72,13 @@ const Cluster: ObjectDeclaration = {
       creates: { command: "volume add", fields: ["name", "disk", "cephfs", "cephUser", "cephConf"] },
       deletes: "Delete",
     },
+    VirtualMachines: {
+      words: "All virtual machines",
+      object: "VirtualMachine",
+      lists: "vm list",
+      creates: { command: "vm create", fields: NEW_MACHINE },
+      deletes: "Delete",
+    },
     Networks: { words: "The subnets that nodes share", object: "Network", lists: "network list" },
     NetInterfaces: { words: "The adapters of all nodes", object: "NetInterface", lists: "interface list" },
   },
@@ -192,6 +91,7 @@ const Cluster: ObjectDeclaration = {
     LeaveDomain: { command: "cluster leave-domain", fields: ["force"], answers: "DomainOutcome" },
     ChangeDomainPassword: { command: "cluster change-domain-password", fields: [], answers: "DomainOutcome" },
     Validate: { command: "cluster validate", fields: ["fix"], answers: "ValidationReport" },
+    ImportVirtualMachine: { command: "vm import", fields: ["xml", "name", "path"], answers: "MachineOutcome" },
     SetUpdateOptions: { command: "update set", fields: ["properties"] },
     StartUpdateScan: { command: "update scan", fields: ["properties"] },
     StartUpdateRun: { command: "update run", fields: ["properties"] },
@@ -487,6 +387,54 @@ const IscsiTarget: ObjectDeclaration = {
   },
 };
 
+const changesMachine = (command: CommandName, fields: readonly string[], words?: string): Method => ({
+  command,
+  fields,
+  answers: "MachineOutcome",
+  ...(words !== undefined && { words: `${words}, from its next start on` }),
+});
+
+const VirtualMachine: ObjectDeclaration = {
+  words: "A virtual machine",
+  asks: "vm show",
+  field: "group",
+  failure: "MUSTER_GROUP_FAILED",
+  values: {
+    Name: { words: "Its name, which is that of its role", reads: "name" },
+    State: { words: "The state of its resource", reads: "state" },
+    Reason: { words: "Why it is in this state, as a sentence", reads: "reason.text" },
+    Hardware: { words: "Its memory, processors, disks and networks", reads: "hardware" },
+    RestartPending: { words: "Changes that are not in force yet", reads: "restartPending" },
+    OwnerNode: { words: "The node that has it", reads: "ownerNode", object: "Node", isOptional: true },
+    Group: { words: "Its role", reads: "name", object: "ResourceGroup" },
+    Resource: { words: "Its resource, which has all its settings", reads: "resource", object: "Resource" },
+  },
+  bags: {},
+  collections: {},
+  methods: {
+    Start: { command: "role start", fields: ["node"], settles: { ...roleSettles("Online"), at: "ownerNode" } },
+    Stop: { command: "role stop", fields: ["mode"], settles: roleSettles("Offline", "Failed") },
+    Move: {
+      command: "role move",
+      fields: ["node", "migration"],
+      settles: { ...roleSettles("Online", "Offline"), at: "ownerNode" },
+    },
+    SetHardware: changesMachine("vm set", ["memoryMib", "processors", "cpuModel"]),
+    AddDisk: changesMachine("vm set", ["addDiskBytes", "attachDisk", "addSharedDisk"], "Add a disk"),
+    RemoveDisk: changesMachine("vm set", ["removeDisk"], "Remove a disk"),
+    AddNetwork: changesMachine("vm set", ["addNetwork"], "Add a network adapter"),
+    RemoveNetwork: changesMachine("vm set", ["removeNetwork"], "Remove a network adapter"),
+    SetIso: changesMachine("vm set", ["iso"], "Change its medium"),
+    ResizeDisk: changesMachine("vm resize", ["sizeBytes", "disk"]),
+    GetSnapshots: { command: "vm snapshot list", fields: [], answers: "readonly MachineSnapshot[]" },
+    CreateSnapshot: changesMachine("vm snapshot create", ["snapshot"]),
+    RevertToSnapshot: changesMachine("vm snapshot revert", ["snapshot"]),
+    DeleteSnapshot: changesMachine("vm snapshot delete", ["snapshot"]),
+    Export: { command: "vm export", fields: [], answers: "{ readonly xml: string }" },
+    Delete: changesMachine("vm delete", ["deleteFiles"]),
+  },
+};
+
 const Network: ObjectDeclaration = {
   words: "A network: a subnet that nodes share",
   asks: "network show",
@@ -538,6 +486,7 @@ export const objects: Readonly<Record<ObjectName, ObjectDeclaration>> = {
   SharedVolume,
   FileServer,
   IscsiTarget,
+  VirtualMachine,
   Network,
   NetInterface,
 };

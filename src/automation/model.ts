@@ -1,6 +1,7 @@
 import type { AnswerOf } from "../client/queries.ts";
 import type { DomainOutcome } from "../model/domain.ts";
 import type { ShareSession } from "../model/file-servers.ts";
+import type { MachineOutcome, MachineSnapshot } from "../model/machine-requests.ts";
 import type { ValidationReport } from "../model/validation.ts";
 import type { FieldsOf } from "./requests.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
@@ -79,6 +80,23 @@ export interface Cluster extends Everything {
     > &
     Deletes &
     Indexed<SharedVolume>;
+  /** All virtual machines. */
+  readonly VirtualMachines: Collection<VirtualMachine> &
+    Creates<
+      VirtualMachine,
+      [
+        name: FieldsOf<"vm create">["name"],
+        volume?: FieldsOf<"vm create">["volume"],
+        image?: FieldsOf<"vm create">["image"],
+        sizeBytes?: FieldsOf<"vm create">["sizeBytes"],
+        memoryMib?: FieldsOf<"vm create">["memoryMib"],
+        processors?: FieldsOf<"vm create">["processors"],
+        bridges?: FieldsOf<"vm create">["bridges"],
+        sshKeys?: FieldsOf<"vm create">["sshKeys"],
+      ]
+    > &
+    Deletes &
+    Indexed<VirtualMachine>;
   /** The subnets that nodes share. */
   readonly Networks: Collection<Network> & Indexed<Network>;
   /** The adapters of all nodes. */
@@ -101,6 +119,15 @@ export interface Cluster extends Everything {
   ChangeDomainPassword(): Promise<DomainOutcome>;
   /** Validate the cluster, and return the report. `fix`: make the repairs that findings name. */
   Validate(fix?: FieldsOf<"cluster validate">["fix"]): Promise<ValidationReport>;
+  /**
+   * Take a stopped domain over from libvirt. The warnings name what was not carried over. `xml`: its domain XML.
+   * `name`: default: the domain's. `path`: a directory on shared storage for its own directory.
+   */
+  ImportVirtualMachine(
+    xml: FieldsOf<"vm import">["xml"],
+    name?: FieldsOf<"vm import">["name"],
+    path?: FieldsOf<"vm import">["path"],
+  ): Promise<MachineOutcome>;
   /** Set the options of all later update runs, and their schedule. `properties`: properties, as NAME=VALUE. */
   SetUpdateOptions(properties?: FieldsOf<"update set">["properties"]): Promise<void>;
   /**
@@ -544,6 +571,87 @@ export interface IscsiTarget {
   RemoveDisk(disk: FieldsOf<"iscsi disk remove">["disk"], timeout?: number): Promise<boolean>;
   /** Remove an iSCSI target that has no virtual disks. */
   Delete(): Promise<void>;
+}
+
+/** A virtual machine. */
+export interface VirtualMachine {
+  /** The cluster it belongs to. */
+  readonly Cluster: Cluster;
+  /** Its name, which is that of its role. */
+  readonly Name: Promise<AnswerOf<"vm show">["name"]>;
+  /** The state of its resource. */
+  readonly State: Promise<AnswerOf<"vm show">["state"]>;
+  /** Why it is in this state, as a sentence. */
+  readonly Reason: Promise<AnswerOf<"vm show">["reason"]["text"]>;
+  /** Its memory, processors, disks and networks. */
+  readonly Hardware: Promise<AnswerOf<"vm show">["hardware"]>;
+  /** Changes that are not in force yet. */
+  readonly RestartPending: Promise<AnswerOf<"vm show">["restartPending"]>;
+  /** The node that has it; null = there is none. */
+  readonly OwnerNode: Promise<Node | null>;
+  /** Its role. */
+  readonly Group: Promise<ResourceGroup>;
+  /** Its resource, which has all its settings. */
+  readonly Resource: Promise<Resource>;
+  /**
+   * Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout` seconds, and returns true when
+   * it still goes on then.
+   */
+  Start(node?: string | Node, timeout?: number): Promise<boolean>;
+  /**
+   * Take a role offline. `mode`: how a virtual machine is stopped, instead of by its OfflineAction. Waits up to
+   * `timeout` seconds, and returns true when it still goes on then.
+   */
+  Stop(mode?: FieldsOf<"role stop">["mode"], timeout?: number): Promise<boolean>;
+  /**
+   * Move a role to another node. `node`: the node; without it, the best other one. `migration`: how a virtual machine
+   * moves; without it, live where that is possible. Waits up to `timeout` seconds, and returns true when it still goes
+   * on then.
+   */
+  Move(node?: string | Node, migration?: FieldsOf<"role move">["migration"], timeout?: number): Promise<boolean>;
+  /**
+   * Change its hardware, from its next start on. `memoryMib`: its memory in MiB. `processors`: how many it has.
+   * `cpuModel`: a named processor model of QEMU.
+   */
+  SetHardware(
+    memoryMib?: FieldsOf<"vm set">["memoryMib"],
+    processors?: FieldsOf<"vm set">["processors"],
+    cpuModel?: FieldsOf<"vm set">["cpuModel"],
+  ): Promise<MachineOutcome>;
+  /**
+   * Add a disk, from its next start on. `addDiskBytes`: the size of a new, empty disk. `attachDisk`: an existing disk,
+   * as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`: a virtual disk of the iSCSI target, or an iscsi:// URL.
+   */
+  AddDisk(
+    addDiskBytes?: FieldsOf<"vm set">["addDiskBytes"],
+    attachDisk?: FieldsOf<"vm set">["attachDisk"],
+    addSharedDisk?: FieldsOf<"vm set">["addSharedDisk"],
+  ): Promise<MachineOutcome>;
+  /** Remove a disk, from its next start on. `removeDisk`: the name of a disk, whose data is kept. */
+  RemoveDisk(removeDisk?: FieldsOf<"vm set">["removeDisk"]): Promise<MachineOutcome>;
+  /** Add a network adapter, from its next start on. `addNetwork`: the bridge of a new adapter. */
+  AddNetwork(addNetwork?: FieldsOf<"vm set">["addNetwork"]): Promise<MachineOutcome>;
+  /** Remove a network adapter, from its next start on. `removeNetwork`: the name of an adapter. */
+  RemoveNetwork(removeNetwork?: FieldsOf<"vm set">["removeNetwork"]): Promise<MachineOutcome>;
+  /** Change its medium, from its next start on. `iso`: a medium to insert; empty removes the drive. */
+  SetIso(iso?: FieldsOf<"vm set">["iso"]): Promise<MachineOutcome>;
+  /** Grow a disk, running or stopped. `sizeBytes`: the new size. `disk`: its name, if there are several. */
+  ResizeDisk(
+    sizeBytes: FieldsOf<"vm resize">["sizeBytes"],
+    disk?: FieldsOf<"vm resize">["disk"],
+  ): Promise<MachineOutcome>;
+  /** Its snapshots, oldest first. */
+  GetSnapshots(): Promise<readonly MachineSnapshot[]>;
+  /** Take a snapshot of its disks. `snapshot`: the name of the snapshot. */
+  CreateSnapshot(snapshot: FieldsOf<"vm snapshot create">["snapshot"]): Promise<MachineOutcome>;
+  /** Return the disks of the stopped machine to a snapshot. `snapshot`: the name of the snapshot. */
+  RevertToSnapshot(snapshot: FieldsOf<"vm snapshot revert">["snapshot"]): Promise<MachineOutcome>;
+  /** Delete a snapshot. `snapshot`: the name of the snapshot. */
+  DeleteSnapshot(snapshot: FieldsOf<"vm snapshot delete">["snapshot"]): Promise<MachineOutcome>;
+  /** Its hardware as libvirt's domain XML. */
+  Export(): Promise<{ readonly xml: string }>;
+  /** Delete a machine that is off. `deleteFiles`: also the disks that Muster created for it. */
+  Delete(deleteFiles?: FieldsOf<"vm delete">["deleteFiles"]): Promise<MachineOutcome>;
 }
 
 /** A network: a subnet that nodes share. */

@@ -1,4 +1,5 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
+import { MACHINE_REQUEST_MS } from "../client/machines.ts";
 import { flag, name, optional, text } from "../model/commands/field.ts";
 import type { Fields, ValuesOf } from "../model/commands/field.ts";
 import { commands } from "../model/commands/index.ts";
@@ -6,6 +7,7 @@ import type { Command, FieldsOf as FieldsOfNamed, NameOfCommand, Verb } from "..
 import { namedCommands } from "../model/commands/words.ts";
 import { invalid } from "../model/errors.ts";
 import { ntHash } from "../security/nt-hash.ts";
+import { vmRequests } from "./machine-requests.ts";
 
 /** What scripts can run beside the named commands: the command line has hand-written forms of these. */
 
@@ -20,7 +22,7 @@ export interface Request {
   readonly inQuery?: readonly string[];
 }
 
-export const WORK_LIMIT_MS = 300_000;
+export const WORK_LIMIT_MS = MACHINE_REQUEST_MS;
 
 const logged = <Of extends Verb>(verb: Of) => ({ ...commands[verb], verb });
 
@@ -62,6 +64,7 @@ export const requests = {
   "iscsi disk add": logged("iscsi.disk-add"),
   "iscsi disk grow": logged("iscsi.disk-grow"),
   "iscsi disk remove": logged("iscsi.disk-remove"),
+  ...vmRequests,
   "cluster validate": {
     api: "POST /validations",
     words: "Validate the cluster, and return the report",
@@ -131,12 +134,12 @@ export async function runRequest(client: ClusterClient, command: CommandName, va
     if (!isOptional && values[field] === undefined) throw invalid(field, "it is missing");
   if (verb !== undefined) return client.command({ ...withHash(values), verb } as Command);
   const [method, route = ""] = api!.split(" ");
-  const path = `/v1${route.replace(/:(\w+)/, (_, field: string) => encodeURIComponent(String(values[field])))}`;
+  const path = `/v1${route.replace(/:(\w+)/g, (_, field: string) => encodeURIComponent(String(values[field])))}`;
   const rest = given.filter(([field]) => !route.includes(`:${field}`));
   const query = Object.fromEntries(rest.flatMap(([key, value]) => (inQuery.includes(key) ? [[key, `${value}`]] : [])));
   const body = Object.fromEntries(rest.filter(([field]) => !inQuery.includes(field)));
   const options = { query, timeoutMs: WORK_LIMIT_MS };
-  return method === "GET" ? client.get(path, options) : client.send("POST", path, { ...options, body });
+  return method === "GET" ? client.get(path, options) : client.send(method as "POST", path, { ...options, body });
 }
 
 function withHash({ password: clear, ...rest }: Values): Values {

@@ -30,7 +30,6 @@ function table(tool: string, text: string): Elsewhere {
 }
 
 const OF_VOLUME = "The role of a volume is 'NAME volume'.";
-const MACHINES = "Virtual machines come with a later release.";
 const WINDOWS = "It is about Windows alone.";
 const ONE_BY_SSH = "The second one on the new machine. Over ssh both at once:";
 const OF_PRIMARY = "resource create RESOURCE --role ROLE --type TYPE --primary";
@@ -61,8 +60,8 @@ Add-ClusterScaleOutFileServerRole | role create ROLE --template scale-out-file-s
 Add-ClusterServerRole | role create ROLE --address ADDRESS
 Add-ClusterSharedVolume | volume add DISK
 Add-ClusterSharedVolumeToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}
-Add-ClusterVMMonitoredItem | - | ${MACHINES}
-Add-ClusterVirtualMachineRole | - | ${MACHINES}
+Add-ClusterVMMonitoredItem | resource set RESOURCE MonitoredServices+=UNIT | It needs the guest agent.
+Add-ClusterVirtualMachineRole | vm import FILE | From libvirt. A machine that Muster creates is a role already.
 Add-ClusteriSCSITargetServerRole | role create ROLE --template iscsi-target --disk DISK --address ADDRESS
 Add-WorkgroupClusterNode | node token; node join TOKEN | Every cluster of Muster is one without a domain.
 Block-ClusterAccess | user delete USER | Nobody has access who is not a user, but root on the nodes.
@@ -104,13 +103,13 @@ Get-ClusterResourceType | type list
 Get-ClusterSharedVolume | volume list
 Get-ClusterSharedVolumeState | volume show VOLUME | Active, Paused or Unavailable on each node.
 Get-ClusterStorageSpacesDirect | - | ${WINDOWS}
-Get-ClusterVMMonitoredItem | - | ${MACHINES}
+Get-ClusterVMMonitoredItem | resource show RESOURCE
 Get-VMAdaptersConnectedToEnabledIntentSwitch | - | ${WINDOWS}
 Grant-ClusterAccess | user create USER --access full; user token USER
 Move-ClusterGroup | role move ROLE --to NODE
 Move-ClusterResource | resource move RESOURCE --to-role ROLE
 Move-ClusterSharedVolume | volume move VOLUME --to NODE
-Move-ClusterVirtualMachineRole | - | ${MACHINES}
+Move-ClusterVirtualMachineRole | role move ROLE --to NODE --migration live; role cancel ROLE | Also quick and restart.
 New-Cluster | cluster create NAME | On the first machine.
 New-ClusterAffinityRule | rule create RULE --type different-node --roles ROLES
 New-ClusterFaultDomain | site create SITE --type site
@@ -134,12 +133,12 @@ Remove-ClusterResourceDependency | resource depend RESOURCE --needs RESOURCES | 
 Remove-ClusterResourceType | - | Delete its module on every node.
 Remove-ClusterSharedVolume | volume remove VOLUME
 Remove-ClusterSharedVolumeFromAffinityRule | rule set RULE --roles ROLES | Names the roles that stay. ${OF_VOLUME}
-Remove-ClusterVMMonitoredItem | - | ${MACHINES}
+Remove-ClusterVMMonitoredItem | resource set RESOURCE MonitoredServices-=UNIT
 Remove-WorkgroupCluster | cluster destroy
 Remove-WorkgroupClusterNode | node remove NODE
 Repair-ClusterNameAccount | cluster join-domain DOMAIN --user USER; role join-domain ROLE | Joining again repairs it.
 Repair-ClusterStorageSpacesDirect | - | ${WINDOWS}
-Reset-ClusterVMMonitoredState | - | ${MACHINES}
+Reset-ClusterVMMonitoredState | - | The guest keeps no such state: the services are asked at each check.
 Resume-ClusterNode | node resume NODE --failback now
 Resume-ClusterResource | disk resume DISK; volume resume VOLUME
 Set-AccelNetManagement | - | ${WINDOWS}
@@ -174,7 +173,7 @@ Test-WorkgroupClusterRemoting | - | ${WINDOWS}
 Update-ClusterFunctionalLevel | cluster upgrade
 Update-ClusterIPResource | - | Addresses of roles are fixed ones, not from DHCP.
 Update-ClusterNetworkNameResource | resource restart RESOURCE
-Update-ClusterVirtualMachineConfiguration | - | ${MACHINES}
+Update-ClusterVirtualMachineConfiguration | - | The configuration is in the cluster database, so it is always current.
 `,
   ),
   table(
@@ -210,6 +209,31 @@ Revoke-SmbShareAccess | share set NAME --write USERS --read USERS | ${WHOLE_LIST
 Set-NfsShare | share set NAME --root-access
 Set-SmbServerConfiguration | resource set RESOURCE SambaOptions=OPTIONS
 Set-SmbShare | share set NAME --comment TEXT
+`,
+  ),
+  table(
+    "Hyper-V (PowerShell)",
+    `
+Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | From the next start on.
+Add-VMNetworkAdapter | vm set NAME --add-network BRIDGE | From the next start on.
+Checkpoint-VM | vm snapshot create NAME SNAPSHOT | It has the disks, and not the memory.
+Export-VM | vm export NAME | It prints libvirt's XML, and copies no disk.
+Get-VM | vm list; vm show NAME
+Get-VMSnapshot | vm snapshot list NAME
+Import-VM | vm import FILE | It reads libvirt's XML.
+New-VM | vm create NAME --volume VOLUME --size SIZE --iso FILE --bridge BRIDGE
+Remove-VM | vm delete NAME
+Remove-VMHardDiskDrive | vm set NAME --remove-disk DISK
+Remove-VMNetworkAdapter | vm set NAME --remove-network ADAPTER
+Remove-VMSnapshot | vm snapshot delete NAME SNAPSHOT
+Resize-VHD | vm resize NAME --size SIZE | It cannot shrink.
+Restore-VMSnapshot | vm snapshot revert NAME SNAPSHOT | The machine must be stopped.
+Save-VM | vm stop NAME --save
+Set-VMDvdDrive | vm set NAME --iso FILE | From the next start on.
+Set-VMMemory | vm set NAME --memory SIZE | There is no dynamic memory.
+Set-VMProcessor | vm set NAME --processors NUMBER
+Start-VM | vm start NAME
+Stop-VM | vm stop NAME; vm stop NAME --turn-off
 `,
   ),
   table(

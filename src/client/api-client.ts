@@ -122,7 +122,12 @@ export class ApiClient {
   async webSocket(path: string, query: RequestOptions["query"] = {}): Promise<Duplex> {
     const { WebSocketStream } = await import("./websocket.ts");
     const key = Buffer.from(crypto.getRandomValues(new Uint8Array(16))).toString("base64");
-    const headers = { connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13", "sec-websocket-key": key };
+    const headers = {
+      connection: "Upgrade",
+      upgrade: "websocket",
+      "sec-websocket-version": "13",
+      "sec-websocket-key": key,
+    };
     const late = new AbortController();
     const limit = setTimeout(() => late.abort(), TIMEOUT_DEFAULT_MS);
     const response = await this.#open("GET", path, { query }, late.signal, headers).finally(() => clearTimeout(limit));

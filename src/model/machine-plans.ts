@@ -88,11 +88,6 @@ export function hardwareValues(spec: MachineSpec): PropertyBag {
   return values;
 }
 
-/** The iSCSI name of a machine. It is the same on every node, because reservations are tied to it. */
-export function initiatorOf(uuid: string): string {
-  return `iqn.2008-11.org.linux-kvm:${uuid}`;
-}
-
 /** The lowest slot that no device has. @throws MusterError if there is none */
 function freeSlot({ disks, networks }: MachineSpec): number {
   const taken = new Set([...disks, ...networks].map(({ slot }) => slot));

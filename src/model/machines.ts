@@ -3,9 +3,9 @@ import { invalid } from "./errors.ts";
 import type { ResourceRecord } from "./objects.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import { quoteWord } from "./quote.ts";
 import { RBD_PREFIX, rbdImageOf } from "./rbd.ts";
 import type { RbdImage } from "./rbd.ts";
-import { quoteWord } from "./quote.ts";
 
 /** Virtual machines on QEMU (docs/virtual-machines.md; Windows: Virtual Machine resource). */
 
@@ -147,6 +147,11 @@ export function rbdDiskOf({ source, settings }: MachineDisk): RbdImage {
   }
 }
 
+/** The iSCSI name of a machine, unless its disk gives another. */
+export function initiatorOf(uuid: string): string {
+  return `iqn.2008-11.org.linux-kvm:${uuid}`;
+}
+
 /**
  * The parts of a disk of the kind "iscsi". The initiator's name is the same on every node.
  *
@@ -156,7 +161,7 @@ export function iscsiDiskOf({ uuid }: Pick<MachineSpec, "uuid">, { name, source,
   const [, portal, target, lun] = /^iscsi:\/\/([\w.:[\]-]+)\/([\w.:-]+)\/(\d{1,3})$/.exec(source) ?? [];
   if (portal === undefined || target === undefined)
     throw invalid("Disks", `the source of '${name}' must have the form iscsi://ADDRESS/TARGET/LUN`);
-  const initiator = settings["initiator"] ?? `iqn.2008-11.org.linux-kvm:${uuid}`;
+  const initiator = settings["initiator"] ?? initiatorOf(uuid);
   return { portal, target, lun: Number(lun), initiator };
 }
 

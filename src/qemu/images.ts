@@ -101,7 +101,8 @@ export async function createFiles({ directory, images, dryRun }: MachineOrder<"c
     if (directory !== null) await run(["sync", directory, `${directory}/..`]);
   } catch (error) {
     await removeFiles({ directory, disks: created }).catch((second: Error) => {
-      throw new Error(`${(error as Error).message}. What was created could not be removed: ${second.message}`);
+      const message = `${(error as Error).message}. What was created could not be removed: ${second.message}`;
+      throw new Error(message, { cause: error });
     });
     throw error;
   }

@@ -7,13 +7,22 @@ import { UEFI_CODE } from "./arguments.ts";
 
 type Lines = readonly string[];
 
-function element(name: string, attributes: Readonly<Record<string, string | number>> = {}, content: string | Lines = []): Lines {
-  const open = name + Object.entries(attributes).map(([key, value]) => ` ${key}="${escapeXml(String(value))}"`).join("");
+function element(
+  name: string,
+  attributes: Readonly<Record<string, string | number>> = {},
+  content: string | Lines = [],
+): Lines {
+  const open =
+    name +
+    Object.entries(attributes)
+      .map(([key, value]) => ` ${key}="${escapeXml(String(value))}"`)
+      .join("");
   if (typeof content === "string") return [`<${open}>${escapeXml(content)}</${name}>`];
   return content.length === 0 ? [`<${open}/>`] : [`<${open}>`, ...content.map((line) => `  ${line}`), `</${name}>`];
 }
 
-const pci = (slot: number): Lines => element("address", { type: "pci", bus: "0x00", slot: `0x${slot.toString(16).padStart(2, "0")}`, function: "0x0" });
+const pci = (slot: number): Lines =>
+  element("address", { type: "pci", bus: "0x00", slot: `0x${slot.toString(16).padStart(2, "0")}`, function: "0x0" });
 
 /** The XML of a domain that libvirt can define. */
 export function writeDomain(name: string, spec: MachineSpec): string {
@@ -27,7 +36,9 @@ export function writeDomain(name: string, spec: MachineSpec): string {
     ...element("features", {}, [...element("acpi"), ...element("apic")]),
     ...element("cpu", { mode: "custom", match: "exact" }, [
       ...element("model", {}, model!),
-      ...features.flatMap((one) => element("feature", { policy: one[0] === "+" ? "require" : "disable", name: one.slice(1) })),
+      ...features.flatMap((one) =>
+        element("feature", { policy: one[0] === "+" ? "require" : "disable", name: one.slice(1) }),
+      ),
     ]),
     ...element("devices", {}, devicesOf(spec)),
   ]);
@@ -35,7 +46,12 @@ export function writeDomain(name: string, spec: MachineSpec): string {
 }
 
 function bootOf({ machineType, firmware, stateDirectory, kernel }: MachineSpec): Lines {
-  const texts = { kernel: kernel?.path, initrd: kernel?.initrd, cmdline: kernel?.arguments, nvram: firmware === "uefi" ? uefiVariablesPath(stateDirectory!) : "" };
+  const texts = {
+    kernel: kernel?.path,
+    initrd: kernel?.initrd,
+    cmdline: kernel?.arguments,
+    nvram: firmware === "uefi" ? uefiVariablesPath(stateDirectory!) : "",
+  };
   return [
     ...element("type", { arch: "x86_64", machine: machineType }, "hvm"),
     ...(firmware === "uefi" ? element("loader", { readonly: "yes", type: "pflash" }, UEFI_CODE) : []),
@@ -72,14 +88,22 @@ function diskOf(spec: MachineSpec, disk: MachineDisk): Lines {
   const isScsi = (one: MachineDisk): boolean => one.kind === "iscsi" || one.media === "cdrom";
   const index = spec.disks.filter((one) => isScsi(one) === isScsi(disk)).indexOf(disk);
   const letter = String.fromCodePoint("a".codePointAt(0)! + index);
-  const own = element("disk", { type: kind === "file" ? "file" : "network", device: kind === "iscsi" ? "lun" : media }, [
-    ...element("driver", { name: "qemu", type: format }),
-    ...sourceOf(spec, disk),
-    ...element("target", isScsi(disk) ? { dev: `sd${letter}`, bus: "scsi" } : { dev: `vd${letter}`, bus: "virtio" }),
-    ...element("boot", { order: spec.disks.indexOf(disk) + 1 }),
-    ...(isScsi(disk) ? element("address", { type: "drive", controller: index }) : [...element("serial", {}, name), ...pci(slot)]),
-  ]);
-  return isScsi(disk) ? [...own, ...element("controller", { type: "scsi", index, model: "virtio-scsi" }, pci(slot))] : own;
+  const own = element(
+    "disk",
+    { type: kind === "file" ? "file" : "network", device: kind === "iscsi" ? "lun" : media },
+    [
+      ...element("driver", { name: "qemu", type: format }),
+      ...sourceOf(spec, disk),
+      ...element("target", isScsi(disk) ? { dev: `sd${letter}`, bus: "scsi" } : { dev: `vd${letter}`, bus: "virtio" }),
+      ...element("boot", { order: spec.disks.indexOf(disk) + 1 }),
+      ...(isScsi(disk)
+        ? element("address", { type: "drive", controller: index })
+        : [...element("serial", {}, name), ...pci(slot)]),
+    ],
+  );
+  return isScsi(disk)
+    ? [...own, ...element("controller", { type: "scsi", index, model: "virtio-scsi" }, pci(slot))]
+    : own;
 }
 
 function sourceOf(spec: MachineSpec, disk: MachineDisk): Lines {
@@ -88,7 +112,10 @@ function sourceOf(spec: MachineSpec, disk: MachineDisk): Lines {
     const { path, user, configuration } = rbdDiskOf(disk);
     const secret = element("secret", { type: "ceph", usage: `client.${user} secret` });
     const config = element("config", { file: configuration ?? "/etc/ceph/ceph.conf" });
-    return element("source", { protocol: "rbd", name: path }, [...config, ...element("auth", { username: user }, secret)]);
+    return element("source", { protocol: "rbd", name: path }, [
+      ...config,
+      ...element("auth", { username: user }, secret),
+    ]);
   }
   const { portal, target, lun, initiator } = iscsiDiskOf(spec, disk);
   const [, host, port = "3260"] = /^\[?(.*?)\]?(?::(\d+))?$/.exec(portal)!;

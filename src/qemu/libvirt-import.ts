@@ -1,4 +1,5 @@
 import { invalid } from "../model/errors.ts";
+import { portalOf } from "../model/iscsi.ts";
 import { withDisk, withNetwork } from "../model/machine-plans.ts";
 import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, machineValue } from "../model/machines.ts";
 import type { MachineSpec } from "../model/machines.ts";
@@ -113,7 +114,8 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
   const domain = readXml(xml);
   if (domain.name !== "domain") throw invalid("xml", `its root is <${domain.name}>, not <domain>`);
   const reader = new Reader();
-  if (!/^(kvm|qemu)$/.test(reader.attribute(domain, "type"))) throw invalid("xml", "only domains of type kvm or qemu can be imported");
+  if (!/^(kvm|qemu)$/.test(reader.attribute(domain, "type")))
+    throw invalid("xml", "only domains of type kvm or qemu can be imported");
   const name = reader.text(domain, "name");
   if (!/^[^/\0\n]{1,255}$/.test(name)) throw invalid("xml", "the domain needs a <name> without a slash");
   if (Number(reader.attribute(domain, "id")) > 0)
@@ -156,12 +158,16 @@ function cpuModelOf(reader: Reader, domain: XmlElement): string {
   reader.whole(model);
   const features = reader.all(cpu, "feature").map((feature) => {
     reader.whole(feature);
-    return `${/^(disable|forbid)$/.test(feature.attributes.get("policy") ?? "") ? "-" : "+"}${feature.attributes.get("name")}`;
+    const isOff = /^(disable|forbid)$/.test(feature.attributes.get("policy") ?? "");
+    return `${isOff ? "-" : "+"}${feature.attributes.get("name")}`;
   });
   return [model!.text.trim(), ...features].join(",");
 }
 
-function readBoot(reader: Reader, os: XmlElement | undefined): Pick<MachineSpec, "machineType" | "firmware" | "kernel"> {
+function readBoot(
+  reader: Reader,
+  os: XmlElement | undefined,
+): Pick<MachineSpec, "machineType" | "firmware" | "kernel"> {
   const type = reader.child(os, "type");
   const arch = reader.attribute(type, "arch") || "x86_64";
   if (!/^(x86_64|i686)$/.test(arch)) throw invalid("xml", `only x86 guests can be imported, not ${arch}`);
@@ -172,17 +178,22 @@ function readBoot(reader: Reader, os: XmlElement | undefined): Pick<MachineSpec,
   const [loader] = reader.all(os, "loader");
   const isUefi = reader.attribute(os, "firmware") === "efi" || loader?.attributes.get("type") === "pflash";
   if (isUefi) reader.whole(loader);
-  if (loader?.attributes.get("secure") === "yes") reader.notes.push("<os/loader secure='yes'> is dropped: there is no Secure Boot.");
+  if (loader?.attributes.get("secure") === "yes")
+    reader.notes.push("<os/loader secure='yes'> is dropped: there is no Secure Boot.");
   const path = reader.text(os, "kernel");
-  const kernel = path === "" ? null : { path, initrd: reader.text(os, "initrd"), arguments: reader.text(os, "cmdline") };
+  const kernel =
+    path === "" ? null : { path, initrd: reader.text(os, "initrd"), arguments: reader.text(os, "cmdline") };
   return { machineType, firmware: isUefi ? "uefi" : "bios", kernel };
 }
 
 function readDevices(reader: Reader, devices: XmlElement | undefined, bare: MachineSpec, { newMac }: ImportChoices) {
   let spec = bare;
   const orderOf = (disk: XmlElement): number =>
-    Number(reader.attribute(reader.child(disk, "boot"), "order")) || (disk.attributes.get("device") === "cdrom" ? 2e6 : 1e6);
-  const disks = reader.all(devices, "disk").filter((disk) => reader.all(disk, "source").length > 0 && disk.attributes.get("device") !== "floppy");
+    Number(reader.attribute(reader.child(disk, "boot"), "order")) ||
+    (disk.attributes.get("device") === "cdrom" ? 2e6 : 1e6);
+  const disks = reader
+    .all(devices, "disk")
+    .filter((disk) => reader.all(disk, "source").length > 0 && disk.attributes.get("device") !== "floppy");
   const addresses = new Map<string, XmlElement | undefined>();
   for (const disk of disks.map((one) => ({ one, order: orderOf(one) })).sort((a, b) => a.order - b.order)) {
     spec = withDisk(spec, readDisk(reader, disk.one));
@@ -193,15 +204,23 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: Mach
     if (adapter.attributes.get("type") !== "bridge" || bridge === undefined) continue;
     reader.attribute(adapter, "type");
     reader.attribute(reader.child(adapter, "source"), "bridge");
-    spec = withNetwork(spec, bridge, reader.attribute(reader.child(adapter, "mac"), "address").toLowerCase() || newMac());
+    spec = withNetwork(
+      spec,
+      bridge,
+      reader.attribute(reader.child(adapter, "mac"), "address").toLowerCase() || newMac(),
+    );
     const { name } = spec.networks.at(-1)!;
     const model = reader.attribute(reader.child(adapter, "model"), "type");
-    if (!model.startsWith("virtio")) reader.notes.push(`<devices/interface> ${name} becomes virtio instead of ${model || "rtl8139"}: the guest needs its driver.`);
+    if (!model.startsWith("virtio"))
+      reader.notes.push(
+        `<devices/interface> ${name} becomes virtio instead of ${model || "rtl8139"}: the guest needs its driver.`,
+      );
     addresses.set(name, reader.child(adapter, "address"));
   }
   for (const name of ["serial", "console"]) {
     const [first] = reader.all(devices, name);
-    if (first?.attributes.get("type") === "pty" && reader.all(first, "target")[0]?.attributes.get("type") !== "virtio") reader.whole(first);
+    if (first?.attributes.get("type") === "pty" && reader.all(first, "target")[0]?.attributes.get("type") !== "virtio")
+      reader.whole(first);
   }
   for (const channel of reader.all(devices, "channel"))
     if (reader.all(channel, "target")[0]?.attributes.get("name") === "org.qemu.guest_agent.0") reader.whole(channel);
@@ -209,17 +228,24 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: Mach
 }
 
 /** The slots are kept if all of them can be. */
-function withSlots(reader: Reader, spec: MachineSpec, addresses: ReadonlyMap<string, XmlElement | undefined>): MachineSpec {
+function withSlots(
+  reader: Reader,
+  spec: MachineSpec,
+  addresses: ReadonlyMap<string, XmlElement | undefined>,
+): MachineSpec {
   const slots = new Map<string, number>();
   for (const [name, address] of addresses) {
     reader.whole(address);
     const number = (key: string): number => Number(address?.attributes.get(key) ?? 0);
     const slot = number("slot");
-    if (number("bus") + number("function") === 0 && slot >= DEVICE_SLOTS.first && slot <= DEVICE_SLOTS.last) slots.set(name, slot);
+    if (number("bus") + number("function") === 0 && slot >= DEVICE_SLOTS.first && slot <= DEVICE_SLOTS.last)
+      slots.set(name, slot);
   }
   const onPci = [...addresses].filter(([, address]) => address?.attributes.get("type") === "pci").map(([name]) => name);
   if (onPci.some((name) => !slots.has(name))) {
-    reader.notes.push(`<address> of ${onPci.join(", ")} changes: a guest that names adapters by their slot gives them new names.`);
+    reader.notes.push(
+      `<address> of ${onPci.join(", ")} changes: a guest that names adapters by their slot gives them new names.`,
+    );
     return spec;
   }
   let free: number = DEVICE_SLOTS.first;
@@ -245,17 +271,25 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
   reader.implied(driver, "name", /^qemu$/);
   reader.implied(driver, "cache", /^none$/);
   reader.implied(driver, "discard", /^unmap$/);
-  const [type, protocol, bus] = [reader.attribute(disk, "type"), reader.attribute(source, "protocol"), reader.attribute(target, "bus")];
+  const [type, protocol, bus] = [
+    reader.attribute(disk, "type"),
+    reader.attribute(source, "protocol"),
+    reader.attribute(target, "bus"),
+  ];
   if (protocol === "iscsi") {
     const host = reader.child(source, "host");
     const [address, port] = [reader.attribute(host, "name"), reader.attribute(host, "port") || "3260"];
     const path = reader.attribute(source, "name");
     reader.child(disk, "shareable");
-    return { source: `${ISCSI_PREFIX}${address.includes(":") ? `[${address}]` : address}:${port}/${path}${path.includes("/") ? "" : "/0"}` };
+    return {
+      source: `${ISCSI_PREFIX}${portalOf(address, Number(port))}/${path}${path.includes("/") ? "" : "/0"}`,
+    };
   }
   if (media === "cdrom") reader.child(disk, "readonly");
-  else if (["readonly", "shareable", "transient"].some(has)) throw refuse("is read-only, shareable or transient, and Muster would write to it");
-  else if (bus !== "virtio") reader.notes.push(`<devices/disk> ${label} becomes virtio instead of ${bus}: the guest needs its driver to boot.`);
+  else if (["readonly", "shareable", "transient"].some(has))
+    throw refuse("is read-only, shareable or transient, and Muster would write to it");
+  else if (bus !== "virtio")
+    reader.notes.push(`<devices/disk> ${label} becomes virtio instead of ${bus}: the guest needs its driver to boot.`);
   if (protocol === "rbd") {
     if (has("snapshot")) throw refuse("is a snapshot");
     const user = reader.attribute(reader.child(disk, "auth") ?? reader.child(source, "auth"), "username");
@@ -263,6 +297,7 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
     const settings = { ...(user !== "" && { user }), ...(conf !== "" && { conf }) };
     return { source: RBD_PREFIX + reader.attribute(source, "name"), format, media, settings };
   }
-  if (type !== "file" && type !== "block") throw refuse(`is of the type ${protocol || type}, not a file, a device, RBD or iSCSI`);
+  if (type !== "file" && type !== "block")
+    throw refuse(`is of the type ${protocol || type}, not a file, a device, RBD or iSCSI`);
   return { source: reader.attribute(source, type === "file" ? "file" : "dev"), format, media };
 }

@@ -11,6 +11,7 @@ help(muster.ResourceGroup) lists what a role can do. Examples stand in
 
 from .errors import MusterError
 from .model import Cluster, FileServer, IscsiTarget, NetInterface, Network, Node, Resource, ResourceGroup, ResourceType
+from .model import VirtualMachine
 
 __all__ = [
     "Cluster",
@@ -23,4 +24,5 @@ __all__ = [
     "Resource",
     "ResourceGroup",
     "ResourceType",
+    "VirtualMachine",
 ]

@@ -118,6 +118,18 @@ class Cluster(Root):
         )
 
     @property
+    def VirtualMachines(self):
+        """All virtual machines. CreateItem(name, volume, image, sizeBytes, memoryMib,
+        processors, bridges, sshKeys) makes one."""
+        return Collection(
+            self,
+            VirtualMachine,
+            "vm list",
+            creates=["vm create", ["name", "volume", "image", "sizeBytes", "memoryMib", "processors", "bridges", "sshKeys"]],
+            deletes="Delete",
+        )
+
+    @property
     def Networks(self):
         """The subnets that nodes share."""
         return Collection(self, Network, "network list")
@@ -150,6 +162,12 @@ class Cluster(Root):
         """Validate the cluster, and return the report. `fix`: make the repairs that findings
         name."""
         return self._run("cluster validate", {"fix": fix})
+
+    def ImportVirtualMachine(self, xml, name=None, path=None):
+        """Take a stopped domain over from libvirt. The warnings name what was not carried over.
+        `xml`: its domain XML. `name`: default: the domain's. `path`: a directory on shared
+        storage for its own directory."""
+        return self._run("vm import", {"xml": xml, "name": name, "path": path})
 
     def SetUpdateOptions(self, properties=None):
         """Set the options of all later update runs, and their schedule. `properties`:
@@ -912,6 +930,154 @@ class IscsiTarget(Thing):
     def Delete(self):
         """Remove an iSCSI target that has no virtual disks."""
         self._run("iscsi target remove", {})
+
+
+class VirtualMachine(Thing):
+    """A virtual machine."""
+
+    _asks = "vm show"
+    _field = "group"
+    _failure = "MUSTER_GROUP_FAILED"
+
+    @property
+    def Name(self):
+        """Its name, which is that of its role."""
+        return self._read("name")
+
+    @property
+    def State(self):
+        """The state of its resource."""
+        return self._read("state")
+
+    @property
+    def Reason(self):
+        """Why it is in this state, as a sentence."""
+        return self._read("reason.text")
+
+    @property
+    def Hardware(self):
+        """Its memory, processors, disks and networks."""
+        return self._read("hardware")
+
+    @property
+    def RestartPending(self):
+        """Changes that are not in force yet."""
+        return self._read("restartPending")
+
+    @property
+    def OwnerNode(self):
+        """The node that has it; None = there is none."""
+        return self._one(Node, "ownerNode")
+
+    @property
+    def Group(self):
+        """Its role."""
+        return self._one(ResourceGroup, "name")
+
+    @property
+    def Resource(self):
+        """Its resource, which has all its settings."""
+        return self._one(Resource, "resource")
+
+    def Start(self, node=None, timeout=60):
+        """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
+        seconds, and returns True when it still goes on then."""
+        return self._call(
+            "role start",
+            {"node": node},
+            timeout,
+            {"reads": "state", "until": ["Online"], "unless": "movingTo", "at": "ownerNode"},
+        )
+
+    def Stop(self, mode=None, timeout=60):
+        """Take a role offline. `mode`: how a virtual machine is stopped, instead of by its
+        OfflineAction. Waits up to `timeout` seconds, and returns True when it still goes on
+        then."""
+        return self._call(
+            "role stop",
+            {"mode": mode},
+            timeout,
+            {"reads": "state", "until": ["Offline", "Failed"], "unless": "movingTo"},
+        )
+
+    def Move(self, node=None, migration=None, timeout=60):
+        """Move a role to another node. `node`: the node; without it, the best other one.
+        `migration`: how a virtual machine moves; without it, live where that is possible. Waits
+        up to `timeout` seconds, and returns True when it still goes on then."""
+        return self._call(
+            "role move",
+            {"node": node, "migration": migration},
+            timeout,
+            {"reads": "state", "until": ["Online", "Offline"], "unless": "movingTo", "at": "ownerNode"},
+        )
+
+    def SetHardware(self, memoryMib=None, processors=None, cpuModel=None):
+        """Change its hardware, from its next start on. `memoryMib`: its memory in MiB.
+        `processors`: how many it has. `cpuModel`: a named processor model of QEMU."""
+        return self._run(
+            "vm set",
+            {"memoryMib": memoryMib, "processors": processors, "cpuModel": cpuModel},
+        )
+
+    def AddDisk(self, addDiskBytes=None, attachDisk=None, addSharedDisk=None):
+        """Add a disk, from its next start on. `addDiskBytes`: the size of a new, empty disk.
+        `attachDisk`: an existing disk, as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`: a
+        virtual disk of the iSCSI target, or an iscsi:// URL."""
+        return self._run(
+            "vm set",
+            {"addDiskBytes": addDiskBytes, "attachDisk": attachDisk, "addSharedDisk": addSharedDisk},
+        )
+
+    def RemoveDisk(self, removeDisk=None):
+        """Remove a disk, from its next start on. `removeDisk`: the name of a disk, whose data is
+        kept."""
+        return self._run("vm set", {"removeDisk": removeDisk})
+
+    def AddNetwork(self, addNetwork=None):
+        """Add a network adapter, from its next start on. `addNetwork`: the bridge of a new
+        adapter."""
+        return self._run("vm set", {"addNetwork": addNetwork})
+
+    def RemoveNetwork(self, removeNetwork=None):
+        """Remove a network adapter, from its next start on. `removeNetwork`: the name of an
+        adapter."""
+        return self._run("vm set", {"removeNetwork": removeNetwork})
+
+    def SetIso(self, iso=None):
+        """Change its medium, from its next start on. `iso`: a medium to insert; empty removes
+        the drive."""
+        return self._run("vm set", {"iso": iso})
+
+    def ResizeDisk(self, sizeBytes, disk=None):
+        """Grow a disk, running or stopped. `sizeBytes`: the new size. `disk`: its name, if there
+        are several."""
+        return self._run("vm resize", {"sizeBytes": sizeBytes, "disk": disk})
+
+    def GetSnapshots(self):
+        """Its snapshots, oldest first."""
+        return self._run("vm snapshot list", {})
+
+    def CreateSnapshot(self, snapshot):
+        """Take a snapshot of its disks. `snapshot`: the name of the snapshot."""
+        return self._run("vm snapshot create", {"snapshot": snapshot})
+
+    def RevertToSnapshot(self, snapshot):
+        """Return the disks of the stopped machine to a snapshot. `snapshot`: the name of the
+        snapshot."""
+        return self._run("vm snapshot revert", {"snapshot": snapshot})
+
+    def DeleteSnapshot(self, snapshot):
+        """Delete a snapshot. `snapshot`: the name of the snapshot."""
+        return self._run("vm snapshot delete", {"snapshot": snapshot})
+
+    def Export(self):
+        """Its hardware as libvirt's domain XML."""
+        return self._run("vm export", {})
+
+    def Delete(self, deleteFiles=None):
+        """Delete a machine that is off. `deleteFiles`: also the disks that Muster created for
+        it."""
+        return self._run("vm delete", {"deleteFiles": deleteFiles})
 
 
 class Network(Thing):

@@ -23,6 +23,8 @@ QUESTIONS = {
     "resource why": "/resources/{}/why",
     "disk list": "/disks",
     "iscsi list": "/iscsi-targets",
+    "vm list": "/machines",
+    "vm show": "/machines/{}",
     "volume list": "/volumes",
     "share list": "/file-servers",
     "operation list": "/operations",
@@ -136,6 +138,16 @@ COMMANDS = {
     "iscsi disk add": ["POST", "/groups/{group}/iscsi-disks", ["group"], {}],
     "iscsi disk grow": ["PATCH", "/groups/{group}/iscsi-disks/{disk}", ["group", "disk"], {}],
     "iscsi disk remove": ["DELETE", "/groups/{group}/iscsi-disks/{disk}", ["group", "disk"], {}],
+    "vm create": ["POST", "/machines", [], {}],
+    "vm set": ["PATCH", "/machines/{group}", ["group"], {}],
+    "vm delete": ["DELETE", "/machines/{group}", ["group"], {}],
+    "vm resize": ["POST", "/machines/{group}/resize", ["group"], {}],
+    "vm snapshot list": ["GET", "/machines/{group}/snapshots", ["group"], {}],
+    "vm snapshot create": ["PUT", "/machines/{group}/snapshots/{snapshot}", ["group", "snapshot"], {}],
+    "vm snapshot revert": ["POST", "/machines/{group}/snapshots/{snapshot}/revert", ["group", "snapshot"], {}],
+    "vm snapshot delete": ["DELETE", "/machines/{group}/snapshots/{snapshot}", ["group", "snapshot"], {}],
+    "vm import": ["POST", "/machine-imports", [], {}],
+    "vm export": ["GET", "/machines/{group}/libvirt", ["group"], {}],
     "cluster validate": ["POST", "/validations", [], {}],
     "cluster join-domain": ["POST", "/domain/join", [], {}],
     "cluster leave-domain": ["POST", "/domain/leave", [], {}],
@@ -148,6 +160,16 @@ COMMANDS = {
 DIRECT = {
     "share clients": [["role", "client", "user", "share", "file"], ["client", "user", "share", "file"]],
     "share close": [["role", "client", "user", "share", "file"], []],
+    "vm create": [["name", "memoryMib", "processors", "cpuModel", "force", "machineType", "uefi", "volume", "clusterDisk", "path", "rbdPool", "cephUser", "cephConf", "sizeBytes", "image", "disks", "iso", "bridges", "userData", "networkConfig", "sshKeys", "kernel", "initrd", "kernelArguments", "preferredOwners"], []],
+    "vm set": [["group", "memoryMib", "processors", "cpuModel", "force", "addDiskBytes", "attachDisk", "addSharedDisk", "removeDisk", "addNetwork", "removeNetwork", "iso"], []],
+    "vm delete": [["group", "deleteFiles"], ["deleteFiles"]],
+    "vm resize": [["group", "sizeBytes", "disk"], []],
+    "vm snapshot list": [["group"], []],
+    "vm snapshot create": [["group", "snapshot"], []],
+    "vm snapshot revert": [["group", "snapshot"], []],
+    "vm snapshot delete": [["group", "snapshot"], []],
+    "vm import": [["xml", "name", "path", "cpuModel", "force"], []],
+    "vm export": [["group"], []],
     "cluster validate": [["fix"], []],
     "cluster join-domain": [["domain", "user", "password", "name", "ou"], []],
     "cluster leave-domain": [["force"], ["force"]],
@@ -155,7 +177,7 @@ DIRECT = {
     "role join-domain": [["group", "ou"], []],
     "role leave-domain": [["group", "force"], ["force"]],
 }
-WORK_LIMIT_S = 300
+WORK_LIMIT_S = 900
 
 # Code: what it says, and what to do next.
 ERRORS = {

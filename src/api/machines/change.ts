@@ -30,7 +30,7 @@ export async function changeMachine(work: MachineWork, name: string, wish: Machi
   await checkNodes(work, plan, mounted, wish.force);
   const created = images.map(({ disk }) => disk);
   const attached = onlyIn(spec, before).filter((disk) => !created.includes(disk));
-  const files = attached.filter(({ kind, media }) => kind === "file" && media === "disk");
+  const files = attached.filter(({ kind }) => kind === "file");
   const node = images.length + files.length > 0 ? nodeWithFiles(work, machine) : work.here;
   await work.on(node, "checkDisks", { disks: files });
   await work.on(node, "create", { directory: null, images, dryRun: work.dryRun });

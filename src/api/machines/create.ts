@@ -85,7 +85,7 @@ export async function build(work: MachineWork, plan: Blueprint, beforeResource?:
   await work.rehearse(commands);
   checkNotShared(work, spec);
   const following = [...disks.map(({ mountPoint }) => mountPoint), ...(directory === null ? [] : [directory])];
-  const existing = spec.disks.filter((disk) => disk.media === "disk" && !images.some((image) => image.disk === disk));
+  const existing = spec.disks.filter((disk) => !images.some((image) => image.disk === disk));
   await checkNodes(work, plan, following, plan.force);
   if (disks.length === 0) await work.on(work.here, "checkDisks", { disks: existing });
   await work.on(work.here, "create", { directory, images, dryRun: true });

@@ -29,7 +29,8 @@ export async function importMachine(work: MachineWork, wish: MachineImport): Pro
     cpuModel: wish.cpuModel ?? (read.cpuModel || commonCpuModel(support)),
     stateDirectory: directoryIn(wish.path ?? (volume && volumePath(volume)), `${name}.state`),
   };
-  if (spec.firmware === "uefi" && spec.stateDirectory === null) throw invalid("path", "the UEFI variables need a directory on shared storage");
+  if (spec.firmware === "uefi" && spec.stateDirectory === null)
+    throw invalid("path", "the UEFI variables need a directory on shared storage");
   for (const sentence of notCarried) work.warn(sentence);
   await build(work, { name, spec, images: [], force: wish.force }, async () => {
     for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);

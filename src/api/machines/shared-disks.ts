@@ -1,8 +1,7 @@
 import { describeIscsiTargets } from "../../core/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { IscsiTargetView } from "../../model/iscsi.ts";
-import { initiatorOf } from "../../model/machine-plans.ts";
-import { ISCSI_PREFIX } from "../../model/machines.ts";
+import { initiatorOf, ISCSI_PREFIX } from "../../model/machines.ts";
 import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { MachineWork, ValidMachine } from "./work.ts";

@@ -77,7 +77,8 @@ function handshakeOf({ raw, headers }: FastifyRequest): string {
   if (!isUpgrade(raw) || key === undefined || headers["sec-websocket-version"] !== "13")
     throw invalid("Upgrade", "this path needs a WebSocket of version 13");
   // A browser lets any page open a WebSocket, with the user's cookies and certificate.
-  if (origin !== undefined && URL.parse(origin)?.host !== host) throw new MusterError("MUSTER_OTHER_SITE", { site: origin });
+  if (origin !== undefined && URL.parse(origin)?.host !== host)
+    throw new MusterError("MUSTER_OTHER_SITE", { site: origin });
   return [
     "HTTP/1.1 101 Switching Protocols",
     "Upgrade: websocket",
@@ -106,7 +107,8 @@ class Consoles {
     const { name, resource, state, ownerNode, hardware } = describeMachine(this.#facade.state(), group);
     if (state === "Offline" || state === "Failed" || ownerNode === null || hardware === null)
       throw refused(`'${name}' is not running`, `muster vm start ${quoteWord(name)}`);
-    if (this.#open.size >= CONSOLES_MAX) throw new MusterError("MUSTER_BUSY", { what: "The list of consoles", limit: CONSOLES_MAX });
+    if (this.#open.size >= CONSOLES_MAX)
+      throw new MusterError("MUSTER_BUSY", { what: "The list of consoles", limit: CONSOLES_MAX });
     if (ownerNode !== this.#facade.nodeName) {
       if (isRelayed) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });
       return this.#keep(await this.#relay(ownerNode, consolePath(name, kind)), null);
@@ -134,7 +136,8 @@ class Consoles {
   #relay(node: string, path: string): Promise<Duplex> {
     const { directory, configuration } = this.#facade;
     const query = { relayed: "true" };
-    if (configuration.host === undefined) return new ApiClient({ socket: clusterPaths.socket(directory, node) }).webSocket(path, query);
+    if (configuration.host === undefined)
+      return new ApiClient({ socket: clusterPaths.socket(directory, node) }).webSocket(path, query);
     const url = consoleAddresses(this.#facade).find((one) => one.node === node)?.url;
     if (url === undefined) throw refused(`${node} has no address`, `muster why ${quoteWord(node)}`);
     const trust = { fingerprint: fingerprint(readFileSync(clusterPaths.authority(directory))) };

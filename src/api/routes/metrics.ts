@@ -13,6 +13,7 @@ import {
   describeRoleResources,
   describeRoles,
   describeIscsiTargets,
+  describeMachines,
   describeUpdateRuns,
   describeVolumes,
 } from "../../core/index.ts";
@@ -104,6 +105,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
       disks: describeDisks(state),
+      machines: describeMachines(state),
       iscsiTargets: describeIscsiTargets(state),
       volumes: describeVolumes(state),
       fileServers: describeFileServers(state),

@@ -2,8 +2,8 @@ import { invalid } from "../../model/errors.ts";
 import { hashText, printHash } from "../../model/hash.ts";
 import type { IscsiDiskView, IscsiStatus, IscsiTargetView } from "../../model/iscsi.ts";
 import { ask, command } from "./cluster/asking.ts";
-import type { CimClass, CimProperty, CimType, CimValue, Namespace, Read } from "./definition.ts";
-import { needed, numberOf, textOf } from "./parts.ts";
+import type { CimClass, CimProperty, Namespace, Read } from "./definition.ts";
+import { needed, numberOf, property, textOf } from "./parts.ts";
 
 /** The iSCSI Target Server, with the classes that Windows has for it. They never show a CHAP secret. */
 
@@ -11,10 +11,6 @@ const MIB = 1_048_576;
 const DiskType = { Fixed: 2, Dynamic: 3 } as const;
 
 type Disk = IscsiDiskView & { readonly target: IscsiTargetView };
-
-function property<View>(name: string, type: CimType, about: string, read: (view: View) => CimValue): CimProperty<View> {
-  return { name, type, about, read };
-}
 
 /** Two roles may have targets with one name. */
 const hostNameOf = ({ role, name }: IscsiTargetView): string => `${role}/${name}`;

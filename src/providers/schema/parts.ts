@@ -1,5 +1,14 @@
 import { MusterError } from "../../model/errors.ts";
-import type { CimMethod, CimParameter, CimProperty, CimTyped, Given, Request } from "./definition.ts";
+import type {
+  CimMethod,
+  CimParameter,
+  CimProperty,
+  CimType,
+  CimTyped,
+  CimValue,
+  Given,
+  Request,
+} from "./definition.ts";
 import { unsigned } from "./tables.ts";
 
 /** What many classes and methods are made of. */
@@ -37,6 +46,16 @@ export function textsOf(given: Given, name: string): readonly string[] {
 export function numberOf(given: Given, name: string): number | undefined {
   const value = given[name];
   return typeof value === "number" ? value : undefined;
+}
+
+/** A read-only property. */
+export function property<View>(
+  name: string,
+  type: CimType,
+  about: string,
+  read: (view: View) => CimValue,
+): CimProperty<View> {
+  return { name, type, about, read };
 }
 
 interface Named {

@@ -1,4 +1,4 @@
-import { machineSpecOf, machineValue, rbdDiskOf } from "../../model/machines.ts";
+import { machineSpecOf, machineValue, rbdDiskOf, whyLocked } from "../../model/machines.ts";
 import type { MachineSpec } from "../../model/machines.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import { quoteWord } from "../../model/quote.ts";
@@ -55,6 +55,8 @@ export class Machine {
   async start(): Promise<void> {
     const context = this.#context;
     const { stateDirectory } = this.#spec;
+    const locked = whyLocked(context.resource.name, context.values);
+    if (locked !== null) throw new Error(locked);
     const saved = await this.#findSavedState();
     if (saved !== null) this.#spec = { ...saved.spec, stateDirectory };
     await this.#prepare();

@@ -52,7 +52,10 @@ async function useSerialPort(client: ClusterClient, name: string): Promise<void>
     while (guest !== null) {
       const stream: Duplex = guest;
       stdin.resume();
-      stream.on("drain", () => stdin.resume()).on("error", () => undefined).pipe(stdout, { end: false });
+      stream
+        .on("drain", () => stdin.resume())
+        .on("error", () => undefined)
+        .pipe(stdout, { end: false });
       await new Promise((resolve) => stream.on("close", resolve));
       guest = await reopen(open, left.signal);
       if (left.signal.aborted) guest?.end();
@@ -66,7 +69,7 @@ async function useSerialPort(client: ClusterClient, name: string): Promise<void>
 
 /** @returns null if the user has left, or the machine does not run any more */
 async function reopen(open: () => Promise<Duplex>, left: AbortSignal): Promise<Duplex | null> {
-  for (const untilMs = monotonicMs() + FOLLOW_MS; !left.aborted && monotonicMs() < untilMs; ) {
+  for (const untilMs = monotonicMs() + FOLLOW_MS; !left.aborted && monotonicMs() < untilMs;) {
     await sleepMs(RETRY_MS);
     const guest = await open().catch(() => null);
     if (guest !== null) return guest;

@@ -22,7 +22,13 @@ export function libvirtCommands(vm: Program): void {
     .option("--force", "also when some nodes could not run it")
     .action(async (from: string, options: Given<"name" | "path" | "cpu">) => {
       const xml = /^-$|\/|\.xml$/.test(from) || existsSync(from) ? textOf("file", from) : dumpDomain(from);
-      const wish = { xml, name: options.name, path: sourceOf(options.path), cpuModel: options.cpu, force: options.force };
+      const wish = {
+        xml,
+        name: options.name,
+        path: sourceOf(options.path),
+        cpuModel: options.cpu,
+        force: options.force,
+      };
       const { name } = await carryOut(await connect(options), machineRequests.import(wish), options);
       if (options.dryRun !== true) talk(`To start it: muster vm start ${name}`);
     });
@@ -39,5 +45,8 @@ function dumpDomain(name: string): string {
   const words = ["-c", process.env["LIBVIRT_DEFAULT_URI"] ?? "qemu:///system", "dumpxml", "--domain", name];
   const { status, stdout, stderr, error } = spawnSync("virsh", words, { encoding: "utf8", timeout: VIRSH_MS });
   if (status === 0) return stdout;
-  throw invalid("domain", `there is no file '${name}', and virsh failed: ${error?.message ?? stderr.trim().replaceAll("\n", " ")}`);
+  throw invalid(
+    "domain",
+    `there is no file '${name}', and virsh failed: ${error?.message ?? stderr.trim().replaceAll("\n", " ")}`,
+  );
 }

@@ -1,0 +1,122 @@
+import type { QueryName } from "../client/queries.ts";
+import type { ErrorCode } from "../model/errors.ts";
+import type { ReasonRule } from "../model/reasons.ts";
+import type { CommandName } from "./requests.ts";
+
+/** What the declaration of the object model (declaration.ts) is made of. */
+
+export type ObjectName =
+  | "Cluster"
+  | "Node"
+  | "ResourceGroup"
+  | "Resource"
+  | "ResourceType"
+  | "Disk"
+  | "SharedVolume"
+  | "FileServer"
+  | "IscsiTarget"
+  | "VirtualMachine"
+  | "Network"
+  | "NetInterface";
+
+/** The command that changes something, and the field of it that has the new value. */
+export interface Change {
+  readonly command: CommandName;
+  readonly field: string;
+}
+
+/** What is asked for each time it is read. */
+export interface Value {
+  readonly words: string;
+  /** Where it stands in the answer: "answeredBy.version". */
+  readonly reads: string;
+  /** The question, when it is not the one that describes the object. */
+  readonly asks?: QueryName;
+  /** It is the name of such an object, which is returned. */
+  readonly object?: ObjectName;
+  /** There may be none. */
+  readonly isOptional?: true;
+  readonly changes?: Change;
+}
+
+/** Properties by their names, read at once and written together. */
+export interface Bag {
+  readonly words: string;
+  readonly reads: string;
+  /** null = nobody may change them. */
+  readonly changes: Change | null;
+}
+
+export interface Collection {
+  readonly words: string;
+  readonly object: ObjectName;
+  /** The question that lists them. */
+  readonly lists: QueryName;
+  /** Only those that the object names here. null there = all of them. */
+  readonly reads?: string;
+  /** Only those that have the name of the object here. */
+  readonly where?: string;
+  /** It belongs to a role, and other roles may have objects with the same names. */
+  readonly isPerRole?: true;
+  readonly creates?: Creation;
+  /** The method of one that deletes it. */
+  readonly deletes?: string;
+  /** Who is in it can be changed: the command takes all their names. */
+  readonly changes?: Change;
+}
+
+export interface Creation {
+  readonly command: CommandName;
+  readonly fields: readonly string[];
+}
+
+export interface Method {
+  /** When the command's own words do not fit. */
+  readonly words?: string;
+  readonly command: CommandName;
+  /** In the order in which they are given. */
+  readonly fields: readonly string[];
+  readonly settles?: Settles;
+  /** It waits until the object's server has applied the change. */
+  readonly confirms?: Confirms;
+  /** It returns the answer of the API, which has this type. */
+  readonly answers?:
+    | "readonly ShareSession[]"
+    | "DomainOutcome"
+    | "ValidationReport"
+    | "MachineOutcome"
+    | "readonly MachineSnapshot[]"
+    | "{ readonly xml: string }";
+}
+
+/** The part of an object that must not have failed then: the list that has it, and the field with its name. */
+export type Confirms = readonly [] | readonly [list: string, field: string];
+
+/** What a method waits for, by what the object says of itself. */
+export interface Settles {
+  readonly reads: string;
+  /** Everything is healthy then. "Failed" is the end as well: of what was asked, unless it stands here. */
+  readonly until: readonly string[];
+  /** While something stands here, it is on its way. */
+  readonly unless?: string;
+  /** While it is as it is by this rule, it is on its way. */
+  readonly unlessRule?: ReasonRule;
+  /** Where the node must stand then that was asked for. */
+  readonly at?: string;
+}
+
+export interface ObjectDeclaration {
+  readonly words: string;
+  /** The question that describes one. */
+  readonly asks: QueryName;
+  /** The field of commands for its name; null = commands are about the only one. */
+  readonly field: string | null;
+  /** The field of commands for the name of its role. */
+  readonly roleField?: string;
+  /** What is thrown when it has failed at the end of what was asked. */
+  readonly failure: ErrorCode;
+  readonly values: Readonly<Record<string, Value>>;
+  readonly bags: Readonly<Record<string, Bag>>;
+  readonly collections: Readonly<Record<string, Collection>>;
+  readonly methods: Readonly<Record<string, Method>>;
+}
