@@ -64,6 +64,11 @@ export function diskOf({
   return type === PHYSICAL_DISK ? diskSpecOf(privateProperties) : null;
 }
 
+/** Where a cluster disk is mounted; "" = nowhere, or the resource is no disk. */
+export function mountPointOf({ type, privateProperties }: Pick<ResourceRecord, "type" | "privateProperties">): string {
+  return type === PHYSICAL_DISK ? String(privateProperties["MountPoint"] ?? "") : "";
+}
+
 /** The copies of a replicated disk, each as `NODE:DEVICE-ID`; none for every other resource. */
 export function copiesOf({
   type,

@@ -1,4 +1,4 @@
-import { diskOf } from "../../model/disks.ts";
+import { mountPointOf } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { allProviders } from "../state/dependency.ts";
@@ -34,8 +34,4 @@ function requireOrder(state: ClusterState, inner: ResourceRecord, outer: Resourc
       `disk '${inner.name}' would be mounted at ${path}, inside disk '${outer.name}'. For that, both must be in one ` +
         `role, and '${inner.name}' must depend on '${outer.name}'`,
     );
-}
-
-function mountPointOf(resource: ResourceRecord): string {
-  return diskOf(resource) === null ? "" : String(resource.privateProperties["MountPoint"] ?? "");
 }

@@ -1,4 +1,4 @@
-import { diskOf } from "../../model/disks.ts";
+import { mountPointOf } from "../../model/disks.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { isMachine, machineSpecOf } from "../../model/machines.ts";
 import type { MachineSpec } from "../../model/machines.ts";
@@ -36,9 +36,7 @@ export function runningSpecOf(state: ClusterState, machine: ResourceRecord): Mac
 export function unfencedPathOf(state: ClusterState, machine: ResourceRecord): string | null {
   const spec = isMachine(machine) ? runningSpecOf(state, machine) : null;
   if (spec === null) return null;
-  const mountPoints = allProviders(state, machine)
-    .filter((provider) => diskOf(provider) !== null)
-    .flatMap(({ privateProperties }) => String(privateProperties["MountPoint"] ?? "") || []);
+  const mountPoints = allProviders(state, machine).flatMap((provider) => mountPointOf(provider) || []);
   const files = spec.disks.filter(({ kind, media }) => kind === "file" && media === "disk").map(({ source }) => source);
   const isFenced = (path: string): boolean =>
     isOnVolume(path) || mountPoints.some((mountPoint) => `${path}/`.startsWith(`${mountPoint}/`));

@@ -18,10 +18,6 @@ import { votesAreSettled } from "../votes/votes.ts";
 
 /** Whether a node may go down on purpose, and whether it is fully back. Reasons are clauses. Reads only. */
 
-export function isUp(state: ClusterState, node: NodeId): boolean {
-  return nodeRow(state, node).state === "Up";
-}
-
 /** null = it is a member that has caught up, and the votes include it. "Up" alone is too early for the next node. */
 export function whyNotMember(state: ClusterState, node: NodeId): string | null {
   const [row, name] = [nodeRow(state, node), nodeName(state, node)];

@@ -1,7 +1,7 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/words.ts";
 import { copyOn } from "../../model/disk-ledger.ts";
-import { diskOf } from "../../model/disks.ts";
+import { mountPointOf } from "../../model/disks.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import type { UpdateOption } from "../../model/properties/update.ts";
 import type { UpdateTask, UpdateWork } from "../../model/update-tasks.ts";
@@ -14,7 +14,8 @@ import { replicatedDisks } from "../state/disk-copies.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { listOption, nodesOfRun, numberOption, restartOf, textOption, updateSettings } from "../state/updates.ts";
-import { isUp, mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go-down.ts";
+import { isNodeInView } from "../state/volumes.ts";
+import { mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go-down.ts";
 import type { Verdict } from "./may-go-down.ts";
 
 /**
@@ -104,14 +105,14 @@ const phases: Readonly<Partial<Record<UpdatePhase, (situation: Situation) => Nod
   Recovering: recovering,
   Verifying: verifying,
   Finishing: (now) =>
-    isUp(now.state, now.node.id) ? script(now, "PostUpdateScript", () => go("Resuming")) : go("Recovering"),
+    isNodeInView(now.state, now.node.id) ? script(now, "PostUpdateScript", () => go("Resuming")) : go("Recovering"),
   Resuming: resuming,
 };
 
 function scanning(now: Situation): NodeStep {
   const { state, run, node } = now;
   if (run.stop !== null) return STOPPED;
-  if (!isUp(state, node.id)) return skip("It is down.");
+  if (!isNodeInView(state, node.id)) return skip("It is down.");
   const scripts = [textOption(run, "PreUpdateScript"), textOption(run, "PostUpdateScript")].filter(Boolean);
   return work(now, { kind: "scan", plugins: pluginsOf(now), scripts }, () => {
     if (!needsWork(now)) return go("UpToDate");
@@ -127,13 +128,13 @@ function needsWork({ run, node }: Situation): boolean {
 
 /** Until the drain, nothing on the node has changed. @returns null = it continues */
 function whyNotBegin({ state, run, node }: Situation): NodeStep | null {
-  if (!isUp(state, node.id)) return failRun("It was lost before anything was installed.");
+  if (!isNodeInView(state, node.id)) return failRun("It was lost before anything was installed.");
   return run.stop === null ? null : STOPPED;
 }
 
 function draining(now: Situation): NodeStep {
   const { state, node } = now;
-  if (!isUp(state, node.id)) return failRun("It was lost while it was drained.");
+  if (!isNodeInView(state, node.id)) return failRun("It was lost while it was drained.");
   if (isStopped(now)) return STOPPED;
   if (!isPaused(now)) return failRun("An administrator resumed it before anything was installed.");
   if (nodeRow(state, node.id).drainStatus === "InProgress")
@@ -145,7 +146,7 @@ function draining(now: Situation): NodeStep {
 /** An installation is never interrupted: that would leave the package database broken. */
 function installing(now: Situation): NodeStep {
   const { state, run, node } = now;
-  if (!isUp(state, node.id)) return go("Interrupted");
+  if (!isNodeInView(state, node.id)) return go("Interrupted");
   const installed = (): NodeStep => {
     if (restartOf(run, node) === null) return go("Recovering");
     // Much may have changed since the drain.
@@ -174,7 +175,7 @@ function whyNotRestart(now: Situation): string | null {
 /** The same task continues afterwards: it may have survived the service, and otherwise reports that it has not. */
 function interrupted(now: Situation): NodeStep {
   const { state, node } = now;
-  if (isUp(state, node.id)) return go("Installing");
+  if (isNodeInView(state, node.id)) return go("Installing");
   if (isStopped(now)) return failRun("It was lost while it was installing.");
   return waitAtMost(now, "RebootTimeoutMinutes", `${node.name} was lost while it was installing, and has not returned`);
 }
@@ -184,7 +185,7 @@ function restarting(now: Situation): NodeStep {
   if (node.outcome !== null) return node.outcome.error === null ? go("Recovering") : failRun(node.outcome.error);
   const how = restartOf(run, node)!;
   const waiting = waitAtMost(now, "RebootTimeoutMinutes", `${node.name} has not returned`);
-  if (waiting.kind !== "wait" || !isUp(state, node.id)) return waiting;
+  if (waiting.kind !== "wait" || !isNodeInView(state, node.id)) return waiting;
   const obstacle = whyNotRestart(now);
   const refusal = obstacle !== null && isOverruled(now) ? notRestarted(obstacle) : null;
   return { kind: "restart", how, mark: node.marks![how], obstacle, refusal };
@@ -205,7 +206,7 @@ function recovering(now: Situation): NodeStep {
 /** A second scan shows that the versions are installed, and finds updates that depend on them. */
 function verifying(now: Situation): NodeStep {
   const { state, node } = now;
-  if (!isUp(state, node.id)) return go("Recovering");
+  if (!isNodeInView(state, node.id)) return go("Recovering");
   const scanned = (): NodeStep => {
     if (!needsWork(now)) return go("Finishing");
     const { pending, restarts } = node;
@@ -220,7 +221,7 @@ function verifying(now: Situation): NodeStep {
 /** An update that breaks a role must not reach the next node. */
 function resuming(now: Situation): NodeStep {
   const { state, run, node } = now;
-  if (!isUp(state, node.id)) return failRun("It was lost after it was updated.");
+  if (!isNodeInView(state, node.id)) return failRun("It was lost after it was updated.");
   const roles = node.places.flatMap(({ role }) => state.tables.groups.get(state.groupIdNamed(role) ?? "") ?? []);
   for (const role of roles) {
     const why = whyNotReady(state, role, node.id);
@@ -295,7 +296,7 @@ function withDowntime({ state, run }: Situation): string {
 function verdictOf({ state, run, node }: Situation): Verdict {
   // Nodes that were down at the start are not waited for. The rehearsal shows whether the cluster can do without them.
   const isCounted = (one: NodeUpdate): boolean =>
-    isUp(state, one.id) || (!wasDownAtStart(one) && state.tables.nodes.has(String(one.id)));
+    isNodeInView(state, one.id) || (!wasDownAtStart(one) && state.tables.nodes.has(String(one.id)));
   const members = nodesOfRun(state, run).filter(isCounted);
   const ids = members.map(({ id }) => id);
   return mayGoDown(state, node.id, ids, numberOption(run, "AllowDowntime") === 1);
@@ -312,8 +313,7 @@ function waitAtMost(now: Situation, limit: UpdateOption, why: string): NodeStep 
 }
 
 function mountPoints({ tables: { resources } }: ClusterState): string[] {
-  const disks = resources.keys().flatMap((id) => (diskOf(resources.get(id)!) === null ? [] : resources.get(id)!));
-  return disks.map(({ privateProperties }) => String(privateProperties["MountPoint"] ?? "")).filter(Boolean);
+  return resources.keys().flatMap((id) => mountPointOf(resources.get(id)!) || []);
 }
 
 const limitMs = ({ run }: Situation, option: UpdateOption): number => numberOption(run, option) * MINUTE_MS;

@@ -9,8 +9,9 @@ import { domainsOf } from "../placement/fault-domains.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { listOption, nodesOfRun, numberOption } from "../state/updates.ts";
+import { isNodeInView } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
-import { isUp } from "./may-go-down.ts";
+import {} from "./may-go-down.ts";
 import { nextNodeStep, wasDownAtStart } from "./node-steps.ts";
 
 /** An update run as a whole: when it stops, which node is next, and its result. */
@@ -63,7 +64,7 @@ function whyStop(state: ClusterState, run: UpdateRun, nodes: readonly NodeUpdate
 }
 
 function failureIn(state: ClusterState, run: UpdateRun, nodes: readonly NodeUpdate[]): string | null {
-  const down = nodes.filter(({ id }) => state.tables.nodes.has(String(id)) && !isUp(state, id));
+  const down = nodes.filter(({ id }) => state.tables.nodes.has(String(id)) && !isNodeInView(state, id));
   const lost = down.find((node) => !wasDownAtStart(node) && !hasTurn(node.phase));
   if (lost !== undefined) return `${lost.name} went down during the run.`;
   const absent = down.find(({ phase }) => phase === "Scanning");
