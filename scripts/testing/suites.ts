@@ -86,6 +86,7 @@ const LAB_PROGRAMS = [
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
 export const WIRE = ["ip", "nft", "openssl", "ping"];
 export const UPDATING = ["apt-ftparchive", "dbus-daemon", "ip", "python3", "systemctl"];
+const QEMU_PROGRAMS = ["qemu-system-x86_64", "qemu-img", "../lib/x86_64-linux-gnu/qemu/block-rbd.so", "../share/OVMF"];
 const SIMULATION = "test/simulation";
 
 /** `npm test`. */
@@ -110,7 +111,7 @@ export const QUICK: readonly Suite[] = [
       "test/unit/{quorum,core,history,log,lease,nlb,service,api,client,cli,host,model,security,bench}/*.test.ts",
       "test/unit/console/*.test.ts",
       "test/unit/providers/*.test.ts",
-      "test/unit/{checkpoints,platform,storage,support,validation}/*.test.ts",
+      "test/unit/{checkpoints,platform,qemu,storage,support,validation}/*.test.ts",
       "test/unit/witness/witness.test.ts",
       "test/{conformance,recorded}/*.test.ts",
     ),
@@ -365,6 +366,23 @@ export const SUITES: readonly Suite[] = [
     covers: "the drivers of cluster disks with their real engines, in user-mode Linux; shared volumes",
     command: nodeTest(1, "test/storage/*.test.ts"),
     needs: [...MACHINES, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
+  },
+  {
+    name: "machines",
+    covers: "virtual machines on real QEMU and Ceph: migration, fencing, saving, the health of guests",
+    command: nodeTest(1, "test/machines/*.test.ts"),
+    needs: [
+      ...MACHINES,
+      ...QEMU_PROGRAMS,
+      "modprobe",
+      "mkfs.ext4",
+      "curl",
+      "ceph-mon",
+      "ceph-osd",
+      "ceph-mds",
+      "ceph-fuse",
+    ],
+    isBuilt: true,
   },
   {
     name: "lab",

@@ -29,7 +29,14 @@ cat > /bin/systemctl <<'END'
 shift 2
 for unit; do if [ -e "/run/failed/$unit" ]; then echo failed; else echo active; fi; done
 END
-chmod +x /bin/systemctl
+# The kernel has no driver for QEMU's watchdog. This selects its fast clock and enables it, so it expires in 2 s.
+cat > /bin/start-watchdog <<'END'
+#!/bin/sh
+config=/sys/bus/pci/devices/0000:00:04.0/config
+printf '\7\0' | dd of=$config bs=2 seek=48 conv=notrunc
+printf '\2' | dd of=$config bs=1 seek=104 conv=notrunc
+END
+chmod +x /bin/systemctl /bin/start-watchdog
 
 button=$(grep -l 'Power Button' /sys/class/input/event*/device/name | head -1 | cut -d/ -f5)
 (dd if="/dev/input/$button" bs=24 count=1; echo shut-down >> /data/ends; sync; umount -r /data; poweroff -f) >/dev/null 2>&1 &

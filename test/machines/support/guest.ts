@@ -9,18 +9,18 @@ import { SYSTEM_PATH } from "../../../src/platform/executables.ts";
 /** A Linux guest without a root disk, made of Debian's packages. guest-init.sh says what it does. */
 
 /** In MiB. */
-export const GUEST_MEMORY = 160;
+export const GUEST_MEMORY = 112;
 export const GUEST_PORTS = { echo: 7, shell: 8, lines: 9 } as const;
 
 const CACHE = fileURLToPath(new URL("../../../.lab-cache", import.meta.url));
 const INIT = fileURLToPath(new URL("guest-init.sh", import.meta.url));
 const BUILD_LIMIT_MS = 300_000;
 
-/** The cloud kernel would be smaller, but has no driver for QEMU's watchdog. */
+/** Debian's ordinary kernel takes five times as long to boot as the cloud kernel. */
 const BUILD_SCRIPT = String.raw`
 depends() { apt-cache depends "$1" | awk -v name="$2" '$1 == "Depends:" && $2 ~ name { print $2; exit }'; }
 mkdir work; cd work
-apt-get -qq -o APT::Sandbox::User=root download $(depends linux-image-amd64 ^linux-image) \
+apt-get -qq -o APT::Sandbox::User=root download $(depends linux-image-cloud-amd64 ^linux-image) \
   $(depends sg3-utils ^libsgutils) $(depends qemu-guest-agent ^libglib) sg3-utils busybox-static qemu-guest-agent \
   libpcre2-8-0 libnuma1 liburing2 libudev1
 mkdir -p all/usr/bin all/usr/sbin all/usr/lib root/bin root/modules root/dev root/proc root/sys root/run root/data
@@ -38,7 +38,7 @@ version=$(ls all/lib/modules)
 depmod -b all $version
 number=100
 for module in $(modprobe -d all -S $version --show-depends -a virtio_pci virtio_blk virtio_net virtio_console evdev \
-    button pvpanic-mmio i6300esb virtio_scsi sd_mod sg sr_mod crc32c_generic ext4 isofs efivarfs |
+    button pvpanic-mmio virtio_scsi sd_mod sg sr_mod isofs efivarfs |
     awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
   number=$((number + 1)); cp $module root/modules/$number-$(basename $module)
 done

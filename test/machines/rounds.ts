@@ -1,0 +1,48 @@
+import { parseArgs } from "node:util";
+import { sh } from "../storage/rounds/commands.ts";
+import { FAULTS, faultInPhase, frozenOwner, migrateUnderLoad, PHASES } from "./migrations.ts";
+import { MachineSite } from "./support/site.ts";
+import { Trial } from "./support/trial.ts";
+
+/**
+ * `npm run rounds:machines`: on RBD and on a Shared Volume, a guest that writes is migrated many times, suffers each
+ * fault in each phase of a migration, and has its host frozen.
+ */
+
+const DISKS = ["rbd", "volume"] as const;
+
+const { values } = parseArgs({
+  options: {
+    disk: { type: "string" },
+    migrations: { type: "string", default: "50" },
+    faults: { type: "string", default: "" },
+  },
+});
+const disks = DISKS.filter((disk) => disk === (values.disk ?? disk));
+if (disks.length === 0 || !/^\d{1,3}$/.test(values.migrations)) {
+  console.log("Usage: npm run rounds:machines -- [--disk rbd|volume] [--migrations 50] [--faults PATTERN]");
+  process.exit(2);
+}
+const [count, chosen] = [Number(values.migrations), new RegExp(values.faults)];
+
+async function play(trial: Trial, disk: (typeof DISKS)[number]): Promise<void> {
+  const round = async (name: string, run: () => Promise<string>): Promise<void> =>
+    console.log(`${Math.round(performance.now() / 1_000)} s: ${disk}, ${name}: ${await run()}`);
+  await trial.writer.start();
+  if (count > 0) await round("under load", () => migrateUnderLoad(trial, count));
+  for (const fault of FAULTS)
+    for (const phase of PHASES.filter((one) => chosen.test(`${one}, ${fault}`)))
+      await round(`${phase}, ${fault}`, () => faultInPhase(trial, phase, fault));
+  if (!chosen.test("frozen owner")) return;
+  // Without a lock and a watch, only what the target of this migration has recorded names its client.
+  await trial.migrate();
+  const image = trial.machine.source.replace("rbd:", "");
+  if (disk === "rbd")
+    await sh(trial.site.lab.client, `rbd feature disable ${image} fast-diff object-map exclusive-lock`);
+  await round("frozen owner", () => frozenOwner(trial, disk === "rbd"));
+}
+
+await MachineSite.with({}, async (site) => {
+  for (const disk of disks) await Trial.with(site, { disk, words: ["lines=0.2"] }, (trial) => play(trial, disk));
+});
+console.log("No line was lost, and no two copies ran.");
