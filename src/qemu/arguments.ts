@@ -3,16 +3,21 @@ import { iscsiDiskOf, machineSockets, rbdDiskOf, uefiVariablesPath } from "../mo
 import type { MachineDisk, MachineNetwork, MachineSpec } from "../model/machines.ts";
 
 /**
- * QEMU's command line. The guest's hardware must follow from the spec alone, and must never change between releases:
- * a running or saved guest is loaded into a QEMU that another release may have started.
+ * QEMU's command line. The guest's hardware must follow from the spec and the accelerator, and must never change
+ * between releases: a running or saved guest is loaded into a QEMU that another release may have started.
  */
 
 export const UEFI_CODE = "/usr/share/OVMF/OVMF_CODE_4M.fd";
 export const UEFI_VARIABLES_TEMPLATE = "/usr/share/OVMF/OVMF_VARS_4M.fd";
 /** The id of the guest agent's character device. */
 export const AGENT_DEVICE = "agent";
+/**
+ * With emulated processors, QEMU 7.2 can miss writes during a live migration, and the guest continues with stale pages.
+ * It does not if the size of the memory is no multiple of 256 KiB, because it then tracks each page by itself.
+ */
+const EMULATION_EXTRA_KIB = 8;
 
-/** What may differ between two starts of a machine. The guest sees none of it. */
+/** What may differ between two starts of a machine. The guest sees none of it but `hasKvm`. */
 export interface Launch {
   readonly name: string;
   /** Of QEMU: "7.2.22". */
@@ -41,7 +46,7 @@ export function qemuArguments(spec: MachineSpec, launch: Launch): string[] {
     // Otherwise QEMU drops the features that this node lacks, and a migration does not compare processors.
     ["-cpu", `${spec.cpuModel},enforce`],
     ["-smp", `${spec.processors},sockets=1,cores=${spec.processors},threads=1`],
-    ["-m", String(spec.memoryMib)],
+    ["-m", `${spec.memoryMib * 1024 + (launch.hasKvm ? 0 : EMULATION_EXTRA_KIB)}k`],
     ["-rtc", "base=utc"],
     ["-nodefaults"],
     ["-no-user-config"],

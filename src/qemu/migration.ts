@@ -23,6 +23,7 @@ const YANK_AFTER_MS = 500;
 const TAKE_BACK_MS = 120_000;
 /** In these states the guest waits for the migration, and for nothing else. */
 const SWITCHING = ["finish-migrate", "postmigrate"];
+const GUEST_ENDS = ["SHUTDOWN", "GUEST_PANICKED", "WATCHDOG"];
 
 /** The answer to `query-migrate`. */
 export interface MigrationInfo {
@@ -128,11 +129,13 @@ export async function transfer(qmp: Qmp, options: Transfer): Promise<MigrationIn
   await qmp.execute("migrate-set-parameters", { "downtime-limit": downtimeMs, "max-bandwidth": bandwidth });
   let changed = new AbortController();
   let isSwitching = false;
+  const cancelled = Promise.withResolvers<never>();
   const stopListening = qmp.onEvent((name) => {
+    // The target could not continue such a guest, and would not know why it has stopped.
+    if (GUEST_ENDS.includes(name)) cancelled.reject(new Error("the guest has stopped during the transfer"));
     isSwitching ||= name === "STOP";
     if (name === "MIGRATION") changed.abort();
   });
-  const cancelled = Promise.withResolvers<never>();
   const cancel = (): void => cancelled.reject(new Error("it was cancelled"));
   cancelled.promise.catch(() => undefined);
   signal.addEventListener("abort", cancel);

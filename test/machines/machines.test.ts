@@ -173,7 +173,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: "on RBD: it migrates, survives a cancel, and fails over from a frozen host that then cannot write",
     isSampled: true,
-    play: (site) => Trial.with(site, { disk: "rbd", words: ["lines=0.2"] }, onRbd),
+    play: (site) => Trial.with(site, { disk: "rbd", words: ["lines=1"] }, onRbd),
   },
   {
     name: "a qcow2 image on a volume grows while it migrates",

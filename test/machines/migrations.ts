@@ -25,7 +25,7 @@ const MIGRATION_NETWORK = "net0";
 
 /** Appends numbered, synced blocks without end, so that a qcow2 image grows during every migration. */
 const GROW = `(n=0; while [ $n -lt ${BLOCKS_MAX} ] && [ ! -e /run/enough ]; do n=$((n + 1))
-  printf '%${BLOCK_KIB * 1024 - 1}d\\n' $n >> /data/blocks && sync /data/blocks && echo $n > /run/blocks; sleep 0.2
+  printf '%${BLOCK_KIB * 1024 - 1}d\\n' $n >> /data/blocks && sync /data/blocks && echo $n > /run/blocks; sleep 1
 done; touch /run/grown) < /dev/null > /dev/null 2>&1 &`;
 const READ_BLOCKS = `touch /run/enough; until [ -e /run/grown ]; do sleep 0.1; done; echo 3 > /proc/sys/vm/drop_caches
   echo $(cat /run/blocks) $(tr -d ' ' < /data/blocks | awk '$0 == n + 1 { n++ } END { print n + 0 }')`;
@@ -167,7 +167,7 @@ export async function frozenOwner(trial: Trial, losesWatch: boolean): Promise<st
   assert.equal(outcome, null);
   // After a long freeze the service exits, and these hosts have no systemd to start it again.
   const hasReturned = async (): Promise<boolean> => {
-    if ((await site.cluster.view(frozen.name)) === null) await site.cluster.try(frozen.name, "service", "start");
+    if ((await site.cluster.view(frozen.name)) === null) await site.cluster.try(frozen.name, "node", "start");
     return (await site.cluster.view(owner))?.nodesUp === lab.hosts.length;
   };
   await until(`${frozen.name} has returned`, hasReturned, 500);

@@ -25,24 +25,33 @@ if (disks.length === 0 || !/^\d{1,3}$/.test(values.migrations)) {
 }
 const [count, chosen] = [Number(values.migrations), new RegExp(values.faults)];
 
-async function play(trial: Trial, disk: (typeof DISKS)[number]): Promise<void> {
-  const round = async (name: string, run: () => Promise<string>): Promise<void> =>
-    console.log(`${Math.round(performance.now() / 1_000)} s: ${disk}, ${name}: ${await run()}`);
+type Disk = (typeof DISKS)[number];
+
+async function round(disk: Disk, name: string, run: () => Promise<string>): Promise<void> {
+  const summary = await run();
+  console.log(`${Math.round(performance.now() / 1_000)} s: ${disk}, ${name}: ${summary}`);
+}
+
+async function playLoad(trial: Trial, disk: Disk): Promise<void> {
   await trial.writer.start();
-  if (count > 0) await round("under load", () => migrateUnderLoad(trial, count));
+  await round(disk, "under load", () => migrateUnderLoad(trial, count));
+}
+
+async function playFaults(trial: Trial, disk: Disk): Promise<void> {
+  await trial.writer.start();
   for (const fault of FAULTS)
-    for (const phase of PHASES.filter((one) => chosen.test(`${one}, ${fault}`)))
-      await round(`${phase}, ${fault}`, () => faultInPhase(trial, phase, fault));
-  if (!chosen.test("frozen owner")) return;
+    for (const phase of PHASES.filter((one) => chosen.test(`${disk}, ${one}, ${fault}`)))
+      await round(disk, `${phase}, ${fault}`, () => faultInPhase(trial, phase, fault));
+  if (!chosen.test(`${disk}, frozen owner`)) return;
   // Without a lock and a watch, only what the target of this migration has recorded names its client.
   await trial.migrate();
-  const image = trial.machine.source.replace("rbd:", "");
-  if (disk === "rbd")
-    await sh(trial.site.lab.client, `rbd feature disable ${image} fast-diff object-map exclusive-lock`);
-  await round("frozen owner", () => frozenOwner(trial, disk === "rbd"));
+  const unlock = `rbd feature disable ${trial.machine.source.replace("rbd:", "")} fast-diff object-map exclusive-lock`;
+  if (disk === "rbd") await sh(trial.site.lab.client, unlock);
+  await round(disk, "frozen owner", () => frozenOwner(trial, disk === "rbd"));
 }
 
 await MachineSite.with({}, async (site) => {
-  for (const disk of disks) await Trial.with(site, { disk, words: ["lines=0.2"] }, (trial) => play(trial, disk));
+  if (count > 0) await Promise.all(disks.map((disk) => Trial.with(site, { disk }, (trial) => playLoad(trial, disk))));
+  for (const disk of disks) await Trial.with(site, { disk, words: ["lines=1"] }, (trial) => playFaults(trial, disk));
 });
 console.log("No line was lost, and no two copies ran.");

@@ -277,5 +277,7 @@ export class Machine {
       if (hasOwnLimit) context.progress();
       await qmp.execute("system_powerdown");
     }
+    if ((await runState(qmp)) === "io-error")
+      context.warn("the guest cannot shut down because it waits for its disk, and is turned off");
   }
 }

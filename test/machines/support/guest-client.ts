@@ -9,7 +9,7 @@ import { GUEST_PORTS } from "./guest.ts";
 
 const RUN_LIMIT_MS = 60_000;
 const END = "END-OF-COMMAND";
-const LINE_PAUSE_MS = 10;
+const LINE_PAUSE_MS = 100;
 
 /** The test guest, as the lab's client reaches it over the network. */
 export class GuestClient {

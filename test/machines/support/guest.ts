@@ -67,5 +67,6 @@ export async function testGuest(): Promise<{ readonly kernel: string; readonly i
 
 /** The kernel's command line. @param words settings of guest-init.sh, such as "addr=10.79.0.100/24" */
 export function guestArguments(...words: readonly string[]): string {
-  return ["console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check", ...words].join(" ");
+  // With init_on_free, a migration need not send the memory that the boot has used.
+  return ["console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check init_on_free=1", ...words].join(" ");
 }

@@ -122,7 +122,7 @@ export class MachineSite {
       ...options.values,
     };
     const part = {
-      word: "resource",
+      word: "machine",
       type: VIRTUAL_MACHINE,
       properties: options.properties,
       privateProperties: values,
@@ -132,7 +132,7 @@ export class MachineSite {
       await this.send("POST", verb === "group.create" ? "/groups" : "/resources", body);
     return {
       name,
-      resource: `${name} resource`,
+      resource: `${name} machine`,
       uuid,
       source,
       values,
@@ -164,11 +164,12 @@ export class MachineSite {
   async #createDisk(name: string, kind: MachineOptions["disk"], directory: string): Promise<string> {
     if (kind === "none") return "";
     const source = kind === "rbd" ? `rbd:${CEPH_POOL}/${name}` : `${directory}/disk0.qcow2`;
+    const raw = `/tmp/${name}.raw`;
     await sh(
       this.lab.host(this.witness),
-      `mkdir -p ${directory}; truncate --size ${DISK_SIZE} /tmp/disk.raw
-      mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 /tmp/disk.raw
-      qemu-img convert -f raw -O ${kind === "rbd" ? "raw" : "qcow2"} /tmp/disk.raw ${source}; rm /tmp/disk.raw`,
+      `mkdir -p ${directory}; truncate --size ${DISK_SIZE} ${raw}
+      mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 ${raw}
+      qemu-img convert -f raw -O ${kind === "rbd" ? "raw" : "qcow2"} ${raw} ${source}; rm ${raw}`,
     );
     return source;
   }

@@ -45,9 +45,14 @@ test("the fixed devices never change, because running and saved guests depend on
 });
 
 test("the guest sees the same hardware on every node", () => {
-  const other = { version: "10.0.2", hasKvm: true, directFiles: ["/srv/setup.iso"], incoming: "defer" };
+  const other = { version: "10.0.2", directFiles: ["/srv/setup.iso"], incoming: "defer" };
   for (const name of ["-device", "-machine", "-cpu", "-smp", "-m"])
     assert.deepEqual(optionsOf(name, { Disks: DISKS }, other), optionsOf(name, { Disks: DISKS }));
+});
+
+test("an emulated guest's memory is no multiple of 256 KiB, with which a migration can lose writes", () => {
+  assert.deepEqual(optionsOf("-m", { Memory: 1_024 }, { hasKvm: true }), ["1048576k"]);
+  assert.deepEqual(optionsOf("-m", { Memory: 1_024 }, { hasKvm: false }), ["1048584k"]);
 });
 
 test("disks keep their slots, and the guest boots from a cdrom last", () => {
