@@ -1,25 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formCluster } from "../../src/cli/lab-cluster.ts";
-import type { IscsiTargetView } from "../../src/model/iscsi.ts";
+import { fileURLToPath } from "node:url";
+import { build } from "esbuild";
+import type { LabHost } from "../../src/lab/lab.ts";
 import type { MachineView } from "../../src/model/machine-requests.ts";
+import { initiatorOf } from "../../src/model/machines.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { sh, until } from "../storage/rounds/commands.ts";
-import { PROFILE } from "../storage/rounds/database.ts";
 import { checkSafety } from "../support/safety.ts";
 import { GuestClient } from "./support/guest-client.ts";
 import { GUEST_MEMORY, guestArguments, testGuest } from "./support/guest.ts";
 
 /**
- * Two guests, one on each of two hosts with their own kernel, fight for a disk of Muster's iSCSI target with persistent
- * reservations. Each host reaches its guests over a bridge that leads nowhere else.
+ * Two guests fight with persistent reservations for a disk of Muster's iSCSI Target Server. The server needs a host
+ * with its own kernel. Where that host is emulated, no cluster starts on it, so the server runs by itself, and the
+ * machines run in a cluster of one node on the lab's client.
  */
 
 const ROUNDS = 10;
 const MACHINES = ["a", "b"] as const;
-const PATIENCE = ["--timeout", "5m"];
-const ANSWER_MS = 20_000;
+const ANSWER_MS = 5_000;
 /** The exit code of sg3_utils for a reservation conflict. */
 const CONFLICT = "24";
 
@@ -32,42 +33,44 @@ const write = (text: string): string =>
   `echo ${text} | dd of=/dev/sda bs=512 conv=sync oflag=direct >/dev/null 2>&1 && echo written || echo refused`;
 const READ = "dd if=/dev/sda bs=512 count=1 iflag=direct 2>/dev/null | head -1";
 
-async function setUp(cluster: LabCluster): Promise<void> {
-  const { lab } = cluster;
-  const { kernel, initrd } = await testGuest();
-  const muster = (line: string, ...more: string[]): Promise<string> =>
-    cluster.muster("n1", ...line.split(" "), ...more);
-  for (const host of lab.hosts)
-    await sh(host, "modprobe -a tun bridge; ip link add br0 up type bridge; ip address add 10.79.0.1/24 dev br0");
-  await formCluster(lab, PROFILE);
-  const address = lab.hosts[0]!.addresses[0]!.ipv4.replace(/\d+$/, "62");
-  await muster("disk create data --copy n1:/dev/ubdb --copy n2:/dev/ubdb", ...PATIENCE);
-  await muster(`role create san --template iscsi-target --disk data --address ${address}`, ...PATIENCE);
-  await muster("iscsi target add guests");
-  await muster("iscsi disk add quorum --target guests --size 16M");
-  for (const [at, name] of MACHINES.entries()) {
-    const boot = ["--kernel", kernel, "--initrd", initrd, "--append", guestArguments(`addr=${addressOf(name)}/24`)];
-    await muster(`vm create ${name} --memory ${GUEST_MEMORY}M --bridge br0 --no-start`, ...boot);
-    await muster(`vm set ${name} --add-shared-disk quorum`);
-    await muster(`role start ${name} --on n${at + 1}`, ...PATIENCE);
-  }
+/** @returns the URL of the disk */
+async function startTarget(host: LabHost, initiators: readonly string[]): Promise<string> {
+  const entryPoints = [fileURLToPath(new URL("support/target-main.ts", import.meta.url))];
+  const { outputFiles } = await build({ entryPoints, bundle: true, write: false, platform: "node", format: "esm" });
+  await sh(host, "cat > /tmp/target.mjs", outputFiles[0]!.text);
+  const { ipv4 } = host.addresses[0]!;
+  const server = host.spawn([process.execPath, "/tmp/target.mjs", ipv4, ...initiators], { stdio: "pipe" });
+  let output = "";
+  for (const stream of [server.stdout!, server.stderr!]) stream.on("data", (text) => (output += text));
+  await until("the target serves", () => (assert.equal(server.exitCode, null, output), output.includes("serving")));
+  return `iscsi://${ipv4}/iqn.2026-01.lab.muster:guests/0`;
 }
 
-async function guestOf(cluster: LabCluster, name: Name): Promise<(script: string) => Promise<string>> {
-  const { ownerNode } = await cluster.api("n1").get<MachineView>(`/v1/machines/${name}`);
-  const guest = new GuestClient(cluster.host(ownerNode!), addressOf(name));
-  await until(
-    `${name} has its disk`,
-    async () => (await guest.attempt("ls /dev/sda", ANSWER_MS)) === "/dev/sda",
-    1_000,
-  );
+async function setUp(cluster: LabCluster): Promise<void> {
+  const { client, hosts } = cluster.lab;
+  const { kernel, initrd } = await testGuest();
+  const vm = (...words: string[]): Promise<string> => cluster.muster(client.name, "vm", ...words);
+  await sh(client, "ip link add br0 up type bridge; ip address add 10.79.0.1/24 dev br0");
+  await cluster.muster(client.name, "cluster", "create", "--name", "lab", "--profile", "slow");
+  for (const name of MACHINES) {
+    const boot = ["--kernel", kernel, "--initrd", initrd, "--append", guestArguments(`addr=${addressOf(name)}/24`)];
+    await vm("create", name, "--memory", `${GUEST_MEMORY}M`, "--bridge", "br0", "--no-start", ...boot);
+  }
+  const machines = await cluster.api(client.name).get<MachineView[]>("/v1/machines");
+  const url = await startTarget(hosts[0]!, machines.map(({ hardware }) => initiatorOf(hardware!.uuid)));
+  for (const name of MACHINES) await vm("set", name, "--add-shared-disk", url);
+  await vm("start", ...MACHINES);
+}
+
+async function guestOf({ lab }: LabCluster, name: Name): Promise<(script: string) => Promise<string>> {
+  const guest = new GuestClient(lab.client, addressOf(name));
+  await until(`${name} has its disk`, async () => (await guest.attempt("ls /dev/sda", ANSWER_MS)) === "/dev/sda", 1_000);
   return async (script) => (await guest.run(script)).split("\n").at(-1)!;
 }
 
 test("two guests fight for a shared disk, and exactly one wins", { timeout: 1_800_000 }, async (t) => {
-  const kernel = { storage: "drbd", disks: [96 * 1_048_576], needsGate: true } as const;
   await testGuest();
-  await withLab({ hosts: ["n1", "n2"], kernel, logs: ["/var/lib/muster/nodes/*/*.log"] }, async (lab) => {
+  await withLab({ hosts: 1, kernel: { disks: [96 * 1_048_576] }, logs: ["/var/lib/muster/nodes/*/*.log"] }, async (lab) => {
     const cluster = new LabCluster(lab);
     await setUp(cluster);
     const guests = { a: await guestOf(cluster, "a"), b: await guestOf(cluster, "b") };
@@ -94,16 +97,11 @@ test("two guests fight for a shared disk, and exactly one wins", { timeout: 1_80
     checkSafety("two owners", () => assert.equal(fenced, "refused"));
     assert.equal(await guests.b(write("survivor")), "written");
 
-    const { message } = await cluster.refused("n1", "role", "move", "b", "--to", "n1", "--migration", "live");
-    assert.match(message, /reservation/);
-    await cluster.muster("n1", "role", "move", "b", "--to", "n1", "--migration", "restart", ...PATIENCE);
-    const moved = await guestOf(cluster, "b");
-    assert.equal(await moved(`sg_turs /dev/sda; ${READ}`), "survivor");
-    t.diagnostic(`a write of the holder after its restart: ${await moved(write("restarted"))}`);
-
-    await cluster.muster("n1", "vm", "stop", "a", "--turn-off");
-    await cluster.muster("n1", "vm", "delete", "a");
-    const [target] = await cluster.api("n1").get<IscsiTargetView[]>("/v1/iscsi-targets");
-    assert.equal(target!.initiators.length, 1);
+    // A restart does not lift the fence.
+    await cluster.muster(lab.client.name, "vm", "stop", "a", "--turn-off");
+    await cluster.muster(lab.client.name, "vm", "start", "a");
+    const restarted = await guestOf(cluster, "a");
+    const after = [await restarted(`sg_turs /dev/sda; ${write("restarted")}`), await restarted(READ)];
+    checkSafety("two owners", () => assert.deepEqual(after, ["refused", "survivor"]));
   });
 });

@@ -122,7 +122,7 @@ class Thing(_Closed):
         """A program that cannot work is online as well, for a moment."""
         if now["state"] != "Online":
             return True
-        names = [now["name"]] if "type" in now else now["resources"]
+        names = [now["name"]] if "type" in now else now["resources"] if "resources" in now else [now["resource"]]
         return not any(_may_be_short_lived(self._connection.ask("resource show", name)) for name in names)
 
     def _check(self, now, settles, node):
