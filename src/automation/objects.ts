@@ -231,7 +231,10 @@ function hasSettled(now: Fields, { reads, until, unless, unlessRule }: Settles):
 }
 
 /** A program that cannot work is online as well, for a moment. */
-async function isSteady({ client }: Place, { state, type, name, resource, resources = [resource] }: Fields): Promise<boolean> {
+async function isSteady(
+  { client }: Place,
+  { state, type, name, resource, resources = [resource] }: Fields,
+): Promise<boolean> {
   if (state !== "Online") return true;
   const names = type === undefined ? (resources as readonly string[]) : [String(name)];
   const found = await Promise.all(names.map((one) => client.ask("resource show", one)));

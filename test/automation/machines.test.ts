@@ -41,7 +41,7 @@ test("in JavaScript, with the metrics", async (context) => {
   assert.equal((await machine.Hardware)!.memoryMib, 2_048);
   await machine.Start();
   const metrics = await (await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
-  assert.match(metrics, /^muster_vm_running\{cluster="office",role="vm1"\} 1$/m);
+  assert.match(metrics, /^muster_vm_running\{.*role="vm1"\} 1$/m);
   assert.match(metrics, /^muster_vm_memory_bytes\{.*\} 2147483648$/m);
   await machine.CreateSnapshot("first");
   await machine.ResizeDisk(2 * GIB);

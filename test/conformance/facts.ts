@@ -69,6 +69,8 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   61: /CommandLine|http\.server/,
   62: /file-server/,
   63: /cups[^]*kea-dhcp4-server/,
+  64: /muster vm/,
+  65: /MonitoredServices/,
   66: /Scheduled Task/,
   67: /volumes on NFS/,
   68: /volumes on NFS/,

@@ -57,51 +57,61 @@ async function setUp(cluster: LabCluster): Promise<void> {
     await vm("create", name, "--memory", `${GUEST_MEMORY}M`, "--bridge", "br0", "--no-start", ...boot);
   }
   const machines = await cluster.api(client.name).get<MachineView[]>("/v1/machines");
-  const url = await startTarget(hosts[0]!, machines.map(({ hardware }) => initiatorOf(hardware!.uuid)));
+  const url = await startTarget(
+    hosts[0]!,
+    machines.map(({ hardware }) => initiatorOf(hardware!.uuid)),
+  );
   for (const name of MACHINES) await vm("set", name, "--add-shared-disk", url);
   await vm("start", ...MACHINES);
 }
 
 async function guestOf({ lab }: LabCluster, name: Name): Promise<(script: string) => Promise<string>> {
   const guest = new GuestClient(lab.client, addressOf(name));
-  await until(`${name} has its disk`, async () => (await guest.attempt("ls /dev/sda", ANSWER_MS)) === "/dev/sda", 1_000);
+  await until(
+    `${name} has its disk`,
+    async () => (await guest.attempt("ls /dev/sda", ANSWER_MS)) === "/dev/sda",
+    1_000,
+  );
   return async (script) => (await guest.run(script)).split("\n").at(-1)!;
 }
 
 test("two guests fight for a shared disk, and exactly one wins", { timeout: 1_800_000 }, async (t) => {
   await testGuest();
-  await withLab({ hosts: 1, kernel: { disks: [96 * 1_048_576] }, logs: ["/var/lib/muster/nodes/*/*.log"] }, async (lab) => {
-    const cluster = new LabCluster(lab);
-    await setUp(cluster);
-    const guests = { a: await guestOf(cluster, "a"), b: await guestOf(cluster, "b") };
-    const both = (script: (name: Name) => string) => Promise.all(MACHINES.map((name) => guests[name](script(name))));
-    assert.deepEqual(await both((name) => persist(`--register --param-sark=${name}`)), ["0", "0"]);
-    const winners: Name[] = [];
-    for (let round = 0; round < ROUNDS; round++) {
-      const codes = await both(reserve);
-      checkSafety("two owners", () => assert.notDeepEqual(codes, ["0", "0"]));
-      assert.deepEqual(codes.toSorted(), ["0", CONFLICT]);
-      const [winner, loser] = codes[0] === "0" ? MACHINES : MACHINES.toReversed();
-      assert.equal(await guests[winner!](write(`${winner}${round}`)), "written");
-      const [attempt, content] = [await guests[loser!](write("loser")), await guests[loser!](READ)];
-      checkSafety("two owners", () => assert.deepEqual([attempt, content], ["refused", `${winner}${round}`]));
-      assert.equal(await guests[winner!](persist(`--release --param-rk=${winner} --prout-type=1`)), "0");
-      winners.push(winner!);
-    }
-    t.diagnostic(`winners: ${winners.join(" ")}`);
+  await withLab(
+    { hosts: 1, kernel: { disks: [96 * 1_048_576] }, logs: ["/var/lib/muster/nodes/*/*.log"] },
+    async (lab) => {
+      const cluster = new LabCluster(lab);
+      await setUp(cluster);
+      const guests = { a: await guestOf(cluster, "a"), b: await guestOf(cluster, "b") };
+      const both = (script: (name: Name) => string) => Promise.all(MACHINES.map((name) => guests[name](script(name))));
+      assert.deepEqual(await both((name) => persist(`--register --param-sark=${name}`)), ["0", "0"]);
+      const winners: Name[] = [];
+      for (let round = 0; round < ROUNDS; round++) {
+        const codes = await both(reserve);
+        checkSafety("two owners", () => assert.notDeepEqual(codes, ["0", "0"]));
+        assert.deepEqual(codes.toSorted(), ["0", CONFLICT]);
+        const [winner, loser] = codes[0] === "0" ? MACHINES : MACHINES.toReversed();
+        assert.equal(await guests[winner!](write(`${winner}${round}`)), "written");
+        const [attempt, content] = [await guests[loser!](write("loser")), await guests[loser!](READ)];
+        checkSafety("two owners", () => assert.deepEqual([attempt, content], ["refused", `${winner}${round}`]));
+        assert.equal(await guests[winner!](persist(`--release --param-rk=${winner} --prout-type=1`)), "0");
+        winners.push(winner!);
+      }
+      t.diagnostic(`winners: ${winners.join(" ")}`);
 
-    // One guest fences the other, as a guest cluster does.
-    assert.equal(await guests.a(reserve("a")), "0");
-    assert.equal(await guests.b(persist("--preempt-abort --param-rk=b --param-sark=a --prout-type=1")), "0");
-    const fenced = await guests.a(`sg_turs /dev/sda; ${write("fenced")}`);
-    checkSafety("two owners", () => assert.equal(fenced, "refused"));
-    assert.equal(await guests.b(write("survivor")), "written");
+      // One guest fences the other, as a guest cluster does.
+      assert.equal(await guests.a(reserve("a")), "0");
+      assert.equal(await guests.b(persist("--preempt-abort --param-rk=b --param-sark=a --prout-type=1")), "0");
+      const fenced = await guests.a(`sg_turs /dev/sda; ${write("fenced")}`);
+      checkSafety("two owners", () => assert.equal(fenced, "refused"));
+      assert.equal(await guests.b(write("survivor")), "written");
 
-    // A restart does not lift the fence.
-    await cluster.muster(lab.client.name, "vm", "stop", "a", "--turn-off");
-    await cluster.muster(lab.client.name, "vm", "start", "a");
-    const restarted = await guestOf(cluster, "a");
-    const after = [await restarted(`sg_turs /dev/sda; ${write("restarted")}`), await restarted(READ)];
-    checkSafety("two owners", () => assert.deepEqual(after, ["refused", "survivor"]));
-  });
+      // A restart does not lift the fence.
+      await cluster.muster(lab.client.name, "vm", "stop", "a", "--turn-off");
+      await cluster.muster(lab.client.name, "vm", "start", "a");
+      const restarted = await guestOf(cluster, "a");
+      const after = [await restarted(`sg_turs /dev/sda; ${write("restarted")}`), await restarted(READ)];
+      checkSafety("two owners", () => assert.deepEqual(after, ["refused", "survivor"]));
+    },
+  );
 });

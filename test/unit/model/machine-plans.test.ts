@@ -12,15 +12,27 @@ const CHOSEN = { uuid: "0b635e92-83a5-4a82-9262-f43755de6485", machineType: "pc-
 const plan = (wish: Omit<NewMachine, "name">, stateDirectory: string | null = "/ClusterStorage/v/my web") =>
   planMachine({ name: "web", ...wish }, { ...CHOSEN, stateDirectory });
 const change = (spec: MachineSpec, wish: MachineChange): MachineSpec => planChange("web", spec, wish, newMac).spec;
-const slots = ({ disks, networks }: MachineSpec): string => [...disks, ...networks].map(({ name, slot }) => `${name}:${slot}`).join(" ");
+const slots = ({ disks, networks }: MachineSpec): string =>
+  [...disks, ...networks].map(({ name, slot }) => `${name}:${slot}`).join(" ");
 
 test("the machine type and the processor are the best that every node has", () => {
-  const old = { hasKvm: true, machineTypes: ["pc-q35-7.2", "pc-q35-2.12", "pc-i440fx-7.1"], cpuModels: ["Nehalem", "Westmere"] };
-  const recent = { hasKvm: true, machineTypes: ["pc-q35-10.0", ...old.machineTypes], cpuModels: ["Haswell-noTSX-IBRS", ...old.cpuModels] };
+  const old = {
+    hasKvm: true,
+    machineTypes: ["pc-q35-7.2", "pc-q35-2.12", "pc-i440fx-7.1"],
+    cpuModels: ["Nehalem", "Westmere"],
+  };
+  const recent = {
+    hasKvm: true,
+    machineTypes: ["pc-q35-10.0", ...old.machineTypes],
+    cpuModels: ["Haswell-noTSX-IBRS", ...old.cpuModels],
+  };
   assert.deepEqual([commonMachineType([recent]), commonCpuModel([recent])], ["pc-q35-10.0", "Haswell-noTSX-IBRS"]);
   assert.deepEqual([commonMachineType([recent, old]), commonCpuModel([recent, old])], ["pc-q35-7.2", "Westmere"]);
   assert.equal(commonMachineType([recent, old], "pc"), "pc-i440fx-7.1");
-  assert.throws(() => commonMachineType([old, { ...recent, machineTypes: ["pc-q35-10.0"] }]), /no version of q35 in common/);
+  assert.throws(
+    () => commonMachineType([old, { ...recent, machineTypes: ["pc-q35-10.0"] }]),
+    /no version of q35 in common/,
+  );
 });
 
 test("a cloud image becomes a disk and a seed, and the properties give the same hardware back", () => {

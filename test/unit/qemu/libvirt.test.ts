@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { hardwareValues, planChange, planMachine } from "../../../src/model/machine-plans.ts";
+import { writeDomain } from "../../../src/qemu/libvirt-export.ts";
+import { readDomain } from "../../../src/qemu/libvirt-import.ts";
+
+/** domain.xml is what `virsh dumpxml` of libvirt 9.0 printed, with its test driver. */
+
+const XML = readFileSync(new URL("domain.xml", import.meta.url), "utf8");
+const CHOICES = { uuid: "0b635e92-83a5-4a82-9262-f43755de6485", newMac: () => "52:54:00:00:00:01" };
+const readWith = (old: string, other: string) => {
+  assert.ok(XML.includes(old), old);
+  return readDomain(XML.replace(old, other), CHOICES);
+};
+
+test("a domain keeps its identity, and its disks in boot order", () => {
+  const { name, spec } = readDomain(XML, { ...CHOICES, uuid: "" });
+  const values = hardwareValues({ ...spec, machineType: "pc-q35-7.2", stateDirectory: "/srv" });
+  assert.deepEqual(
+    [name, spec.machineType, spec.memoryMib, spec.processors, spec.cpuModel, spec.firmware],
+    ["shop", "q35", 2_048, 2, "Nehalem,+aes", "uefi"],
+  );
+  assert.ok(XML.includes(`<uuid>${spec.uuid}<`) && XML.includes(`address='${spec.networks[0]!.mac}'`));
+  assert.deepEqual(values["Disks"], [
+    "disk0 source=rbd:pool/shop-data format=raw slot=8 user=libvirt",
+    "disk1 source=/ClusterStorage/vms/shop.qcow2 format=qcow2 slot=9",
+  ]);
+});
+
+test("everything that is dropped or changed is named, also elements that Muster has never heard of", () => {
+  const notes = readWith("<devices>", "<devices><constructor kind='new'/>").notCarried.join("\n");
+  const lost = [
+    "sdb becomes virtio",
+    "<description",
+    "<currentMemory",
+    "/vmport",
+    "/topology",
+    "/timer",
+    "[vda]/iotune",
+  ];
+  const devices = ["cache='writeback'", "type='network'", "/sound", "/hostdev", "/constructor kind='new'> is dropped."];
+  for (const part of [...lost, ...devices]) assert.ok(notes.includes(part), part);
+  assert.doesNotMatch(notes, /acpi|controller|serial|channel|rng|uuid/);
+});
+
+test("a domain that runs, or whose data would be at risk, is refused", () => {
+  const disk = "<target dev='vda' bus='virtio'/>";
+  assert.throws(() => readWith("<domain ", "<domain id='3' "), /running domain/);
+  assert.throws(() => readWith("<name>shop", "<name>../shop"), /without a slash/);
+  assert.throws(() => readWith("type='qcow2'", "type='vmdk'"), /vda has a format other than/);
+  assert.throws(() => readWith(disk, `${disk}<readonly/>`), /vda is read-only/);
+  assert.throws(() => readWith(disk, `${disk}<encryption format='luks'/>`), /vda is encrypted/);
+  assert.throws(() => readWith(disk, `${disk}<backingStore><source file='/a'/></backingStore>`), /backing file/);
+  assert.throws(() => readDomain("<network/>", CHOICES), /not <domain>/);
+});
+
+test("an exported machine is imported with the same hardware", () => {
+  const wish = {
+    name: "web",
+    sizeBytes: 2 ** 30,
+    disks: ["rbd:p/data"],
+    cephUser: "u",
+    cephConf: "/c",
+    bridges: ["br0"],
+  };
+  const boot = { kernel: "/boot/k", initrd: "/boot/i", kernelArguments: 'a="<&>"' };
+  const chosen = { ...CHOICES, machineType: "pc-q35-7.2", cpuModel: "Nehalem,+aes,-vme", stateDirectory: "/srv/web" };
+  const { spec } = planChange(
+    "web",
+    planMachine({ ...wish, ...boot }, chosen).spec,
+    { addDiskBytes: 2 ** 30 },
+    CHOICES.newMac,
+  );
+  assert.deepEqual(readDomain(writeDomain("web", spec), CHOICES).spec, { ...spec, stateDirectory: null });
+});
