@@ -139,7 +139,8 @@ export async function runRequest(client: ClusterClient, command: CommandName, va
   const query = Object.fromEntries(rest.flatMap(([key, value]) => (inQuery.includes(key) ? [[key, `${value}`]] : [])));
   const body = Object.fromEntries(rest.filter(([field]) => !inQuery.includes(field)));
   const options = { query, timeoutMs: WORK_LIMIT_MS };
-  return method === "GET" ? client.get(path, options) : client.send(method as "POST", path, { ...options, body });
+  if (method === "GET") return client.get(path, options);
+  return client.send(method as "POST", path, method === "DELETE" ? options : { ...options, body });
 }
 
 function withHash({ password: clear, ...rest }: Values): Values {

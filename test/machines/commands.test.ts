@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
 import type { MachineOutcome, MachineSnapshot, MachineView } from "../../src/model/machine-requests.ts";
+import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { sh, until } from "../storage/rounds/commands.ts";
 import { HOSTS, PATH, VOLUME } from "../volumes/rig.ts";
 import { GuestClient } from "./support/guest-client.ts";
@@ -259,5 +260,31 @@ test("muster vm", { timeout: 1_500_000 }, (t) =>
       assert.deepEqual(readdirSync(`${shared}/spare`), ["notes"]);
       assert.ok(existsSync(`${shared}/cloud.img`));
     });
+  }),
+);
+
+test("muster vm on a cluster disk", { timeout: 900_000 }, () =>
+  MachineSite.with({ hasCeph: false }, async (site) => {
+    const { vm, refusal, show } = helpers(site);
+    const disk = new SharedDisk(`${site.shared}/disk`);
+    try {
+      for (const host of site.lab.hosts) await disk.attach(host);
+      await site.muster("disk", "add", "store", disk.id);
+      const create = ["create", "web", "--cluster-disk", "store", "--size", "16M", "--memory", "32M"];
+      assert.match(await refusal(...create, "--disk", "/srv/store/absent"), /there is no file/);
+      // Asked on a node that does not have the disk.
+      await site.cluster.muster(SECOND, "vm", ...create);
+      await vm("snapshot", "create", "web", "first");
+      await site.muster("role", "move", "web", "--to", FIRST);
+      assert.equal((await show("web")).ownerNode, FIRST);
+      await vm("stop", "web", "--turn-off");
+      assert.match(await refusal("snapshot", "revert", "web", "first"), /'store', which is not online/);
+      await site.muster("resource", "start", "store");
+      await vm("snapshot", "revert", "web", "first");
+      await vm("delete", "web", "--delete-files");
+      assert.match(await site.muster("disk", "list"), /Available Storage/);
+    } finally {
+      disk.close();
+    }
   }),
 );
