@@ -25,6 +25,8 @@ const OPERATIONS = new Set([
 const QUESTIONS = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
 /** They show all secrets (encrypted), the names of open files, logs, or the weaknesses of machines. */
 const CONFIDENTIAL = new Set([
+  "vmConsole",
+  "vmSnapshotList",
   "clusterBackup",
   "shareSessions",
   "nodeSupportParts",
