@@ -70,7 +70,7 @@ export const clusterProperties = propertyTable([
     name: "MigrationNetwork",
     type: "string",
     default: "",
-    description: "The cluster network that carries live migrations. Empty = the first link.",
+    description: "Muster's own: the cluster network that carries live migrations. Empty = the first link.",
   },
   {
     name: "MinimumNeverPreemptPriority",
