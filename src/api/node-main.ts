@@ -19,7 +19,7 @@ import { keptCertificate } from "../service/admission/secret-values.ts";
 import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/directory/cluster-files.ts";
 import { readToken } from "../service/directory/key-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
+import { isRestartWithMachines, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
 import { ClusterService } from "../service/service.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
@@ -73,6 +73,7 @@ class NodeProcess {
   #service: ClusterService | null = null;
   #stopping = false;
   #leaving = false;
+  #keepMachines = false;
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
@@ -183,11 +184,13 @@ class NodeProcess {
     this.#leaving = true;
     this.#options.observer?.stopping(reason);
     this.#log(`leaves: ${reason}`);
+    this.#keepMachines = this.#service !== null && (await isRestartWithMachines(this.#service));
     if (this.#service !== null)
       await leaveInGoodOrder(
         this.#service,
         () => this.#stopping,
         (line) => this.#log(line),
+        this.#keepMachines,
       );
     await this.#stop(reason);
   }
@@ -209,7 +212,7 @@ class NodeProcess {
     this.#stopping = true;
     if (!this.#leaving) this.#options.observer?.stopping(reason);
     this.#log(`stops: ${reason}`);
-    await this.#service?.stop(reason);
+    await this.#service?.stop(reason, this.#keepMachines);
     for (const server of this.#servers) {
       server.close();
       server.closeAllConnections();

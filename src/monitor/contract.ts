@@ -175,7 +175,14 @@ export interface MonitorHost {
   /** Another life of the service takes it over, with all that runs (docs/safety.md, "On hold"). */
   continueFor(listener: MonitorListener, addresses: AddressOwner | null): void;
   /** Ends all resources, then the monitor. Resolves when both are gone. */
-  stop(options: { readonly graceful: boolean; readonly reason: string }): Promise<void>;
+  stop(options: MonitorStop): Promise<void>;
+}
+
+export interface MonitorStop {
+  readonly graceful: boolean;
+  readonly reason: string;
+  /** Virtual machines with a resiliency period keep running, as they always do in a stop without grace. */
+  readonly keepMachines?: boolean;
 }
 
 export interface MonitorListener {

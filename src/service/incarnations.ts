@@ -42,6 +42,7 @@ export class Incarnations {
   /** Counts until this node has been in a view. */
   #start: IncarnationOptions["start"];
   #stopping = false;
+  #keepMachines = false;
   #restart: NodeJS.Timeout | null = null;
   #flushPlanned = false;
   /** Roles that run on between two incarnations, because the cluster is on hold. */
@@ -102,8 +103,9 @@ export class Incarnations {
     this.#planRestart(RETRY_DELAY_MS);
   }
 
-  /** Takes this node's roles offline and leaves for good. */
-  async stop(reason: string): Promise<void> {
+  /** Takes this node's roles offline and leaves for good. @param keepMachines except those with a resiliency period */
+  async stop(reason: string, keepMachines = false): Promise<void> {
+    this.#keepMachines = keepMachines;
     this.#stopping = true;
     if (this.#restart !== null) clearTimeout(this.#restart);
     this.#listener.onLeft(reason);
@@ -184,7 +186,7 @@ export class Incarnations {
 
   async #stopMonitor(incarnation: Incarnation, graceful: boolean, reason: string): Promise<boolean> {
     try {
-      await incarnation.monitor.stop({ graceful, reason });
+      await incarnation.monitor.stop({ graceful, reason, keepMachines: this.#keepMachines });
       return true;
     } catch (error) {
       this.#options.log(`the monitor did not stop: ${String(error)}`);

@@ -1,6 +1,7 @@
 import { clusterHold, clusterNumber, describeGroups, describeNode } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { isServiceRestarting } from "../updating/launch.ts";
 import type { ServiceFacade } from "./facade.ts";
 
 /** How long a node that is about to stop waits for the cluster to hear of it. */
@@ -17,15 +18,17 @@ const EVICTED_LIMIT_MS = 20 * MINUTE_MS;
  * moves (Windows: forming and joining). It waits no longer than ShutdownTimeoutInMinutes, and not without a view.
  *
  * @param hurried whether a second signal has come: then nothing is waited for any more
+ * @param keepMachines virtual machines with a resiliency period stay, because the service restarts
  */
 export async function leaveInGoodOrder(
   service: ServiceFacade,
   hurried: () => boolean,
   log: (line: string) => void,
+  keepMachines = false,
 ): Promise<void> {
   if (service.status.phase !== "active" && service.status.phase !== "forming") return;
   try {
-    await announce(service);
+    await announce(service, keepMachines);
     const minutes = clusterNumber(service.state(), "ShutdownTimeoutInMinutes");
     const deadlineMs = monotonicMs() + minutes * MINUTE_MS;
     let lastViewMs = monotonicMs();
@@ -42,13 +45,27 @@ export async function leaveInGoodOrder(
   }
 }
 
+/** Whether this node has machines with a resiliency period, and systemd is stopping its service to start it again. */
+export async function isRestartWithMachines(service: ServiceFacade): Promise<boolean> {
+  try {
+    const state = service.state();
+    return (
+      state.tables.resiliency.has(String(describeNode(state, service.nodeName).id)) && (await isServiceRestarting())
+    );
+  } catch {
+    // Between two incarnations, or without an answer from systemd, it is handled as a stop.
+    return false;
+  }
+}
+
 /** @throws MusterError when the cluster has not heard of it */
-async function announce(service: ServiceFacade): Promise<void> {
+async function announce(service: ServiceFacade, keepMachines: boolean): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     // On hold, no role moves.
     const stays = clusterHold(service.state()) === null ? {} : { drain: false };
+    const keeps = keepMachines ? { keepMachines } : {};
     try {
-      const command = { verb: "node.shutdown", node: service.nodeName, final: true, ...stays } as const;
+      const command = { verb: "node.shutdown", node: service.nodeName, final: true, ...stays, ...keeps } as const;
       const { error } = await service.command(command, COMMAND_LIMIT_MS);
       if (error === null) return;
       throw MusterError.fromBody(error);

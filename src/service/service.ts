@@ -233,10 +233,10 @@ export class ClusterService implements ServiceFacade {
   }
 
   /** Takes this node's roles offline and leaves. */
-  async stop(reason: string): Promise<void> {
+  async stop(reason: string, keepMachines = false): Promise<void> {
     this.history.own.stopping(reason);
     await this.alerts.stop();
-    await this.#incarnations.stop(reason);
+    await this.#incarnations.stop(reason, keepMachines);
     await this.#engines.stop();
     await this.history.close();
   }

@@ -56,6 +56,13 @@ export async function requestRestart(kind: "service" | "reboot"): Promise<void> 
   await call("systemctl", ["--no-block", ...(kind === "service" ? ["restart", SERVICE_UNIT] : ["reboot"])]);
 }
 
+/** Whether systemd has a job that restarts the service. @throws Error if it does not answer */
+export async function isServiceRestarting(): Promise<boolean> {
+  if (unitOf(process.pid) !== SERVICE_UNIT) return false;
+  const jobs = await call("systemctl", ["list-jobs", "--no-legend", "--plain", SERVICE_UNIT]);
+  return jobs.split(/\s+/).includes("restart");
+}
+
 function call(program: string, words: readonly string[]): Promise<string> {
   const options = { env: { PATH: SYSTEM_PATH }, timeout: CALL_LIMIT_MS };
   return new Promise((resolve, reject) => {

@@ -5,7 +5,7 @@ import { machineOf } from "../state/machines.ts";
 import type { GroupRow, NodeRow } from "../state/records.ts";
 import { configuredPeriodMs, isIsolated, isolationOfRole, whyNotResilient } from "../state/resiliency.ts";
 import type { ClusterState } from "../state/state.ts";
-import { untilMs } from "./looking.ts";
+import { contextOf, untilMs } from "./looking.ts";
 
 /** Explains isolated nodes and their machines (docs/safety.md, "Isolated machines"). */
 
@@ -37,10 +37,13 @@ export function explainResiliency(state: ClusterState, group: GroupRecord): stri
   const machine = periodMs === 0 ? undefined : machineOf(state, group.id);
   if (machine === undefined) return [];
   const why = whyNotResilient(state, machine);
+  if (why !== null) return [`The resiliency period does not apply to it, because ${why}.`];
+  const { owner } = contextOf(state).group(group.id);
+  const announcedMs = state.tables.resiliency.get(String(owner))?.periods[machine.id];
   return [
-    why === null
-      ? `If its node is cut off or loses its service, it keeps running for ${duration(periodMs)} before it fails over.`
-      : `The resiliency period does not apply to it, because ${why}.`,
+    announcedMs === undefined
+      ? "Its resiliency period is not in force yet."
+      : `If its node is cut off or loses its service, it keeps running for ${duration(announcedMs)} first.`,
   ];
 }
 

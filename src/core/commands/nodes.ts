@@ -145,6 +145,7 @@ function shutDownNode({ state }: Configuring, command: CommandOf<"node.shutdown"
     const row = context.node(node.id);
     if (row.state !== "Up") return `${node.name} is not up.`;
     const stops = command.final === true;
+    if (stops && command.keepMachines === true) context.setNode(node.id, { keepsMachines: true });
     const resume = stops ? undefined : `muster node resume ${node.name}`;
     const text = `The Cluster Service of ${node.name} is about to stop.`;
     if (row.leaving) {

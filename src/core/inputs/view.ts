@@ -14,6 +14,7 @@ import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { closeAtColdStart } from "../roles/start-order.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { clusterHold, mayRunOn, roleOnHold } from "../state/on-hold.ts";
+import { isolationOfRole } from "../state/resiliency.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { ONLY } from "../state/state.ts";
 import { recordForcedStart } from "../storage/lost-claims.ts";
@@ -111,7 +112,8 @@ function rolesLost(context: StepContext, { id, why, cause, hasLeft }: LostNode):
   }
   copiesLost(context, id);
   for (const group of owned)
-    if (hasLeft && restartWaitMs(group) > 0 && !roleOnHold(state, group)) awaitRestart(context, group, id);
+    if (hasLeft && restartWaitMs(group) > 0 && !roleOnHold(state, group) && isolationOfRole(state, group.id) === null)
+      awaitRestart(context, group, id);
     else ownerLostOrHeld(context, group, why, cause);
   for (const group of inPriority(context, state.groupIdsMovingTo(id))) targetLost(context, group, why, cause);
 }
@@ -148,7 +150,8 @@ function statedReason(context: StepContext, { diverged, departures }: ViewInput,
 }
 
 function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: EventId, stated: string | null): EventId {
-  const { leaving } = context.node(id);
+  const { leaving, keepsMachines } = context.node(id);
+  if (keepsMachines === true) context.setNode(id, { keepsMachines: false });
   context.setNode(id, { leaving: false, stops: false, drain: null, failbackStatus: "NotInitiated" });
   if (leaving && !present) {
     const left = `${context.nodeName(id)} left: its Cluster Service was stopped.`;

@@ -16,6 +16,7 @@ import { hasInstances, isOfPrimary, roleOf, titleOf } from "../state/instances.t
 import { clusterHold } from "../state/on-hold.ts";
 import { sortedText } from "../state/order.ts";
 import type { DrainOrder } from "../state/records.ts";
+import { outlastsRestart } from "../state/shutdown.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { mountOn, runningServer, volumeNamed } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
@@ -44,6 +45,7 @@ export function drain(context: StepContext, id: NodeId, order: DrainOrder, cause
 
 /** The node is about to restart, and the role waits for it, with all that must run with it. */
 function waitsForRestart(context: StepContext, group: GroupRecord, id: NodeId): boolean {
+  if (outlastsRestart(context.state, group.id, id)) return true;
   return context.node(id).leaving && [group, ...companionsOf(context, group)].every((one) => restartWaitMs(one) > 0);
 }
 

@@ -152,6 +152,8 @@ export interface NodeRow extends NodeRuntime {
   readonly leaving: boolean;
   /** The service itself has said so, and nobody can take it back. */
   readonly stops?: boolean;
+  /** It stops for a restart, and leaves its machines with a resiliency period running. */
+  readonly keepsMachines?: boolean;
   /** The name it had, of a node that was evicted and has not left the view yet; null = it is configured. */
   readonly evictedName: string | null;
   /** From its last inventory. Absent = it has not been up since the cluster started. */

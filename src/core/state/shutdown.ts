@@ -15,9 +15,19 @@ export function nodeStops(state: ClusterState, node: NodeId | null): boolean {
   return node !== null && state.tables.nodeRuntime.get(String(node))?.stops === true;
 }
 
-/** Groups that still run on the node. */
+/** The role is a machine that keeps running on the node while its service restarts. */
+export function outlastsRestart(state: ClusterState, group: GroupId, node: NodeId): boolean {
+  const { groupRuntime, nodeRuntime, resiliency } = state.tables;
+  if (nodeRuntime.get(String(node))?.keepsMachines !== true || isClusterStopped(state)) return false;
+  const periods = resiliency.get(String(node))?.periods ?? {};
+  return groupRuntime.get(group)?.movingTo === null && state.someResourceOf(group, (id) => id in periods);
+}
+
+/** Groups that still run on the node, and must stop before its service does. */
 export function runningOn(state: ClusterState, node: NodeId): GroupId[] {
-  return state.groupIdsOwnedBy(node).filter((group) => hasRunning(state, group));
+  return state
+    .groupIdsOwnedBy(node)
+    .filter((group) => hasRunning(state, group) && !outlastsRestart(state, group, node));
 }
 
 /** Nodes whose roles must stop. */

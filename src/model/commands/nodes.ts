@@ -86,7 +86,7 @@ export const nodeCommands = {
       {
         name: "node prepare-stop",
         isHidden: true,
-        without: ["final"],
+        without: ["final", "keepMachines"],
         said: "The service of node {node} can be stopped now. Take it back with: muster node resume {node}",
       },
     ],
@@ -98,6 +98,9 @@ export const nodeCommands = {
         reversible("keep-roles", flag("move its roles to other nodes; default: as DrainOnShutdown says")),
       ),
       final: optional(flag("its service stops in any case: that cannot be taken back")),
+      keepMachines: optional(
+        flag("its service restarts: virtual machines with a resiliency period keep running there"),
+      ),
     },
     settles: "mayStop",
   }),

@@ -10,7 +10,14 @@ import type { TimeLimits } from "../../model/time-limits.ts";
 import { monotonicMs, withinMs } from "../../platform/clock.ts";
 import { sumOf } from "../call-figures.ts";
 import type { LastCalls } from "../call-journal.ts";
-import type { AddressOwner, MonitorHost, MonitorListener, MonitorOrder, MonitorReport } from "../contract.ts";
+import type {
+  AddressOwner,
+  MonitorHost,
+  MonitorListener,
+  MonitorOrder,
+  MonitorReport,
+  MonitorStop,
+} from "../contract.ts";
 import { examineLimitMs } from "../examine.ts";
 import type { Examined, Proposal } from "../examine.ts";
 import type { MonitorOptions } from "../options.ts";
@@ -208,14 +215,15 @@ export class ProcessMonitorHost implements MonitorHost {
     return problem;
   }
 
-  async stop(options: { readonly graceful: boolean; readonly reason: string }): Promise<void> {
+  async stop(options: MonitorStop): Promise<void> {
+    const keeps = !options.graceful || options.keepMachines === true;
     this.#stopping = true;
     if (this.#idleTimer !== null) clearInterval(this.#idleTimer);
     const common = this.#monitors.get(COMMON);
     const others = Promise.all(
       [...this.#monitors]
         .filter(([, monitor]) => monitor !== common)
-        .map(([name, monitor]) => (name === MACHINES && !options.graceful ? monitor.detach() : monitor.stop(options))),
+        .map(([name, monitor]) => (name === MACHINES && keeps ? monitor.detach() : monitor.stop(options))),
     );
     // The last word is the common one's: that nothing of this node is left.
     await common?.stop(options, others);
@@ -223,7 +231,7 @@ export class ProcessMonitorHost implements MonitorHost {
     this.#monitors.clear();
     await this.#gate.settled();
     // Nothing should be left; this proves it, and covers a monitor that died on the way.
-    if ((await this.#endAllLeft(options.graceful ? null : this.#kept())) === null) this.#levels.clear();
+    if ((await this.#endAllLeft(keeps ? this.#kept() : null)) === null) this.#levels.clear();
   }
 
   // ---- which monitor -----------------------------------------------------------

@@ -7,6 +7,7 @@ import type {
   MonitorListener,
   MonitorOrder,
   MonitorReport,
+  MonitorStop,
 } from "../../monitor/contract.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { withinMs } from "../../platform/clock.ts";
@@ -85,7 +86,7 @@ export class MonitorWithFiles implements MonitorHost {
     return this.#monitor.examine(proposal);
   }
 
-  stop(options: { readonly graceful: boolean; readonly reason: string }): Promise<void> {
+  stop(options: MonitorStop): Promise<void> {
     this.#starting.clear();
     this.#endAll();
     return this.#monitor.stop(options);

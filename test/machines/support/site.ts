@@ -11,6 +11,7 @@ import { newRole } from "../../../src/model/new-role.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { qemuCapabilities } from "../../../src/qemu/capabilities.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
+import { installUnit } from "../../lab/support/units.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { FILE_SYSTEM, prepareHost, startCeph } from "../../volumes/ceph.ts";
@@ -31,6 +32,8 @@ export interface SiteOptions {
   readonly hasCeph?: boolean;
   /** Default: "standard". */
   readonly profile?: string;
+  /** The service runs in its unit. Default: false. */
+  readonly hasSystemd?: boolean;
 }
 
 export interface MachineOptions {
@@ -70,18 +73,22 @@ export class MachineSite {
   }
 
   static async with<Value>(options: SiteOptions, body: (site: MachineSite) => Promise<Value>): Promise<Value> {
-    const { hasCeph = true, profile = "standard" } = options;
+    const { hasCeph = true, profile = "standard", hasSystemd = false } = options;
     const shared = mkdtempSync(join(tmpdir(), "muster-machines-"));
     try {
-      return await withLab({ hosts: HOSTS, networks: NETWORKS, visible: [shared], logs: LOGS }, async (lab) => {
-        const site = new MachineSite(lab, shared);
-        for (const host of lab.hosts) await prepare(host);
-        await Promise.all([testGuest(), hasCeph ? startCephWithPool(lab) : null, formCluster(lab, profile)]);
-        // The same node is lost again and again on purpose.
-        await site.send("PATCH", "/cluster", { properties: { QuarantineThreshold: 0 } });
-        if (hasCeph) await site.muster("volume", "add", "--cephfs", FILE_SYSTEM, "--name", VOLUME, "--timeout", "3m");
-        return body(site);
-      });
+      return await withLab(
+        { hosts: HOSTS, networks: NETWORKS, visible: [shared], hasSystemd, logs: LOGS },
+        async (lab) => {
+          const site = new MachineSite(lab, shared);
+          for (const host of lab.hosts) await prepare(host);
+          if (hasSystemd) for (const host of lab.hosts) installUnit(host);
+          await Promise.all([testGuest(), hasCeph ? startCephWithPool(lab) : null, formCluster(lab, profile)]);
+          // The same node is lost again and again on purpose.
+          await site.send("PATCH", "/cluster", { properties: { QuarantineThreshold: 0 } });
+          if (hasCeph) await site.muster("volume", "add", "--cephfs", FILE_SYSTEM, "--name", VOLUME, "--timeout", "3m");
+          return body(site);
+        },
+      );
     } finally {
       rmSync(shared, { recursive: true, force: true });
     }

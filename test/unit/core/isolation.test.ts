@@ -194,6 +194,18 @@ test("an incarnation that comes and goes without announcing does not prolong the
   failsOverAfter(driver, WAIT_MS - 60_000);
 });
 
+test("a restart of the service drains everything but the machine, and a stop drains that too", () => {
+  const [restarted, stopped] = [announced(), announced()];
+  restarted.do({ verb: "node.shutdown", node: "node2", final: true, keepMachines: true });
+  restarted.followVotes();
+  assert.deepEqual([restarted.groupState("vm"), restarted.groupState("web")], ["Online node2", "Online node3"]);
+  assert.ok(core.describeNode(restarted.state, "node2").mayStop);
+  cut(restarted);
+  failsOverAfter(restarted, WAIT_MS);
+  stopped.command({ verb: "node.shutdown", node: "node2", final: true });
+  assert.equal(core.describeGroup(stopped.state, "vm").movingTo, "node1");
+});
+
 test("why says that the period does not apply to a machine that a start would not fence", () => {
   for (const [values, why] of [
     [{ Disks: ["disk0 source=iscsi://10.0.0.9/iqn.2026-01.test:a/0 slot=8"] }, /disk 'disk0' is not an RBD image/],
