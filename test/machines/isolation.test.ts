@@ -115,7 +115,7 @@ class Trial {
 test("a guest outlasts the isolation of its node and the loss of its service, for its period", async (t) => {
   await MachineSite.with({ hasSystemd: true }, async (site) => {
     const machine = await site.createMachine("vm", { disk: "rbd" });
-    await site.muster("role", "create", "web", "--command", "sleep infinity");
+    await site.muster("role", "create", "web", "--", "sleep", "infinity");
     const trial = new Trial(site, machine, await site.start(machine));
     const onOwner = (command: string): Promise<string> => sh(site.lab.host(trial.owner), command);
     const killService = (): Promise<string> => onOwner("systemctl kill --kill-whom=main --signal=KILL muster");
