@@ -50,7 +50,7 @@ class Trial {
 
   /** Sets the period, and waits until the owner uses it. Also moves the program "web" there. */
   async prepare(seconds: number): Promise<void> {
-    await this.muster("role", "set", "vm", `ResiliencyPeriod=${seconds}`);
+    await this.muster("role", "set", "vm", `ResiliencyPeriod=${seconds}s`);
     if ((await this.site.cluster.group(this.owner, "web")).ownerNode !== this.owner)
       await this.muster("role", "move", "web", "--to", this.owner);
     await this.site.cluster.until("the period is in force", async () => {

@@ -187,7 +187,9 @@ async function prepare(host: LabHost): Promise<void> {
   await prepareHost(host);
   await sh(
     host,
-    `ip link add ${BRIDGE} type bridge; ip address flush dev eth2
+    `# A host with systemd has a /dev of its own.
+    [ -e /dev/net/tun ] || { mkdir -p /dev/net; mknod /dev/net/tun c 10 200; mknod /dev/fuse c 10 229; }
+    ip link add ${BRIDGE} type bridge; ip address flush dev eth2
     for device in eth2 ${BRIDGE}; do echo 1 > /proc/sys/net/ipv6/conf/$device/disable_ipv6 || :; done
     ip link set eth2 master ${BRIDGE}; ip link set ${BRIDGE} up`,
   );

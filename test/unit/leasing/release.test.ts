@@ -7,6 +7,8 @@ test("a release is one of this cluster, whole, and no tick", () => {
   const member = { node: 64, incarnation: 1_763_700_000_000 };
   const bytes = encodeRelease("cluster", member);
   assert.deepEqual(decodeRelease("cluster", bytes), member);
+  const partial = { ...member, keepsMachines: true } as const;
+  assert.deepEqual(decodeRelease("cluster", encodeRelease("cluster", partial)), partial);
   assert.equal(decodeRelease("another", bytes), null);
   assert.equal(decodeRelease("cluster", bytes.subarray(0, -1)), null);
   assert.equal(decodeRelease("cluster", Buffer.concat([bytes, Buffer.alloc(1)])), null);

@@ -37,6 +37,17 @@ test("while a node is here, its agent is seen to speak of it", () => {
   assert.equal(fenceStep(here, 60 * MINUTE_MS), "check");
 });
 
+test("an isolated node's agent is asked throughout the period, which does not put off a reset", () => {
+  const isolated = { ...gone, isIsolated: true };
+  assert.equal(fenceStep({ ...isolated, delayMs: null }, 10 * MINUTE_MS), "ask");
+  assert.equal(fenceStep({ ...gone, delayMs: null }, 10 * MINUTE_MS), "nothing");
+  let askedMs = 0;
+  for (let nowMs = 0; nowMs < MINUTE_MS; nowMs += 100)
+    if (fenceStep({ ...isolated, askedMs }, nowMs) === "ask") askedMs = nowMs;
+  assert.ok(askedMs > 0);
+  assert.equal(fenceStep({ ...isolated, askedMs }, MINUTE_MS), "reset");
+});
+
 test("while others wait for a lost node, one node asks whether it is off", () => {
   assert.equal(fenceStep({ ...gone, isHeld: true }, 500), "ask");
   assert.equal(fenceStep({ ...gone, isHeld: true, isOrderer: false }, 500), "nothing");

@@ -46,3 +46,29 @@ test("a promised watchdog is counting, out of reach of systemd, and kept until t
   await until(() => existsSync(file));
   assert.equal(isNeeded, false);
 });
+
+test("the watchdog guards a machine with a resiliency period only while the node has a permit", () => {
+  const driver = Driver.started(1);
+  driver.role("vm");
+  const [resource] = driver.state.tables.resources.keys();
+  driver.do({ verb: "node.resiliency", node: 1, incarnation: 1, periods: { [resource!]: 60_000 } });
+  const file = join(tmpdir(), `muster-no-watchdog-${process.pid}`);
+  const follower = new WatchdogFollower({ self: 1, file, mayBeOpen: () => false, log: assert.fail });
+  const isNeeded = (nowMs: number, running: readonly string[]): boolean | undefined => {
+    let needed: boolean | undefined;
+    const level = { generation: 1, state: "online", effect: null, processId: 7 } as const;
+    follower.tick(
+      {
+        node: { machine: driver, command: () => 0, commandsWaiting: 0, permitUntilMs: 5_000 },
+        monitor: { inventory: () => running.map((id) => ({ ...level, resource: id })) },
+        lease: { watchdog: null, watch: (order) => void (needed = order.isNeeded) },
+      },
+      nowMs,
+    );
+    return needed;
+  };
+  assert.deepEqual(
+    [isNeeded(4_000, [resource!]), isNeeded(6_000, [resource!]), isNeeded(6_000, [resource!, "other"])],
+    [true, false, true],
+  );
+});
