@@ -137,7 +137,7 @@ export class ProcessMonitorHost implements MonitorHost {
     this.#adopted = this.#add(MACHINES);
     const problem = await this.#adopted.adopt(new AdoptedProcess(this.#nodePlace, kept), kept.token);
     if (problem === null) return true;
-    this.#complain(`the virtual machines of the last service cannot be adopted: ${problem}`);
+    this.#complain("no virtual machine of the last service is adopted: their monitor is gone or does not answer");
     this.#monitors.delete(MACHINES);
     this.#placed.clear();
     this.#levels.clear();
