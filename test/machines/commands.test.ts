@@ -268,15 +268,16 @@ test("muster vm on a cluster disk", { timeout: 900_000 }, () =>
     const { vm, refusal, show } = helpers(site);
     const disk = new SharedDisk(`${site.shared}/disk`);
     try {
-      for (const host of site.lab.hosts) await disk.attach(host);
+      // Hosts without systemd share /dev.
+      await disk.attach(site.lab.host(FIRST));
       await site.muster("disk", "add", "store", disk.id);
       const create = ["create", "web", "--cluster-disk", "store", "--size", "16M", "--memory", "32M"];
       assert.match(await refusal(...create, "--disk", "/srv/store/absent"), /there is no file/);
       // Asked on a node that does not have the disk.
-      await site.cluster.muster(SECOND, "vm", ...create);
+      await site.cluster.muster(SECOND, "vm", ...create, "--no-start");
+      assert.deepEqual(await show("web").then(({ state, ownerNode }) => [state, ownerNode]), ["Offline", SECOND]);
+      await vm("start", "web");
       await vm("snapshot", "create", "web", "first");
-      await site.muster("role", "move", "web", "--to", FIRST);
-      assert.equal((await show("web")).ownerNode, FIRST);
       await vm("stop", "web", "--turn-off");
       assert.match(await refusal("snapshot", "revert", "web", "first"), /'store', which is not online/);
       await site.muster("resource", "start", "store");

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks, describeRole } from "../../core/index.ts";
+import { describeDisks } from "../../core/index.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import {
@@ -98,8 +98,12 @@ export async function build(work: MachineWork, plan: Blueprint, beforeResource?:
   let hasFiles = false;
   try {
     for (const command of commands.slice(1, -1)) await work.command(command);
-    for (const disk of disks) await mountHere(work, name, disk.name);
-    if (disks.length > 0) await work.on(work.here, "checkDisks", { disks: existing });
+    for (const disk of disks) {
+      // The image to copy is on this node, so the disk must be too.
+      await work.command({ verb: "group.online", group: name, node: work.here });
+      await work.untilOnline(disk.name, work.here);
+      await work.on(work.here, "checkDisks", { disks: existing });
+    }
     await work.on(work.here, "create", { directory, images, dryRun: false });
     hasFiles = true;
     await beforeResource?.();
@@ -112,13 +116,5 @@ export async function build(work: MachineWork, plan: Blueprint, beforeResource?:
     if (disks.length > 0) await removeRole().catch(() => undefined);
     throw error;
   }
-}
-
-/** The image to copy is on this node, so the disk must be too. */
-async function mountHere(work: MachineWork, group: string, resource: string): Promise<void> {
-  await work.command({ verb: "resource.online", resource });
-  await work.untilOnline(resource);
-  if (describeRole(work.state, group).ownerNode === work.here) return;
-  await work.command({ verb: "group.move", group, node: work.here });
-  await work.untilOnline(resource, work.here);
+  if (disks.length > 0) await work.command({ verb: "group.offline", group: name });
 }

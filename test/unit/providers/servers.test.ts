@@ -81,3 +81,40 @@ test("a tool reads and removes a share, and reads the cluster's name in its doma
     AdminAccessPoint: "1",
   });
 });
+
+test("a tool reads, starts and stops a virtual machine in root/virtualization/v2", async (context) => {
+  const { facade, post, read } = await open(context);
+  const [namespace, Uuid] = ["root/virtualization/v2", "0b635e92-83a5-4a82-9262-f43755de6485"];
+  const privateProperties = { Uuid, MachineType: "pc-q35-7.2", Memory: 512 };
+  await facade.command({ verb: "group.create", name: "vm1" });
+  await facade.command({
+    verb: "resource.create",
+    name: "m",
+    group: "vm1",
+    type: "Virtual Machine",
+    privateProperties,
+  });
+  const Name = Uuid.toUpperCase();
+  const request = (state: string): Promise<string> =>
+    post(
+      method(
+        "RequestStateChange",
+        instanceName("Msvm_ComputerSystem", Name),
+        { RequestedState: value(state) },
+        namespace,
+      ),
+    );
+  assert.equal((await read("Msvm_MemorySettingData", namespace))["VirtualQuantity"], "512");
+  for (const [state, EnabledState] of [
+    ["2", "2"],
+    ["4", "3"],
+  ] as const) {
+    await request(state);
+    assert.partialDeepStrictEqual(await read("Msvm_ComputerSystem", namespace), {
+      Name,
+      ElementName: "vm1",
+      EnabledState,
+    });
+  }
+  assert.match(await request("9"), /<ERROR/);
+});
