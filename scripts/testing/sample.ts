@@ -28,7 +28,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of disks": { seeds: 150 },
   "simulation of volumes": { seeds: 100 },
   "simulation of updates": { seeds: 30 },
-  "simulation of machines": { seeds: 100 },
+  "simulation of machines": { seeds: 60 },
   "simulation of load balancing": { seeds: 1_000 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.
   models: { command: ["node", "test/models/check.ts", "lease", "hold", "migration"] },

@@ -5,6 +5,7 @@ import type { MigrationKind } from "../../model/migrations.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { OPERATION_OUTCOMES } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
+import { quote } from "../context/words.ts";
 import { allOperations } from "../operations/steps.ts";
 import { machineOf, runningSpecOf } from "../state/machines.ts";
 import { whyNotMigrated } from "../state/migrations.ts";
@@ -50,12 +51,7 @@ export function refuseMigration(context: StepContext, group: GroupRecord, to: No
   const kind = asked ?? (hasSharedDisk ? "live" : null);
   const reason = kind === null ? null : whyNotMigrated(state, machine, kind, to);
   if (reason === null) return;
-  const other = whyNotMigrated(state, machine, "quick", to) === null ? "quick" : "restart";
-  throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", {
-    name: group.name,
-    kind: kind!,
-    reason,
-    node: context.nodeName(to),
-    other,
-  });
+  const other = whyNotMigrated(state, machine, "quick", to) === null ? "--migration quick" : "--migration restart";
+  const command = [`muster role move ${quote(group.name)} --to ${context.nodeName(to)}`, other].join(" ");
+  throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", { name: group.name, kind: kind!, reason, command });
 }

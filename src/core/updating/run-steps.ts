@@ -11,7 +11,6 @@ import type { ClusterState } from "../state/state.ts";
 import { listOption, nodesOfRun, numberOption } from "../state/updates.ts";
 import { isNodeInView } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
-import {} from "./may-go-down.ts";
 import { nextNodeStep, wasDownAtStart } from "./node-steps.ts";
 
 /** An update run as a whole: when it stops, which node is next, and its result. */

@@ -170,7 +170,7 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "A {kind} migration of '{name}' is not possible: {reason}.",
-    next: "Move it with an interruption: muster role move {name} --to {node} --migration {other}",
+    next: "Move it with an interruption: {command}",
   },
   MUSTER_RESOURCE_LOCKED: {
     httpStatus: 409,
