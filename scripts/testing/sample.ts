@@ -46,6 +46,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     files: ["application-copy", "chaos", "command-line", "fencing", "ip-address", "life", "role-lock", "runner"],
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
+  machines: { files: ["machines"] },
   metrics: null,
   console: { files: ["pages"], needs: ["chromium"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },

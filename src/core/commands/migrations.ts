@@ -51,7 +51,10 @@ export function refuseMigration(context: StepContext, group: GroupRecord, to: No
   const kind = asked ?? (hasSharedDisk ? "live" : null);
   const reason = kind === null ? null : whyNotMigrated(state, machine, kind, to);
   if (reason === null) return;
-  const other = whyNotMigrated(state, machine, "quick", to) === null ? "--migration quick" : "--migration restart";
-  const command = [`muster role move ${quote(group.name)} --to ${context.nodeName(to)}`, other].join(" ");
+  const [role, node] = [quote(group.name), context.nodeName(to)];
+  const command =
+    whyNotMigrated(state, machine, "quick", to) === null
+      ? `muster role move ${role} --to ${node} --migration quick`
+      : `muster role move ${role} --to ${node} --migration restart`;
   throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", { name: group.name, kind: kind!, reason, command });
 }
