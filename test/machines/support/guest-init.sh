@@ -14,6 +14,8 @@ ip link set lo up
 [ -n "$addr" ] && ip addr add "$addr" dev eth0 && ip link set eth0 up
 [ -b /dev/vda ] && mount -t ext4 /dev/vda /data
 [ -d /sys/firmware/efi ] && mount -t efivarfs e /sys/firmware/efi/efivars
+# This keeps the disk busy, so the shutdown makes it read-only. Once unmounted, /data would accept lines into memory.
+cd /data
 
 # Port 7 echoes, port 8 is a shell, and port 9 answers each line when it is synced to /data/lines.
 echo 'while read -r line; do echo "$line" >> /data/lines && sync /data/lines && echo "$line"; done' > /run/store
