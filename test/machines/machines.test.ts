@@ -108,7 +108,7 @@ async function uefi(trial: Trial): Promise<void> {
 }
 
 async function guestFailures(trial: Trial): Promise<void> {
-  const { site, machine } = trial;
+  const { machine } = trial;
   const failures = [
     ["echo c > /proc/sysrq-trigger", /kernel has panicked/],
     ["start-watchdog", /watchdog has expired/],
@@ -124,10 +124,19 @@ async function guestFailures(trial: Trial): Promise<void> {
   await machine.guest.run("(sleep 1; poweroff -f) &");
   await trial.untilRole("is offline", ({ state, wantedState }) => state === "Offline" && wantedState === "Offline");
   assert.equal((await trial.events("ResourceFailed")).length, failures.length);
+}
 
-  await site.start(machine);
+async function cannotBeSaved(trial: Trial): Promise<void> {
+  const { site, machine } = trial;
   await trial.stop("save");
-  await trial.untilEvent("ResourceWarning", /cannot be saved, and is shut down instead: it has no StateDirectory/);
+  await trial.untilEvent("ResourceWarning", /cannot be saved, and is shut down instead: .*No space/);
+  await site.start(machine);
+  assert.equal(await machine.guest.run("cat /data/ends"), "shut-down");
+}
+
+async function fullStateDirectory(site: MachineSite): Promise<void> {
+  for (const host of site.lab.hosts) await sh(host, "mkdir /run/tiny; mount -t tmpfs -o size=1M tiny /run/tiny");
+  await Trial.with(site, { disk: "rbd", values: { StateDirectory: "/run/tiny" } }, cannotBeSaved);
 }
 
 async function fullDisk(site: MachineSite): Promise<void> {
@@ -195,6 +204,7 @@ const SCENARIOS: readonly Scenario[] = [
     name: "panic, watchdog, silence, a failed service and a power-off are told apart",
     play: (site) => Trial.with(site, WATCHED, guestFailures),
   },
+  { name: "a guest that cannot be saved is shut down, with a warning", play: fullStateDirectory },
   { name: "a full disk pauses the guest until there is space", play: fullDisk },
   { name: "what a node lacks is named before anything is created", isSampled: true, play: missingParts },
 ];
