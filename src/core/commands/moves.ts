@@ -14,9 +14,11 @@ import { whyFollowerStays } from "../roles/following.ts";
 import { companionsOf, move, whyCopyForbidsMove } from "../roles/moving.ts";
 import { callOff, queueMove } from "../roles/queued-moves.ts";
 import { titleOf } from "../state/instances.ts";
+import { unheardOwner } from "../state/on-hold.ts";
 import { findGroup, findNode } from "../state/resolve.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseMigration } from "./migrations.ts";
+import { refuseUnheardOwner } from "./refuse-on-hold.ts";
 
 export const movesHandlers = {
   "group.move": moveGroup,
@@ -55,6 +57,7 @@ export function moveAsAsked(
   if (wished !== null && wished.id === owner) return alreadyThere(context, group, wished.name, flags);
   if (wished !== null && wished.id === movingTo)
     return `${titleOf(context.state, group)} is already moving to ${wished.name}.`;
+  refuseUnheardOwner(context.state, group, unheardOwner(context.state, group.id));
   if (wished !== null) {
     const problem = whyNot(context, group, wished.id, flags);
     if (problem !== null)

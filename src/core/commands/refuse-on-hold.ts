@@ -1,5 +1,6 @@
 import type { Verb } from "../../model/commands/index.ts";
 import { MusterError } from "../../model/errors.ts";
+import type { NodeId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { releaseOf } from "../roles/on-hold.ts";
@@ -53,6 +54,12 @@ export function refuseOnHold(state: ClusterState, command: Command): void {
       why: "",
       command: releaseOf(state, group),
     });
+}
+
+/** @param node may be running the role without a lease; null = none. @throws MusterError MUSTER_OWNER_UNHEARD */
+export function refuseUnheardOwner(state: ClusterState, group: GroupRecord, node: NodeId | null): void {
+  const name = node === null ? undefined : state.tables.nodes.get(String(node))?.name;
+  if (name !== undefined) throw new MusterError("MUSTER_OWNER_UNHEARD", { name: group.name, node: name });
 }
 
 function groupNamedBy(state: ClusterState, command: Command): GroupRecord | null {

@@ -5,13 +5,16 @@ import { quoted, quoteWhole } from "../context/words.ts";
 import { noteAddition } from "../roles/additions.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isOfPrimary, makePrimary } from "../state/instances.ts";
+import { recordedOwner } from "../state/last-owner.ts";
 import { RESOURCES_PER_GROUP_MAX } from "../state/limits.ts";
+import { unheardOf } from "../state/on-hold.ts";
 import { findGroup, findResource, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { forgetResource } from "./groups.ts";
 import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { refuseUnheardOwner } from "./refuse-on-hold.ts";
 import { leaveForbiddenNode } from "./resources.ts";
 
 export const resourceMovesHandlers = {
@@ -29,6 +32,9 @@ function moveResource({ state }: Configuring, command: CommandOf<"resource.move"
   const source = state.tables.groups.get(resource.group) as GroupRecord;
   const tree = wholeTree(state, resource);
   if (source.id === target.id) return () => `Resource '${resource.name}' is already in ${nameOf(target)}.`;
+  // In another role, nothing would keep it from starting.
+  const owner = recordedOwner(source);
+  refuseUnheardOwner(state, source, owner !== null && unheardOf(state).includes(owner) ? owner : null);
   const running = tree.find((one) => resourceWantedOnline(source, one));
   if (running !== undefined)
     throw new MusterError("MUSTER_RESOURCE_NOT_OFFLINE", {

@@ -9,6 +9,7 @@ import { partyOf } from "../placement/units.ts";
 import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { machineOf } from "../state/machines.ts";
+import { unheardOwner } from "../state/on-hold.ts";
 import { initialResourceRow } from "../state/records.ts";
 import type { MoveKind } from "../state/records.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
@@ -111,6 +112,8 @@ export function cancelFailbackForCopy(context: StepContext, group: GroupRecord, 
 
 function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, flags = {}, ...rest }: Move): void {
   const { owner, startGate, movingTo } = context.group(group.id);
+  // After a cold start it has no owner, and a new one would start it beside the copy on that node.
+  if (owner === null && unheardOwner(context.state, group.id) !== null) return;
   const before = movingTo === null || movingTo === to ? "" : ` instead of ${context.nodeName(movingTo)}`;
   const isFailover = kind === "failover";
   logGroupNews(context, group, {

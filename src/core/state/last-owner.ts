@@ -9,6 +9,11 @@ import type { ClusterState } from "./state.ts";
  * null = nowhere yet.
  */
 export function lastOwner(state: ClusterState, group: GroupRecord): NodeId | null {
+  return state.tables.unrecorded.get(group.id)?.node ?? recordedOwner(group);
+}
+
+/** The same as far as the configuration knows. */
+export function recordedOwner(group: GroupRecord): NodeId | null {
   const recorded = Number(ownPropertyOf(groupProperties, group.properties, "DefaultOwner") ?? -1);
-  return state.tables.unrecorded.get(group.id)?.node ?? (recorded < 0 ? null : recorded);
+  return recorded < 0 ? null : recorded;
 }

@@ -56,6 +56,12 @@ export const clusterErrors = {
     message: "{what} is on hold{why}.",
     next: "End that first: {command}",
   },
+  MUSTER_OWNER_UNHEARD: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "{node} may still be running role '{name}': it has not been heard since the cluster was on hold.",
+    next: "Reconnect it. Only if the machine is powered off: muster node declare-off {node}",
+  },
   MUSTER_NOT_ON_HOLD: {
     httpStatus: 409,
     exitCode: 113,
