@@ -263,6 +263,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
   #surroundings(environment: ProcessEnvironment): NodeEnvironment {
     const world = this.#world;
     const shadow = new Shadow();
+    const startedAtMs = world.scheduler.nowMs;
     const { claim: _claim, ...given } = environment;
     return {
       ...given,
@@ -273,7 +274,10 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
       connectWitness: (record) => this.#witness(record.id),
       ...this.#cluster.cables.of(this.#slot.node),
       onClaim: (outcome) => world.countClaim(this.#slot, outcome),
-      takeoverWaitsOf: (excluded) => world.takeoverWaitsOf(excluded),
+      takeoverWaitsOf: (excluded, { excluded: absent }) => [
+        ...world.takeoverWaitsOf(excluded),
+        ...world.waitsAfterStart(startedAtMs, absent),
+      ],
       witnessTimes: { probeMs: 1_000, retryMs: 1_500 },
       onEvents: (events) => {
         for (const event of events)

@@ -69,7 +69,9 @@ export class Machine {
   }
 
   running(): readonly { readonly resource: string; readonly node: number; readonly generation: number }[] {
-    return [...this.#copies.values()].map((copy) => ({
+    // The source of a migration keeps its Volume Access when the target has resumed one and was then lost.
+    const kept = [...this.#spares].filter(({ resource }) => !isMachine(resource) && !this.#copies.has(resource.id));
+    return [...this.#copies.values(), ...kept].map((copy) => ({
       resource: copy.resource.name,
       node: copy.owner.node,
       generation: copy.generation,

@@ -511,6 +511,13 @@ export class World {
     }));
   }
 
+  /** As `LeaseLedger`: a node that has just started may have echoed any incarnation of any node before. */
+  waitsAfterStart(startedAtMs: number, absent: readonly number[]): readonly TakeoverWait[] {
+    const leftMs = Math.ceil(startedAtMs + this.mode.takeoverWaitMs - this.scheduler.nowMs);
+    if (this.mode.permitMs === undefined || leftMs <= 0) return [];
+    return absent.map((node) => ({ node, incarnation: null, leaseMs: 0, permitMs: leftMs }));
+  }
+
   /** Whether one more copy may be lost: more than half of the votes at once is loss by the operator, not by us. */
   mayLoseCopy(slot: Slot): boolean {
     for (const other of this.slots)
@@ -566,5 +573,5 @@ function statusText(status: LogStatus): string {
 }
 
 function entryText(entry: LogEntry): string {
-  return entry.body.type === "weights" ? `weights ${entry.body.weights.version}` : entry.body.payload.slice(0, 160);
+  return entry.body.type === "weights" ? `weights ${entry.body.weights.version}` : entry.body.payload.slice(0, 400);
 }
