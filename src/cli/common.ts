@@ -49,11 +49,12 @@ export function asking(command: Program): Program {
     );
 }
 
-/** Options of every command that changes something. */
+/** Options of every command that changes something. A wrong --timeout is refused before the command does anything. */
 export function changing(command: Program): Program {
   return asking(command)
     .addOption(common("--dry-run", "show what would happen, change nothing"))
-    .addOption(common("--timeout <time>", "longest time to wait: 30s, 5m").default(WAIT_DEFAULT));
+    .addOption(common("--timeout <time>", "longest time to wait: 30s, 5m").default(WAIT_DEFAULT))
+    .hook("preAction", (given) => void timeoutMs(given.opts()));
 }
 
 /** Options of commands that wait for a state. */

@@ -6,8 +6,6 @@ import { otherNodes, ownDirectory } from "../host/credentials.ts";
 import { findEndpoints, parseAddress } from "../host/endpoints.ts";
 import type { ConnectOptions } from "../host/endpoints.ts";
 import { MusterError } from "../model/errors.ts";
-import { timeoutMs } from "./common.ts";
-import type { ChangeOptions } from "./common.ts";
 import { talk } from "./output.ts";
 
 export type { ConnectOptions } from "../host/endpoints.ts";
@@ -155,10 +153,4 @@ export async function askNodeItself(options: ConnectOptions, node: string): Prom
   } catch (error) {
     return error instanceof MusterError && error.code === "MUSTER_NO_QUORUM" ? String(error.details["reason"]) : null;
   }
-}
-
-/** A wrong --timeout is reported before the cluster is asked anything. */
-export function connectToChange(options: ChangeOptions): Promise<ClusterClient> {
-  timeoutMs(options);
-  return connect(options);
 }

@@ -2,7 +2,7 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import { FILE_SYSTEMS } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
-import { changing, timeoutMs } from "../common.ts";
+import { changing } from "../common.ts";
 import { createReplicated } from "./disk-copies.ts";
 import type { CreateReplicatedOptions } from "./disk-copies.ts";
 import { createImage, withCephOptions } from "./disk-create-rbd.ts";
@@ -27,7 +27,6 @@ export function createCommand(disk: Program): void {
     .option("--size <size>", "of the Ceph image, as 10G")
     .addOption(new Option("--file-system <type>", "default: ext4").choices(FILE_SYSTEMS))
     .action((name: string, options: Partial<CreateReplicatedOptions & CreateImageOptions>) => {
-      timeoutMs(options);
       if (options.copy !== undefined) return createReplicated(name, { ...options, copy: options.copy });
       if (options.rbd !== undefined) return createImage(name, { ...options, rbd: options.rbd });
       throw invalid("--copy", "give --copy NODE:DEVICE twice, or --rbd POOL with --size");

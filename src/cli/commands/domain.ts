@@ -47,8 +47,6 @@ export function clusterDomainCommands(cluster: Program): void {
     .option(...OU)
     .action(async (domain: string, options: JoinOptions) => {
       const { user, name, ou } = options;
-      // A wrong option is refused before the prompt.
-      timeoutMs(options);
       const client = await connect(options);
       const password = await existingPassword(options.passwordFile, user);
       const outcome = await request(client, "/domain/join", options, { domain, user, password, name, ou });

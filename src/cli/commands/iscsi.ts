@@ -203,7 +203,6 @@ function accessOf({ name, initiators, chapUser }: IscsiTargetView): string {
 }
 
 async function addTarget(name: string, options: ChapOptions & Given<"iqn" | "initiators">): Promise<void> {
-  timeoutMs(options);
   const fields = { iqn: options.iqn, initiators: namesOf(options.initiators), ...(await chapOf(options)) };
   await change({ verb: "iscsi.target-add", target: name, ...fields }, options, {
     said: ({ target }) => `Added target '${name}' as ${target.iqn} on ${list(target.portals)}. ${accessOf(target)}`,
@@ -212,7 +211,6 @@ async function addTarget(name: string, options: ChapOptions & Given<"iqn" | "ini
 }
 
 async function setTarget(name: string, options: ChapOptions & Given<`${"add" | "remove"}Initiators`>): Promise<void> {
-  timeoutMs(options);
   const [addInitiators, removeInitiators] = [options.addInitiators, options.removeInitiators].map(namesOf);
   if (addInitiators?.length === 0 || removeInitiators?.length === 0)
     throw invalid(`--${addInitiators?.length === 0 ? "add" : "remove"}-initiators`, "give at least one iSCSI name");

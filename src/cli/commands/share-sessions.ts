@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { invalid } from "../../model/errors.ts";
 import type { SessionFilter, ShareSession } from "../../model/file-servers.ts";
-import { asking, changing, print, timeoutMs } from "../common.ts";
+import { asking, changing, print } from "../common.ts";
 import { connect } from "../connect.ts";
 import { fileServersOf, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
@@ -72,7 +72,6 @@ async function listFiles(options: SessionOptions): Promise<void> {
 }
 
 async function close(options: SessionOptions): Promise<void> {
-  timeoutMs(options);
   if (Object.values(filterOf(options)).every((value) => value === undefined))
     throw invalid("--client", "say whom to disconnect: --client, --user, --share or --file");
   const sessions = await sessionsOf(options, options.dryRun !== true);

@@ -5,7 +5,7 @@ import { checkAccountName } from "../../model/file-servers.ts";
 import type { FileServerView } from "../../model/file-servers.ts";
 import { ntHash } from "../../security/nt-hash.ts";
 import { asking, print, waiting } from "../common.ts";
-import { connect, connectToChange } from "../connect.ts";
+import { connect } from "../connect.ts";
 import { changeFileServer, chooseFileServer, commaList, fileServersOf, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
 import { same } from "../outcome.ts";
@@ -52,7 +52,7 @@ function report(options: ServerOptions, server: FileServerView | null, name: str
 
 async function add(user: string, options: UserOptions): Promise<void> {
   checkAccountName(user, "user");
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { role } = await chooseFileServer(client, options);
   const passwordHash = ntHash(await newPassword(options.passwordFile));
   const command = { verb: "share.user-add", role, user, passwordHash, groups: options.groups } as const;
@@ -60,7 +60,7 @@ async function add(user: string, options: UserOptions): Promise<void> {
 }
 
 async function set(user: string, options: UserOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { groups, passwordFile } = options;
   const hasPassword = options.newPassword === true || passwordFile !== undefined;
   if (!hasPassword && groups === undefined)
@@ -72,7 +72,7 @@ async function set(user: string, options: UserOptions): Promise<void> {
 }
 
 async function remove(user: string, options: ServerOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { role } = await chooseFileServer(client, options, (one) => userOf(one, user) !== undefined);
   report(options, await changeFileServer(client, { verb: "share.user-remove", role, user }, options), user, "Removed");
 }

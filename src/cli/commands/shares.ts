@@ -5,7 +5,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { EVERYONE, SHARE_PROTOCOLS } from "../../model/file-servers.ts";
 import type { FileServerView, ShareProtocol, ShareView } from "../../model/file-servers.ts";
 import { asking, print, waiting } from "../common.ts";
-import { connect, connectToChange } from "../connect.ts";
+import { connect } from "../connect.ts";
 import { changeFileServer, chooseFileServer, commaList, fileServersOf } from "../file-server-choice.ts";
 import { NO_FILE_SERVER, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
@@ -89,7 +89,7 @@ function report(options: ServerOptions, server: FileServerView, name: string, ve
 async function add(name: string, options: ShareOptions): Promise<void> {
   const protocol = options.protocol?.toLowerCase() as ShareProtocol | undefined;
   if (protocol !== undefined && !SHARE_PROTOCOLS.includes(protocol)) throw invalid("--protocol", "smb or nfs");
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { role } = await chooseFileServer(client, options);
   const command = {
     verb: "share.add",
@@ -112,7 +112,7 @@ async function add(name: string, options: ShareOptions): Promise<void> {
 }
 
 async function set(name: string, options: ShareOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const settings = settingsOf(options);
   if (Object.values(settings).every((value) => value === undefined))
     throw invalid("share", "give what to change: --write, --read, --root-access or --comment");
@@ -122,7 +122,7 @@ async function set(name: string, options: ShareOptions): Promise<void> {
 }
 
 async function remove(name: string, options: ServerOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const before = await chooseFileServer(client, options, (one) => shareOf(one, name) !== undefined);
   if ((await changeFileServer(client, { verb: "share.remove", role: before.role, share: name }, options)) === null)
     return;

@@ -8,7 +8,7 @@ import type { VolumeView } from "../../model/volumes.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { asking, changing, print, printPlan, timeoutMs, waiting } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
-import { connect, connectToChange } from "../connect.ts";
+import { connect } from "../connect.ts";
 import { list, table, talk } from "../output.ts";
 import { placesBefore, settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
@@ -142,7 +142,7 @@ async function add(
 ): Promise<void> {
   if (argument !== undefined && options.disk !== undefined) throw invalid("--disk", "the disk is given twice");
   const given = argument ?? options.disk;
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { cephfs, cephUser, cephConf } = options;
   const disk = given === undefined ? undefined : (await findDisk(client, given)).name;
   const name = options.name ?? disk ?? cephfs;
@@ -153,7 +153,7 @@ async function add(
 }
 
 async function move(name: string, options: ChangeOptions & { readonly to?: string }): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { role } = await findVolume(client, name);
   const command: Command = {
     verb: "group.move",
@@ -165,7 +165,7 @@ async function move(name: string, options: ChangeOptions & { readonly to?: strin
 }
 
 async function suspend(name: string, options: ChangeOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { server } = await findVolume(client, name);
   const wanted = { settled: "offline", noun: "resource", name: server } as const;
   if (!(await carryOut(client, { verb: "resource.offline", resource: server }, options, wanted))) return;
@@ -174,7 +174,7 @@ async function suspend(name: string, options: ChangeOptions): Promise<void> {
 }
 
 async function resume(name: string, options: ChangeOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const { role } = await findVolume(client, name);
   if (
     await carryOut(client, { verb: "group.online", group: role }, options, {
@@ -187,13 +187,13 @@ async function resume(name: string, options: ChangeOptions): Promise<void> {
 }
 
 async function grow(name: string, options: ChangeOptions): Promise<void> {
-  const { disk } = await findVolume(await connectToChange(options), name);
+  const { disk } = await findVolume(await connect(options), name);
   if (disk === null) throw invalid("name", `volume '${name}' is not on a cluster disk. It grows with Ceph`);
   return growDisk(disk, options);
 }
 
 async function remove(name: string, options: ChangeOptions): Promise<void> {
-  const client = await connectToChange(options);
+  const client = await connect(options);
   const volume = await findVolume(client, name);
   const stop: Command = { verb: "group.offline", group: volume.role };
   const removal: Command = { verb: "volume.remove", volume: name };

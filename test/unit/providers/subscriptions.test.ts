@@ -84,7 +84,7 @@ describe("subscriptions of management tools", () => {
     assert.deepEqual((destination as XmlElement).children, await list(LISTENER));
     const subscribed = await create(joining("owned:tool:1", "owned:tool:2"));
     assert.deepEqual((subscribed as XmlElement).children, await list(SUBSCRIPTION));
-    assert.equal((await list("CIM_Namespace")).length, 3);
+    assert.equal((await list("CIM_Namespace")).length, 4);
     assert.equal((await list("CIM_ObjectManager")).length, 1);
   });
 
