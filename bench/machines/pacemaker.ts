@@ -11,6 +11,9 @@ export const PEER_SOCKET = "/run/bench.qmp";
 /** A lab host has neither systemd nor a security module. Without them libvirt starts a guest sooner. */
 const START_LIBVIRT = `
 mkdir -p /etc/libvirt /var/lib/libvirt /var/cache/libvirt /var/log/libvirt
+# libvirtd looks up its default user before it reads the configuration.
+getent passwd libvirt-qemu > /dev/null || echo libvirt-qemu:x:64055:64055::/:/bin/false >> /etc/passwd
+getent group libvirt-qemu > /dev/null || echo libvirt-qemu:x:64055: >> /etc/group
 cat > /etc/libvirt/qemu.conf <<END
 user = "root"
 group = "root"
@@ -71,8 +74,10 @@ function domain({ name, values }: TestMachine): string {
     ["-blockdev", `driver=rbd,node-name=disk0,pool=${pool},image=${image},user=${user}`],
     ["-device", "virtio-blk-pci,drive=disk0,bus=pcie.0,addr=8"],
   ].flat();
+  // The agent finds the name only on a line of its own.
   return `<domain type="qemu" xmlns:qemu="http://libvirt.org/schemas/domain/qemu/1.0">
-    <name>${name}</name><memory unit="MiB">${memoryMib}</memory>
+    <name>${name}</name>
+    <memory unit="MiB">${memoryMib}</memory>
     <os><type arch="x86_64" machine="${machineType}">hvm</type>
       <kernel>${kernel!.path}</kernel><initrd>${kernel!.initrd}</initrd><cmdline>${kernel!.arguments}</cmdline></os>
     <features><acpi/></features><cpu><model>${cpuModel}</model></cpu>
