@@ -52,6 +52,17 @@ inline abort() {
   phase = aborting; toCancel = 1; toKillTarget = !isInDoubt
 }
 
+inline loseTarget() {
+  isTargetLost = 1;
+  if
+  :: isOpen -> isInDoubt = 1; abort()
+#ifndef BUG_TRUSTS_AN_UNCONFIRMED_ABORT
+  :: phase == aborting && !saidTargetGone -> isInDoubt = 1
+#endif
+  :: else -> skip
+  fi
+}
+
 active proctype world()
 {
 end:
@@ -71,12 +82,15 @@ end:
   :: atomic { phase == aborting && saidSent && isInDoubt -> toKillSource = 1 }
 #endif
   :: atomic { phase == aborting && saidSent && !isInDoubt && (saidTargetGone || isTargetLost) -> toTakeBack = 1 }
-  :: atomic { !isTargetLost -> isTargetLost = 1; if :: isOpen -> isInDoubt = 1; abort() :: else -> skip fi }
+  :: atomic { !isTargetLost -> loseTarget() }
   :: atomic { !isSourceLost -> isSourceLost = 1; if :: isOpen -> abort() :: else -> skip fi }
   /* The nodes that had the change of owner restart, and the target, which may have acted on it, is lost. */
   :: atomic {
        phase == resuming && source == sent && !isTargetLost && !isSourceLost ->
-       toKillSource = 0; isTargetLost = 1; isInDoubt = 1; abort()
+       toKillSource = 0; phase = copying; saidTargetGone = 0;
+       /* A later cancel is durable, and is replayed first. */
+       if :: abort() :: skip fi;
+       loseTarget()
      }
   /* All run-time state is lost, and the inventories show what there is. */
   :: atomic { phase != idle && phase != forgotten -> phase = forgotten; toCancel = 1 }

@@ -209,6 +209,7 @@ const MIGRATION_BUGS: Readonly<Record<string, Run["defines"]>> = {
   SWITCHES_WHEN_THE_TARGET_IS_COMPLETE: {},
   TAKES_BACK_IN_DOUBT: {},
   THE_TARGET_RUNS_BY_ITSELF: {},
+  TRUSTS_AN_UNCONFIRMED_ABORT: {},
 };
 
 export const RUNS: readonly Run[] = [

@@ -348,7 +348,9 @@ export function migrationsLost(context: StepContext, node: NodeId, why: string):
     const row = activeMigration(context.state, group);
     if (row === undefined) continue;
     context.touched.add(group);
-    if (row.target !== node || !hasIncoming(row)) continue;
+    const isBeingKilled =
+      row.phase === "aborting" && leftoverOf(context, row.machine.id)?.places.some((place) => place.node === node);
+    if (row.target !== node || !(hasIncoming(row) || isBeingKilled === true)) continue;
     // It may have been the only one to see the change of owner (docs/safety.md, "Live migration", rule 5).
     migrations.put(group, { ...row, isInDoubt: true });
     abortMigration(context, group, "failed", why);

@@ -256,7 +256,7 @@ export interface MigrationRow {
   readonly ticket: string | null;
   /** What the source has reported last; null = nothing yet. */
   readonly sending: SendingStatus | null;
-  /** The target was lost before the migration was aborted. */
+  /** The target was lost before it had reported that its copy is gone. */
   readonly isInDoubt: boolean;
   /** The source was ordered to resume its paused copy. */
   readonly isTakenBack: boolean;

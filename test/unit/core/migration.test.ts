@@ -111,6 +111,24 @@ test("a source that finishes after a cancel is taken back only when the target's
   assert.match(cluster.operation, /^cancelled/);
 });
 
+// Seed 910499: the target alone had the report `sent`, and ran. The others replayed a later cancel without that report.
+test("a paused source is killed if the target was lost after a cancel, but before it confirmed the kill", () => {
+  const cluster = withMachine();
+  const send = cluster.copying();
+  cluster.command({ verb: "operation.cancel", operation: "1" });
+  cluster.down(2);
+  assert.deepEqual(ordersOf(cluster.sending(send, "sent")), ["1 terminate web-vm"]);
+  assert.match(cluster.operation, /^failed node2 was lost with a complete copy/);
+});
+
+test("a paused source is taken back if the target was lost after it confirmed the kill", () => {
+  const cluster = withMachine();
+  const send = cluster.copying();
+  cluster.report(cluster.command({ verb: "operation.cancel", operation: "1" }).effects[0]!);
+  cluster.down(2);
+  assert.deepEqual(ordersOf(cluster.sending(send, "sent")), ["1 takeBack web-vm"]);
+});
+
 test("a paused source is killed, never resumed, if the target was lost before the abort", () => {
   const cluster = withMachine();
   const send = cluster.copying();
