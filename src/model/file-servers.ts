@@ -6,6 +6,7 @@ import { invalid } from "./errors.ts";
 import { hashText, printHash } from "./hash.ts";
 import type { ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "./share-limits.ts";
 import { parseSubnet } from "./subnets.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumePath } from "./volumes.ts";
 
@@ -14,7 +15,6 @@ import { VOLUME_ACCESS, volumeNameOf, volumePath } from "./volumes.ts";
 export const FILE_SERVER = "File Server";
 export const SCALE_OUT_FILE_SERVER = "Scale-Out File Server";
 
-export const SHARE_PROTOCOLS = ["smb", "nfs"] as const;
 export type ShareProtocol = (typeof SHARE_PROTOCOLS)[number];
 
 /** In the lists of an SMB share: every user who can log in. */
@@ -27,9 +27,6 @@ export const SHARE_GROUP_ID = 70_000;
 export const ID_MAX = 9_999;
 /** For each of the three lists. */
 export const ENTRIES_MAX = 256;
-export const ACCESS_LIST_MAX = 32;
-export const SHARE_PATH_MAX = 1_024;
-export const COMMENT_MAX = 256;
 
 export interface Share {
   readonly name: string;

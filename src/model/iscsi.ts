@@ -4,6 +4,7 @@ import { invalid } from "./errors.ts";
 import { hashText, printHash } from "./hash.ts";
 import { propertyTable } from "./property-definition.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import { INITIATORS_MAX, LUN_MAX } from "./share-limits.ts";
 import { readSize, writeSize } from "./sizes.ts";
 
 /** The iSCSI Target Server: its targets and virtual disks, as entries of its private properties. */
@@ -12,9 +13,6 @@ export const ISCSI_TARGET_SERVER = "iSCSI Target Server";
 export const ISCSI_PORT = 3_260;
 const TARGETS_MAX = 32;
 const VIRTUAL_DISKS_MAX = 64;
-export const INITIATORS_MAX = 32;
-export const ISCSI_NAME_LENGTH_MAX = 223;
-export const LUN_MAX = 255;
 /** After the name of a target in ChapSecrets: the secret with which the target answers. */
 export const MUTUAL = ".mutual";
 const MIB = 1_048_576;

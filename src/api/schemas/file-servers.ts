@@ -1,8 +1,9 @@
 import * as Type from "typebox";
 import type { Static } from "typebox";
 import { choice, component, text } from "../../http/schemas.ts";
-import { SHARE_PROTOCOLS, SHARE_STATES } from "../../model/file-servers.ts";
+import { SHARE_STATES } from "../../model/file-servers.ts";
 import type { FileServerView, ShareSession } from "../../model/file-servers.ts";
+import { SHARE_PROTOCOLS } from "../../model/share-limits.ts";
 import type { Same } from "./common.ts";
 
 /** File servers as they cross the API. */
