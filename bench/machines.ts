@@ -8,7 +8,7 @@ import type { TestMachine } from "../test/machines/support/site.ts";
 import { musterMigration, PlainMachine } from "./machines/migrations.ts";
 import type { Timing } from "./machines/migrations.ts";
 import { PEER_SOCKET, startPacemaker } from "./machines/pacemaker.ts";
-import { untilRunning } from "./machines/watch.ts";
+import { untilRunning, untilWritten } from "./machines/watch.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
@@ -39,7 +39,8 @@ interface Contender {
   powerOn(host: string): Promise<void>;
 }
 
-await MachineSite.with({ profile: "standard" }, async (site) => {
+// Pacemaker has no volume to recover either, and Ceph commits only one change of its blocklist each second.
+await MachineSite.with({ profile: "standard", hasVolume: false }, async (site) => {
   const machine = await site.createMachine("vm1", { disk: "rbd", words: ["lines=0.05"] });
   await site.start(machine);
   const ours = await migrations("Muster", () => musterMigration(site, machine));
@@ -72,7 +73,7 @@ await MachineSite.with({ profile: "standard" }, async (site) => {
       return null;
     });
   const goals = [
-    goal("power-off until the guest runs, Muster / Pacemaker", peer && fenced.median / peer.median, "<= 0.8"),
+    goal("power-off until the guest runs, Muster / Pacemaker", peer && fenced.runs.median / peer.runs.median, "<= 0.8"),
     goal(
       "standstill of a migration, Muster - plain QEMU, ms",
       ours.standstill.median - bare.standstill.median,
@@ -80,10 +81,10 @@ await MachineSite.with({ profile: "standard" }, async (site) => {
     ),
     goal("duration of a migration, Muster - plain QEMU, ms", ours.duration.median - bare.duration.median, "<= 2000"),
   ];
+  const contenders = [peer, fenced, unfenced].filter((one) => one !== null);
   const results = [
-    ...(peer === null ? [] : [peer]),
-    fenced,
-    unfenced,
+    ...contenders.map(({ runs }) => runs),
+    ...contenders.map(({ writes }) => writes),
     bare.standstill,
     ours.standstill,
     bare.duration,
@@ -112,8 +113,13 @@ function setPower(site: MachineSite, host: string, state: "on" | "off"): void {
   writeFileSync(powerFile(site, host), state);
 }
 
-async function failovers(name: string, site: MachineSite, contender: Contender): Promise<CaseResult> {
-  const lengths: number[] = [];
+async function failovers(
+  name: string,
+  site: MachineSite,
+  contender: Contender,
+): Promise<Record<"runs" | "writes", CaseResult>> {
+  const runs: number[] = [];
+  const writes: number[] = [];
   for (let trial = 1; trial <= trials; trial++) {
     const owner = await contender.settledOwner();
     await sleepMs(SETTLE_MS);
@@ -122,12 +128,16 @@ async function failovers(name: string, site: MachineSite, contender: Contender):
     const running = untilRunning(others, contender.socket);
     await site.lab.powerOff(owner);
     setPower(site, owner, "off");
-    lengths.push((await running) - faultMs);
-    talk(`${name}, trial ${trial}: ${owner} powered off, the guest runs after ${Math.round(lengths.at(-1)!)} ms`);
+    runs.push((await running) - faultMs);
+    writes.push((await untilWritten(others, contender.socket)) - faultMs);
+    talk(`${name}, trial ${trial}: ${owner} powered off, the guest runs after ${Math.round(runs.at(-1)!)} ms`);
     setPower(site, owner, "on");
     await contender.powerOn(owner);
   }
-  return summarize(`power-off until the guest runs, ${name}`, "ms", lengths);
+  return {
+    runs: summarize(`power-off until the guest runs, ${name}`, "ms", runs),
+    writes: summarize(`power-off until its first write, ${name}`, "ms", writes),
+  };
 }
 
 async function migrations(

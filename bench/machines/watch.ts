@@ -6,6 +6,7 @@ import { Qmp } from "../../src/qemu/qmp.ts";
 /** Watches QEMU from outside of its host, in the same way for all contenders. Times are monotonic milliseconds. */
 
 const LOOK_MS = 5;
+const LOOK_AT_DISK_MS = 100;
 const LIMIT_MS = 120_000;
 
 /** Waits until a QEMU on one of the hosts serves the socket. */
@@ -33,6 +34,20 @@ export async function untilRunning(hosts: readonly LabHost[], socket: string): P
     const resumed = eventOf(qmp, "RESUME");
     resumed.catch(() => undefined);
     return (await qmp.execute<{ running: boolean }>("query-status")).running ? monotonicMs() : await resumed;
+  } finally {
+    qmp.close();
+  }
+}
+
+/** When the guest's disk has completed its first write. */
+export async function untilWritten(hosts: readonly LabHost[], socket: string): Promise<number> {
+  const qmp = await connectWhenThere(hosts, socket);
+  try {
+    for (const untilMs = monotonicMs() + LIMIT_MS; monotonicMs() < untilMs; await sleepMs(LOOK_AT_DISK_MS)) {
+      const disks = await qmp.execute<{ stats: { wr_operations: number } }[]>("query-blockstats");
+      if (disks.some(({ stats }) => stats.wr_operations > 0)) return monotonicMs();
+    }
+    throw new Error("the guest does not write");
   } finally {
     qmp.close();
   }

@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { withinMs } from "../platform/clock.ts";
 import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
 
 /** Runs the programs that storage needs. */
@@ -43,25 +44,37 @@ export async function runScript(
  *
  * @throws Error if the program is not installed
  */
-export function runTool(program: string, words: readonly string[], limitMs: number): Promise<ToolResult> {
-  return new Promise((resolve, reject) => {
-    const env = { PATH: TOOL_PATH, LC_ALL: "C" };
-    const child = spawn(program, words, { cwd: "/", env, stdio: ["ignore", "pipe", "pipe"] });
-    let output = "";
-    let errors = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (output = (output + text).slice(0, OUTPUT_MAX)));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (errors = (errors + text).slice(-ERRORS_MAX)));
-    const timer = setTimeout(() => {
-      child.kill("SIGKILL");
-      resolve({ code: null, output, errors: `it did not exit within ${limitMs / 1_000} s` });
-    }, limitMs);
-    child.once("error", (error) => {
-      clearTimeout(timer);
-      reject(new Error(`${program} cannot be started: ${error.message}`));
-    });
-    child.once("close", (code) => {
-      clearTimeout(timer);
-      resolve({ code, output, errors: errors.trim().replace(/\s*\n\s*/g, " ") });
-    });
+export async function runTool(program: string, words: readonly string[], limitMs: number): Promise<ToolResult> {
+  return launch(program, words, "ignore")("", limitMs);
+}
+
+/** Sends a program all its input, and waits as {@link runTool} does. Later calls send nothing. */
+export type StartedTool = (input: string, limitMs: number) => Promise<ToolResult>;
+
+/** Starts a program whose input is not known yet. */
+export function startTool(program: string, words: readonly string[]): StartedTool {
+  return launch(program, words, "pipe");
+}
+
+function launch(program: string, words: readonly string[], stdin: "ignore" | "pipe"): StartedTool {
+  const env = { PATH: TOOL_PATH, LC_ALL: "C" };
+  const child = spawn(program, words, { cwd: "/", env, stdio: [stdin, "pipe", "pipe"] });
+  let output = "";
+  let errors = "";
+  // A program that exits without reading its input reports the reason itself.
+  child.stdin?.on("error", () => undefined);
+  child.stdout?.setEncoding("utf8").on("data", (text: string) => (output = (output + text).slice(0, OUTPUT_MAX)));
+  child.stderr?.setEncoding("utf8").on("data", (text: string) => (errors = (errors + text).slice(-ERRORS_MAX)));
+  const exited = new Promise<ToolResult | Error>((resolve) => {
+    child.once("error", (error) => resolve(new Error(`${program} cannot be started: ${error.message}`)));
+    child.once("close", (code) => resolve({ code, output, errors: errors.trim().replace(/\s*\n\s*/g, " ") }));
   });
+  return async (input, limitMs) => {
+    child.stdin?.end(input);
+    const result = await withinMs(exited, limitMs, null);
+    if (result instanceof Error) throw result;
+    if (result !== null) return result;
+    child.kill("SIGKILL");
+    return { code: null, output, errors: `it did not exit within ${limitMs / 1_000} s` };
+  };
 }

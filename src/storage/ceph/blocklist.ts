@@ -1,5 +1,5 @@
-import { run, runAll } from "./programs.ts";
-import type { CephTarget } from "./programs.ts";
+import { run, startBatch } from "./programs.ts";
+import type { Batch, CephTarget } from "./programs.ts";
 
 /** Ceph's blocklist: the OSDs refuse every request of a client that is on it. */
 
@@ -23,6 +23,7 @@ export type Blocklist = ReadonlyMap<string, number>;
  *
  * @param fresh those of `clients` that are probably not on it yet. This only saves time
  * @param beforeReplacing throws unless this is still the newest start
+ * @param batch one that was started early, to save time
  * @throws Error unless all are on it for at least a year
  */
 export async function fence(
@@ -30,6 +31,7 @@ export async function fence(
   clients: readonly string[],
   fresh: readonly string[],
   beforeReplacing: () => Promise<unknown>,
+  batch?: Batch,
 ): Promise<Blocklist> {
   if (clients.length === 0) return new Map();
   const odd = clients.find((client) => !ONE_CLIENT.test(client));
@@ -37,12 +39,12 @@ export async function fence(
   const add = (client: string): string => `osd blocklist add ${client} ${FENCE_MS / 1_000}`;
   const unfenced = (list: Blocklist): string[] =>
     clients.filter((client) => !((list.get(client) ?? 0) > Date.now() + LEFT_MS_MIN));
-  const first = await change(target, fresh.map(add));
+  const first = await change(batch ?? startBatch(target), fresh.map(add));
   if (unfenced(first).length === 0) return first;
   // Adding an entry that exists prints the new date and keeps the old one. Ceph adds short ones when it breaks a lock.
   await beforeReplacing();
   const replace = (client: string): string[] => [...(first.has(client) ? [removal(client)] : []), add(client)];
-  const second = await change(target, unfenced(first).flatMap(replace));
+  const second = await change(startBatch(target), unfenced(first).flatMap(replace));
   const [left] = unfenced(second);
   if (left === undefined) return second;
   throw new Error(
@@ -57,7 +59,7 @@ function removal(client: string): string {
 
 /** Removes entries. Only for clients that are proven gone. @returns the list afterwards */
 export function lift(target: CephTarget, clients: readonly string[]): Promise<Blocklist> {
-  return change(target, clients.map(removal));
+  return change(startBatch(target), clients.map(removal));
 }
 
 /** Changes nothing. @throws Error unless the key may remove entries, which `profile rbd` alone does not allow */
@@ -66,8 +68,8 @@ export async function requireRights(target: CephTarget): Promise<void> {
 }
 
 /** As text: with `--format json`, Ceph 16 prints two documents. */
-async function change(target: CephTarget, commands: readonly string[]): Promise<Blocklist> {
-  const output = await runAll(target, [...commands, "osd blocklist ls"]);
+async function change(batch: Batch, commands: readonly string[]): Promise<Blocklist> {
+  const output = await batch([...commands, "osd blocklist ls"]);
   const entries = [...output.matchAll(/^(\S+) (\d{4}-\S+)$/gm)];
   return new Map(entries.map(([, client, until]) => [client!, Date.parse(until!)]));
 }

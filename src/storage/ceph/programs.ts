@@ -1,7 +1,7 @@
 import type { CephFileSystem } from "../../model/cephfs.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { RbdImage } from "../../model/rbd.ts";
-import { isInstalled, runTool } from "../tools.ts";
+import { isInstalled, runTool, startTool } from "../tools.ts";
 import type { ToolResult } from "../tools.ts";
 
 /** Runs Ceph's programs for an image or a file system, and turns their errors into clauses with the next step. */
@@ -56,21 +56,26 @@ export async function run(
 }
 
 /**
- * Runs commands of the monitors, in order, in one process: `ceph` is slow to start. It goes on after a command that
- * fails, so the caller must read back what it has changed.
+ * Runs commands of the monitors, in order. Later calls run nothing. `ceph` goes on after a command that fails, so
+ * the caller must read back what it has changed.
+ *
+ * @returns the output @throws Error with the next step if any command has failed
  */
-function runAtMonitors(target: CephTarget, commands: readonly string[]): Promise<ToolResult> {
-  // Not a pipe: the process that is killed at the time limit must be `ceph` itself.
-  const script = 'commands=$1; shift; exec ceph "$@" <<END\n$commands\nEND';
-  const words = ["-c", script, "sh", commands.join("\n"), ...identityOf(target)];
-  return runTool("sh", words, LIMIT_MS);
+export type Batch = (commands: readonly string[]) => Promise<string>;
+
+/** `ceph` is slow to start, so one process runs all commands, and it can start before they are known. */
+export function startBatch(target: CephTarget): Batch {
+  const finish = startTool("ceph", identityOf(target));
+  return async (commands) => {
+    const result = await finish(commands.map((command) => `${command}\n`).join(""), LIMIT_MS);
+    if (result.code !== 0 || /^Error|\bE[A-Z]{4,}\b/.test(result.errors)) throw failure(target, "ceph", result);
+    return result.output;
+  };
 }
 
-/** As {@link runAtMonitors}. @returns the output @throws Error with the next step if any of them has failed */
-export async function runAll(target: CephTarget, commands: readonly string[]): Promise<string> {
-  const result = await runAtMonitors(target, commands);
-  if (result.code !== 0 || /^Error|\bE[A-Z]{4,}\b/.test(result.errors)) throw failure(target, "ceph", result);
-  return result.output;
+/** A {@link Batch} whose commands are known. */
+export function runAll(target: CephTarget, commands: readonly string[]): Promise<string> {
+  return startBatch(target)(commands);
 }
 
 /** What the key needs, as the words of `ceph auth`. */

@@ -30,6 +30,8 @@ const LOGS = ["/var/lib/muster/nodes/*/*.log", "/var/lib/muster/output/*.log"];
 export interface SiteOptions {
   /** Ceph on the client host, with the pool `rbd` and the Shared Volume /ClusterStorage/data. Default: true. */
   readonly hasCeph?: boolean;
+  /** False leaves out the Shared Volume. Default: `hasCeph`. */
+  readonly hasVolume?: boolean;
   /** Default: "standard". */
   readonly profile?: string;
   /** The service runs in its unit. Default: false. */
@@ -73,7 +75,7 @@ export class MachineSite {
   }
 
   static async with<Value>(options: SiteOptions, body: (site: MachineSite) => Promise<Value>): Promise<Value> {
-    const { hasCeph = true, profile = "standard", hasSystemd = false } = options;
+    const { hasCeph = true, hasVolume = hasCeph, profile = "standard", hasSystemd = false } = options;
     const shared = mkdtempSync(join(tmpdir(), "muster-machines-"));
     try {
       return await withLab(
@@ -85,7 +87,8 @@ export class MachineSite {
           await Promise.all([testGuest(), hasCeph ? startCephWithPool(lab) : null, formCluster(lab, profile)]);
           // The same node is lost again and again on purpose.
           await site.send("PATCH", "/cluster", { properties: { QuarantineThreshold: 0 } });
-          if (hasCeph) await site.muster("volume", "add", "--cephfs", FILE_SYSTEM, "--name", VOLUME, "--timeout", "3m");
+          if (hasVolume)
+            await site.muster("volume", "add", "--cephfs", FILE_SYSTEM, "--name", VOLUME, "--timeout", "3m");
           return body(site);
         },
       );

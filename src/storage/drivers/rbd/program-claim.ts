@@ -2,7 +2,8 @@ import { networkInterfaces } from "node:os";
 import type { RbdImage } from "../../../model/rbd.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { fence, FENCE_MS } from "../../ceph/blocklist.ts";
-import { commandFor, requirePrograms } from "../../ceph/programs.ts";
+import { commandFor, requirePrograms, startBatch } from "../../ceph/programs.ts";
+import type { Batch } from "../../ceph/programs.ts";
 import { lockersOf, watchersOf } from "./images.ts";
 import { addOwner, isAhead, liftOwnFences, readOwners, removalCommand, removeOwner, startOf } from "./owners.ts";
 import type { Owner, Starter } from "./owners.ts";
@@ -44,8 +45,14 @@ export class ProgramClaim {
    * @throws Error, as a clause with the next step
    */
   async fenceOthers(): Promise<void> {
-    const [image, work] = [this.#image, this.#work];
     requirePrograms();
+    const batch = startBatch(this.#image);
+    // If nothing was fenced, `ceph` is still waiting for its commands.
+    await this.#fenceOthers(batch).finally(() => void batch([]).catch(() => undefined));
+  }
+
+  async #fenceOthers(batch: Batch): Promise<void> {
+    const [image, work] = [this.#image, this.#work];
     const [owners, lockers, watchers] = await Promise.all([this.#readOwners(), lockersOf(image), watchersOf(image)]);
     if (owners.length === 0 && watchers.length > 0) await this.#awaitStrangers();
     // All this was read while no newer start could exist, so no client in it is a newer start's.
@@ -53,7 +60,7 @@ export class ProgramClaim {
     const recorded = owners.map(({ client }) => client);
     const fresh = [...new Set([...lockers, ...watchers, ...recorded.slice(-1)])];
     this.#earlier = [...new Set([...fresh, ...recorded])];
-    const blocklist = await fence(image, this.#earlier, fresh, async () => work.mayStart());
+    const blocklist = await fence(image, this.#earlier, fresh, async () => work.mayStart(), batch);
     if (fresh.length > 0) work.log(`on Ceph's blocklist now: ${fresh.join(", ")}`);
     void liftOwnFences(image, this.#start.machine, owners, blocklist).catch((error: Error) =>
       work.log(`old entries stay on Ceph's blocklist: ${error.message}`),
