@@ -142,7 +142,10 @@ export interface ResourceContext {
   mayStart(): void;
   /** Whether processes of this session belong to a run of ScoreCommand, and so are no part of the service. */
   isScoreCommand(session: number): boolean;
-  /** The last line the role's processes wrote that begins so, or matches the pattern; or null. For reasons. */
+  /**
+   * The last line the role's processes wrote that begins so, or matches the pattern; or null. For reasons, and so cut
+   * to 200 characters. If the pattern has a group named `reason`, only that part is returned.
+   */
   lastOutputLine(prefix?: string | RegExp): string | null;
   /**
    * "I am getting on": PendingTimeout and DeadlockTimeout count from now again (the check point of Windows: resource

@@ -48,6 +48,7 @@ async function refusals(site: MachineSite): Promise<void> {
   const before = readdirSync(shared);
   assert.match(await create("--size", "16M", "--bridge", "br9"), /could not run on n2, n3: .*no bridge 'br9'.*--force/);
   assert.match(await create("--size", "16M", "--memory", "15T"), /Memory: the guest needs/);
+  assert.match(await create("--size", "16M", "--processors", "200"), /Processors: the guest needs 200/);
   assert.match(await create("--size", "16M", "--cpu", "qemu64,+no-such"), /no-such/);
   assert.match(await create("--image", `${shared}/absent`), /there is no file/);
   assert.match(await create("--size", "16M", "--iso", `${PATH}/absent.iso`), /absent\.iso/);
@@ -165,6 +166,13 @@ async function changes(site: MachineSite, name: string): Promise<void> {
   const after = (await show(name)).hardware!;
   assert.deepEqual([after.disks.slice(0, -1), after.networks.slice(0, -1)], [before.disks, before.networks]);
   assert.match(await refusal("delete", name), /must be stopped/);
+  await vm("stop", name, "--save");
+  await vm("start", name);
+  await until("a warning names what the restored guest lacks", async () =>
+    /keeps the .*Memory.* that it was saved with/.test(
+      await site.cluster.muster(FIRST, "events", "--level", "warning"),
+    ),
+  );
   await vm("stop", name);
   await site.muster("resource", "set", `${name} machine`, "DiskLocks=left-over");
   assert.match(await refusal("snapshot", "create", name, "locked"), /is locked/);

@@ -134,7 +134,9 @@ function ours(text: string): string {
 export function lastLineOf(text: string, prefix: string | RegExp = ""): string | null {
   const fits = (line: string): boolean => (typeof prefix === "string" ? line.startsWith(prefix) : prefix.test(line));
   const last = text.split("\n").findLast((line) => line.trim() !== "" && fits(line) && !line.startsWith(OUR_LINE));
-  return last === undefined ? null : printable(last.trim()).slice(0, 200);
+  if (last === undefined) return null;
+  const part = typeof prefix === "string" ? undefined : prefix.exec(last)?.groups?.["reason"];
+  return printable((part ?? last).trim()).slice(0, 200);
 }
 
 /** Control characters (colours, carriage returns) do not belong into a reason. */

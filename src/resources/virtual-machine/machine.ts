@@ -1,3 +1,4 @@
+import { hardwareValues } from "../../model/machine-plans.ts";
 import { machineSpecOf, machineValue, rbdDiskOf, whyLocked } from "../../model/machines.ts";
 import type { MachineSpec } from "../../model/machines.ts";
 import type { StopMode } from "../../model/migrations.ts";
@@ -233,6 +234,13 @@ export class Machine {
     // Once the guest has written to its disks, this memory would damage them.
     await removeSavedState(this.#context, directory);
     this.#context.log("the saved state is restored");
+    const [saved, wanted] = [hardwareValues(this.#spec), hardwareValues(machineSpecOf(this.#context.values))];
+    const pending = Object.keys(wanted).filter((name) => String(wanted[name]) !== String(saved[name]));
+    // The core takes every start for one with the configured values, so it cannot list these as pending.
+    if (pending.length > 0)
+      this.#context.warn(
+        `the guest keeps the ${pending.join(", ")} that it was saved with, until it is shut down and started again`,
+      );
   }
 
   /** @returns false if it is not saved, and may be shut down instead */

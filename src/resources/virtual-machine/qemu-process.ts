@@ -20,6 +20,8 @@ const START_LIMIT_MS = 600_000;
 const TOOL_LIMIT_MS = 10_000;
 /** After QEMU has closed its sockets, its exit follows at once. */
 const EXIT_NEWS_MS = 1_000;
+/** QEMU repeats the option that an error is about, which can be long. */
+export const ERROR_LINE = new RegExp(String.raw`^${QEMU_PROGRAM}: (?:-\w+ \{.*\}: )?(?<reason>.*)`);
 
 /** One QEMU, in the role's process tree. */
 export class QemuProcess {
@@ -65,10 +67,8 @@ export class QemuProcess {
     const gone = new AbortController();
     const exited = child.exited.then((exit) => {
       gone.abort();
-      const line = context.lastOutputLine(`${QEMU_PROGRAM}: `);
-      // QEMU repeats the option that it is about, which can be long.
-      const reason = line?.slice(QEMU_PROGRAM.length + 2).replace(/^-\w+ \{.*\}: /, "");
-      return `QEMU ${describeExit(exit.code, exit.signal)}${reason === undefined ? "" : `: ${reason}`}`;
+      const reason = context.lastOutputLine(ERROR_LINE);
+      return `QEMU ${describeExit(exit.code, exit.signal)}${reason === null ? "" : `: ${reason}`}`;
     });
     const qmp = await Qmp.connect(sockets.monitor, START_LIMIT_MS, gone.signal).catch(async (error: Error) => {
       throw new Error(await withinMs(exited, EXIT_NEWS_MS, error.message));

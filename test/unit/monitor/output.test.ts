@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { parseLines, stamped } from "../../../src/monitor/runtime/output-lines.ts";
-import { RoleOutput, outputPath } from "../../../src/monitor/runtime/role-output.ts";
+import { lastLineOf, RoleOutput, outputPath } from "../../../src/monitor/runtime/role-output.ts";
+import { ERROR_LINE } from "../../../src/resources/virtual-machine/qemu-process.ts";
 import { Workbench, runs, until } from "./helpers.ts";
 
 /** A file's lines without their times. */
@@ -13,6 +14,12 @@ function textOf(file: string): string {
   const lines = parseLines(file, { atMs: 0, node: "" }).map(({ text }) => `${text}\n`);
   return lines.join("");
 }
+
+test("the reason of a QEMU error survives a long option before it", () => {
+  const reason = 'Failed to get "write" lock';
+  const line = `qemu-system-x86_64: -device {"id":"${"d".repeat(300)}"}: ${reason}`;
+  assert.equal(lastLineOf(`${line}\nIs another process using the image?\n`, ERROR_LINE), reason);
+});
 
 describe("lines with a time", () => {
   const AT = Date.UTC(2026, 4, 4, 2, 13);

@@ -42,7 +42,8 @@ export async function carryOut(
 export function bytesOf(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const bytes = /^\d+$/.test(text) ? null : readSize(text);
-  if (bytes === null || bytes === 0 || bytes % MIB !== 0) throw invalid(option, "give a size such as 512M or 20G");
+  if (bytes === null || bytes === 0 || bytes % MIB !== 0)
+    throw invalid(option, "give a whole number with a unit, such as 1536M or 20G");
   return bytes;
 }
 
