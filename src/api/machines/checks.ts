@@ -1,4 +1,4 @@
-import { describeMachines, describeResources, describeVolumes, whyTooLarge } from "../../core/index.ts";
+import { describeMachines, describeResources, describeVolumes } from "../../core/index.ts";
 import { PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { hardwareValues } from "../../model/machine-plans.ts";
@@ -46,8 +46,7 @@ export async function checkNodes(
   const problems = nodes.flatMap((node, at) => {
     const answer = answers[at] ?? null;
     if (answer === null) work.warn(`${node} does not answer and was not checked. Later: muster node check`);
-    const problem =
-      answer && ("problem" in answer ? answer.problem : (answer.result ?? whyTooLarge(work.state, node, spec)));
+    const problem = answer && ("problem" in answer ? answer.problem : answer.result);
     return problem === null ? [] : [{ node, problem: problem.replace(/\.$/, "") }];
   });
   const sentences = [...Map.groupBy(problems, ({ problem }) => problem)].map(

@@ -4,7 +4,6 @@ import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber } from "../state/cluster-properties.ts";
 import { machineOf } from "../state/machines.ts";
-import { findNode } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { takesCapacity } from "./capacity.ts";
@@ -70,17 +69,6 @@ export function lackingMemory(context: StepContext, party: readonly GroupRecord[
   const [needed, space] = [neededBy(context, party), spaceOn(context.state, node)];
   if (needed === null || space === null) return 0;
   return needed.memoryMib + takenOn(context, node, party).memoryMib - space.memoryMib;
-}
-
-/** Why the node could not run a guest of this size even without other guests, as a clause; null = it could. */
-export function whyTooLarge(state: ClusterState, nodeName: string, { memoryMib, processors }: Size): string | null {
-  const space = spaceOn(state, findNode(state, nodeName).id);
-  if (space === null) return null;
-  if (processors > space.processors)
-    return `Processors: the guest needs ${processors}, and this node has ${space.processors}`;
-  return memoryMib > space.memoryMib
-    ? `Memory: the guest needs ${memoryMib} MiB, and this node has ${space.memoryMib} MiB after its MemoryReserve`
-    : null;
 }
 
 export function sizeObstacle(context: StepContext, party: readonly GroupRecord[], node: NodeId): Obstacle | null {

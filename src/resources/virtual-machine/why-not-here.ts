@@ -3,6 +3,7 @@ import { totalmem } from "node:os";
 import { rbdDiskOf } from "../../model/machines.ts";
 import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
 import type { Probe } from "../../platform/probe.ts";
+import { machineSize } from "../../platform/usage.ts";
 import { UEFI_CODE, UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
 import { qemuCapabilities, whyCannotRun } from "../../qemu/capabilities.ts";
 import { requirePrograms } from "../../storage/ceph/programs.ts";
@@ -37,6 +38,9 @@ async function whyNoHardware(spec: MachineSpec, memoryBytes: number, verb: strin
   if (problem !== null) return problem;
   if (spec.memoryMib * MIB > memoryBytes)
     return `Memory: the guest needs ${spec.memoryMib} MiB, and this node ${verb} ${Math.floor(memoryBytes / MIB)} MiB`;
+  const { processors } = machineSize();
+  if (spec.processors > processors)
+    return `Processors: the guest needs ${spec.processors}, and this node has ${processors}`;
   if (spec.firmware === "uefi" && ![UEFI_CODE, UEFI_VARIABLES_TEMPLATE].every((path) => existsSync(path)))
     return `Firmware: there is no ${UEFI_CODE}. On Debian: apt install ovmf`;
   const missing = spec.networks.find(({ bridge }) => !existsSync(`/sys/class/net/${bridge}/bridge`));
