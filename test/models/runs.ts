@@ -1,7 +1,7 @@
 /** One search: a model, its bounds, and what is to come of it. */
 export interface Run {
   readonly name: string;
-  readonly model: "hold" | "lease" | "log" | "migration" | "nlb";
+  readonly model: "freeze" | "hold" | "lease" | "log" | "migration" | "nlb";
   readonly defines: Readonly<Record<string, number>>;
   /** The sentence that is left out; the checker must then find a violation. */
   readonly bug?: string;
@@ -212,7 +212,16 @@ const MIGRATION_BUGS: Readonly<Record<string, Run["defines"]>> = {
   TRUSTS_AN_UNCONFIRMED_ABORT: {},
 };
 
+const FREEZE_BUGS: Readonly<Record<string, Run["defines"]>> = {
+  ANY_PERMIT_THAWS: {},
+  ONLY_THE_MONITOR_FREEZES: {},
+  SHORT_WAIT_WITHOUT_A_PROMISE: {},
+  THAWS_BEFORE_THE_KILL: {},
+};
+
 export const RUNS: readonly Run[] = [
+  { name: "freeze: one program and its successor", model: "freeze", defines: {} },
+  ...bugs("freeze", FREEZE_BUGS),
   ...HOLD,
   ...bugs("hold", HOLD_BUGS),
   ...LEASE,
