@@ -135,7 +135,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "runs in the service: starts and supervises resource monitors",
   },
   "lease/thread": {
-    uses: ["model", "platform", "quorum", "lease/rules", "network"],
+    uses: ["model", "platform", "quorum", "lease/rules", "network", "monitor/processes"],
     about: "the thread that keeps the lease: rules on the kernel's gate, with a clock and a channel",
   },
   storage: {

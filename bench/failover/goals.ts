@@ -11,6 +11,10 @@ const UNPLANNED: readonly FaultName[] = ["node killed", "link cut"];
 const WITHOUT_DETECTION: readonly FaultName[] = ["service crashed", "program crashed", "planned move"];
 const PACEMAKER_PART = 0.6;
 const STANDARD_MS = 1_500;
+const ADDRESS_ONLY = ", address only";
+/** A commit whose default role waited until its old copy was killed. The goal needs it as `--against`. */
+const BEFORE_FREEZING = "85beae52";
+const FREEZING_PART = 0.35;
 
 /** @param earlier the name of the build of `--against`; null = none */
 export function failoverGoals(results: Results, earlier: string | null): readonly Goal[] {
@@ -27,15 +31,23 @@ export function failoverGoals(results: Results, earlier: string | null): readonl
     const regression = (what: string, values: (contender: string) => readonly number[]): Goal =>
       regressionGoal(`${own}, ${what}`, medianOf(values(own)), earlier, medianOf(values(`${earlier} ${profile}`)));
     const unplanned = UNPLANNED.flatMap((fault): Goal[] => {
-      const outages = results.outages(own, fault);
+      const outages = results.outages(`${own}${ADDRESS_ONLY}`, fault);
       const ratio = ratioOf(outages, results.outages(peer, fault));
+      const what = `address only, ${fault}: median`;
+      const ofPeer = goal(`${what} to that of ${peer}`, ratio, PACEMAKER_PART, "");
+      if (profile === "fast")
+        return [
+          ofPeer,
+          regression(`${what} without detection (${detectionMs} ms) and the program's own start`, (name) =>
+            results.beyondStart(`${name}${ADDRESS_ONLY}`, fault).map((ms) => ms - detectionMs),
+          ),
+        ];
+      const before = earlier?.includes(BEFORE_FREEZING) === true ? results.outages(`${earlier} ${profile}`, fault) : [];
+      const part = ratioOf(results.outages(own, fault), before);
       return [
-        goal(`${fault}: median to that of ${peer}`, ratio, PACEMAKER_PART, ""),
-        profile === "standard"
-          ? goal(`${fault}: median`, medianOf(outages), STANDARD_MS)
-          : regression(`${fault}: median without detection (${detectionMs} ms) and the program's own start`, (name) =>
-              results.beyondStart(name, fault).map((ms) => ms - detectionMs),
-            ),
+        goal(`${fault}: median to that of ${BEFORE_FREEZING}`, part, FREEZING_PART, " x"),
+        ofPeer,
+        goal(what, medianOf(outages), STANDARD_MS),
       ];
     });
     return [

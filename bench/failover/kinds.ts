@@ -16,11 +16,11 @@ export const KINDS: readonly ContenderKind[] = [
   musterKind(
     {
       name: "muster standard",
-      setup: `Muster, profile standard (token ${PROFILES.standard} ms); the program has ServedByAddressOnly=1`,
+      setup: `Muster, profile standard (token ${PROFILES.standard} ms); a role with default settings`,
       faults: FAULTS,
       hasCost: true,
     },
-    { profile: "standard", isServedByAddressOnly: true, build: THIS_BUILD },
+    { profile: "standard", isServedByAddressOnly: false, build: THIS_BUILD },
   ),
   {
     name: `pacemaker token ${PROFILES.standard}`,
@@ -36,7 +36,7 @@ export const KINDS: readonly ContenderKind[] = [
       faults: FAULTS,
       hasCost: true,
     },
-    { profile: "fast", isServedByAddressOnly: true, build: THIS_BUILD },
+    { profile: "fast", isServedByAddressOnly: false, build: THIS_BUILD },
   ),
   {
     name: `pacemaker token ${PROFILES.fast}`,
@@ -68,16 +68,16 @@ export const KINDS: readonly ContenderKind[] = [
     hasCost: true,
     make: (lab) => new Pacemaker(lab, { tokenMs: null, monitorSeconds: 10 }),
   },
-  musterKind(
-    {
-      name: "muster standard, generic",
-      setup:
-        "Muster, profile standard, without ServedByAddressOnly: a taker must also wait until its " +
-        "processes have certainly ended",
-      faults: ["node killed", "link cut"],
-      hasCost: false,
-    },
-    { profile: "standard", isServedByAddressOnly: false, build: THIS_BUILD },
+  ...(["standard", "fast"] as const).map((profile) =>
+    musterKind(
+      {
+        name: `muster ${profile}, address only`,
+        setup: `Muster, profile ${profile}; the program has ServedByAddressOnly=1, so only its address is waited for`,
+        faults: ["node killed", "link cut"],
+        hasCost: false,
+      },
+      { profile, isServedByAddressOnly: true, build: THIS_BUILD },
+    ),
   ),
 ];
 

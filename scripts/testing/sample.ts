@@ -63,6 +63,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "databases",
       "domain",
       "file-servers",
+      "freezing",
       "interrupted-join",
       "keys",
       "known-copies",

@@ -126,6 +126,7 @@ export { scaleOutDuty } from "./storage/scale-out.ts";
 export { findFileServer } from "./state/file-servers.ts";
 export { describeIscsiTargets } from "./answers/iscsi.ts";
 export { describeMachine, describeMachines } from "./answers/machines.ts";
+export { unprobedLosses } from "./roles/frozen-programs.ts";
 export { describeVolumes } from "./answers/volumes.ts";
 export { resourceOfVolume } from "./commands/volumes.ts";
 export { clientsToAdmit, expectedVolumesReport, hasVolumesReport, volumeDuties } from "./storage/volume-duties.ts";

@@ -16,7 +16,7 @@ import { reactToInventory } from "./inputs/inventory.ts";
 import { reactToLoad } from "./inputs/load.ts";
 import { configureWeights, reactToWeights, reactToWitness } from "./inputs/quorum.ts";
 import { reactToReadiness } from "./inputs/readiness.ts";
-import { reactToReleased } from "./inputs/released.ts";
+import { reactToReleased, reactToUnreachable } from "./inputs/released.ts";
 import { reactToReport } from "./inputs/report.ts";
 import { reactToCopies } from "./inputs/unmanaged-copies.ts";
 import { reactToView } from "./inputs/view.ts";
@@ -90,6 +90,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "released":
           reactToReleased(context, input);
+          return null;
+        case "unreachable":
+          reactToUnreachable(context, input);
           return null;
         case "connectivity":
           reactToConnectivity(context, input);

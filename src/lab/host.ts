@@ -308,7 +308,7 @@ export class LabHost {
       sendSignal(init.processId, "SIGKILL");
       await until(() => !isAlive(init), OFF_LIMIT_MS);
     }
-    if (this.record.hasSystemd === true) await removeGroups(this.record.name, this.name);
+    await removeGroups(this.record.name, this.name);
     rmSync(labPaths.init(this.record.name, this.name), { force: true });
     rmSync(labPaths.paused(this.record.name, this.name), { force: true });
   }

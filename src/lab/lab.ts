@@ -389,7 +389,7 @@ export class Lab {
       for (const processId of left) sendSignal(processId, "SIGKILL");
       return left.length === 0;
     }, DOWN_LIMIT_MS);
-    if (this.hasSystemd) await Promise.all(this.#record.hosts.map((host) => removeGroups(this.name, host.name)));
+    await Promise.all(this.#record.hosts.map((host) => removeGroups(this.name, host.name)));
     // Another lab may have the name by now, when this one was taken down before.
     if (readId(this.name) !== this.#record.id) return;
     rmSync(this.#record.stateRoot, { recursive: true, force: true });

@@ -171,6 +171,9 @@ fi`;
  */
 export const INIT_SCRIPT = `
 ${INIT_PRELUDE}
+# The host makes its control groups below GROUP, so that they are its own, and are removed with it.
+groups=$(awk '$3 == "cgroup2" { at = $2 } END { print at }' /proc/self/mounts)
+if [ -n "$groups" ] && mkdir -p "$groups/$GROUP" 2>/dev/null; then mount -n --bind "$groups/$GROUP" "$groups"; fi
 echo "ready $number" >&3
 exec 3>&- >/dev/null 2>&1
 exec env --ignore-signal=CHLD sleep infinity

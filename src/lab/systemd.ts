@@ -97,7 +97,7 @@ export function groupOf(lab: string, host: string): string {
   return `muster-lab-${lab}-${host}`;
 }
 
-/** Takes away the groups that systemd made, when all its processes have ended. */
+/** Takes away the groups that the host made, when all its processes have ended. */
 export async function removeGroups(lab: string, host: string): Promise<void> {
   const mounted = groupsRoot();
   if (mounted === undefined) return;

@@ -1,3 +1,4 @@
+import { longerFreezeMs } from "../model/votes.ts";
 import type { TakeoverWait } from "../model/votes.ts";
 
 /**
@@ -13,6 +14,7 @@ export function longestTakeoverWaits(waits: readonly TakeoverWait[]): TakeoverWa
       ...wait,
       leaseMs: Math.max(wait.leaseMs, known?.leaseMs ?? 0),
       permitMs: Math.max(wait.permitMs, known?.permitMs ?? 0),
+      freezeMs: longerFreezeMs(wait, known),
     });
   }
   return [...longest.values()]

@@ -74,6 +74,14 @@ export interface CutView {
   readonly endedMs: number;
 }
 
+/** From the last sign of a node until it is missed, and until each of its takeover waits has elapsed. */
+export interface FailoverWaits {
+  readonly detectionMs: number;
+  readonly leaseMs: number;
+  readonly freezeMs: number;
+  readonly permitMs: number;
+}
+
 /** What the heartbeat properties come to. */
 export interface HeartbeatView {
   /** The engine's token as the properties ask for it. */

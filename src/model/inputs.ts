@@ -35,6 +35,7 @@ export type CoreInput =
   | DueInput
   | WitnessInput
   | ReleasedInput
+  | UnreachableInput
   | ConnectivityInput
   | FindingsInput
   | ReadinessInput
@@ -98,6 +99,13 @@ export interface ReleasedInput {
   readonly kind: "released";
   readonly from: Member;
   readonly released: ReleasedMember;
+}
+
+/** Not even the kernel of a lost node answers (docs/safety.md, "Frozen programs", rule 5). */
+export interface UnreachableInput {
+  readonly kind: "unreachable";
+  readonly from: Member;
+  readonly lost: Member;
 }
 
 export interface ReleasedMember extends Member {
@@ -233,6 +241,8 @@ export interface ReportedStatus {
   readonly score?: Score;
   /** It has finished by its own decision, and its role is to be set to offline. */
   readonly wantsOffline?: true;
+  /** "" = its node promises to freeze it when the lease stays away. Otherwise why that is not enough, as a clause. */
+  readonly freezeProblem?: string;
   /** Of an incoming copy: what the source needs to reach it. */
   readonly ticket?: string;
   /** Of the source of a migration. */

@@ -158,6 +158,8 @@ export interface GroupView {
   readonly resources: readonly string[];
   /** Of a role that runs on several nodes; empty = it runs on one. */
   readonly instances: readonly InstanceView[];
+  /** Only in the answer about one role, and only if that has an owner in a cluster of machines. */
+  readonly failoverTime?: FailoverTime;
   readonly generation: number;
   readonly reason: ReasonView;
   /** Configured values that are not in force until a restart; absent = none. */
@@ -410,4 +412,13 @@ export interface LeaseView {
   readonly repairs: number;
   readonly realTime: { readonly priority: number | null; readonly problems: readonly string[] };
   readonly holds: readonly { readonly node: string; readonly leaseMs: number; readonly permitMs: number }[];
+}
+
+/** How long a role waits after the loss of its machine, without the time that its own start takes. */
+export interface FailoverTime {
+  /** null = until the machine is known to be off. */
+  readonly waitMs: number | null;
+  /** Whole sentences: the time and its reason, and what would shorten it. */
+  readonly text: string;
+  readonly advice: string;
 }

@@ -58,4 +58,11 @@ export interface TakeoverWait {
   readonly leaseMs: number;
   /** For processes that only their own permit ends. */
   readonly permitMs: number;
+  /** For programs that their node has promised to freeze; absent = `permitMs`, as from an earlier release. */
+  readonly freezeMs?: number;
+}
+
+/** The longer of two takeover waits for frozen programs. */
+export function longerFreezeMs(one: TakeoverWait, other: TakeoverWait | undefined): number {
+  return Math.max(one.freezeMs ?? one.permitMs, other?.freezeMs ?? other?.permitMs ?? 0);
 }

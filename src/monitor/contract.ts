@@ -92,7 +92,7 @@ export type MonitorOrder =
    * What runs may continue running until then; without a newer permit the monitor ends everything. Of several the
    * longest counts, but one that replaces the others.
    */
-  | { readonly kind: "permit"; readonly untilMs: number; readonly replaces?: true }
+  | { readonly kind: "permit"; readonly untilMs: number; readonly freezeAtMs?: number; readonly replaces?: true }
   /** Only these machines may run for their periods after this permit (docs/safety.md, "Isolated machines"). */
   | { readonly kind: "resiliency"; readonly permitUntilMs: number; readonly periods: Periods }
   /** What is on hold now: everything, or these resources. A failed check does not stop them. */
@@ -200,3 +200,6 @@ export interface MonitorLoss {
   /** Calls into resources that share it with others, and that ended it. */
   readonly blamed: readonly Call[];
 }
+
+/** At `freezeAtMs`, programs are frozen (docs/safety.md, "Frozen programs"); absent = at `untilMs`. */
+export type PermitOrder = Extract<MonitorOrder, { kind: "permit" }>;

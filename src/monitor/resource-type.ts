@@ -84,6 +84,8 @@ export interface SpawnOptions {
   readonly user?: SystemUser | null;
   /** What it and all that it starts may take. The role's log says what this machine cannot limit. Default: anything. */
   readonly limits?: ProgramLimits;
+  /** It does none of the resource's work, and is not frozen with it. */
+  readonly neverFreezes?: boolean;
 }
 
 /** What a type knows of its resource and may ask of the monitor. One object per start of the resource. */
@@ -252,6 +254,14 @@ export interface Migration<State> {
   resume(context: ResourceContext, state: State): Promise<void>;
 }
 
+/** Of a type whose work stops when its processes are frozen (docs/safety.md, "Frozen programs"). */
+export interface Freezing<State> {
+  /** Its start may leave only helpers behind, so the promise waits for a process that lasts. */
+  readonly needsLastingProcess?: boolean;
+  /** What this start has set up that works without its processes, as a clause; null = nothing. */
+  whyNotEnough?(context: ResourceContext, state: State): string | null;
+}
+
 /** What a type may rely on where it runs. */
 export interface Surroundings {
   /** The cluster spans hosts, and its nodes have gates; otherwise it is the embedded engine's. */
@@ -308,6 +318,8 @@ export interface ResourceTypeDefinition<State = unknown> {
    * process is ended.
    */
   readonly protection?: ProtectionClass;
+  /** Its processes are frozen while the node has no lease, which shortens its takeover wait. Default: they are not. */
+  readonly freezing?: Freezing<State>;
   /** Checks what a table cannot say. @throws Error with the problem */
   validate?(values: PrivateValues, surroundings: Surroundings): void;
   /**

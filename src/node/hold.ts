@@ -13,7 +13,7 @@ interface Way {
   /** It is still open without a lease. */
   isGateHeld(): boolean;
   /** What the monitor runs may run until then; `replaces`: what was permitted before is void. */
-  permit(untilMs: number, replaces: boolean): void;
+  permit(untilMs: number, freezeAtMs: number, replaces: boolean): void;
   /** Nothing runs here by a hold any more: the others are to hear of it. */
   onOver(): void;
 }
@@ -66,15 +66,15 @@ export class HoldFollower {
     const isNew = this.#untilMs === null;
     this.#untilMs = this.#way.nowMs() + Math.min(Math.max(0, lastsMs), LENGTH_MAX_MS);
     this.#way.openGate(this.#untilMs);
-    this.#way.permit(this.#untilMs, !isNew);
+    this.#way.permit(this.#untilMs, this.#untilMs, !isNew);
   }
 
   /** A quorum has answered: roles may run until then under a lease. */
-  permitted(untilMs: number): void {
-    if (this.#untilMs === null) return this.#way.permit(untilMs, false);
+  permitted(untilMs: number, freezeAtMs: number): void {
+    if (this.#untilMs === null) return this.#way.permit(untilMs, freezeAtMs, false);
     // The hold lasts, or the gate is not yet under a lease again.
     if (this.#clusterUntilMs !== null || holdThatIsOver(this.#way.state()) === null || this.#way.isGateHeld()) return;
     this.#untilMs = null;
-    this.#way.permit(untilMs, true);
+    this.#way.permit(untilMs, freezeAtMs, true);
   }
 }

@@ -42,19 +42,19 @@ export class MonitorOrders {
   }
 
   /** Roles may run until then: a quorum answered something that was sent after this was computed from. */
-  permit(untilMs: number): void {
+  permit(untilMs: number, freezeAtMs: number): void {
     if (untilMs <= this.#permitUntilMs) return;
     this.#permitUntilMs = untilMs;
-    this.#way.order({ kind: "permit", untilMs });
+    this.#way.order({ kind: "permit", untilMs, freezeAtMs });
     const held = this.#deferredStarts;
     this.#deferredStarts = [];
     for (const order of held) this.#way.order({ ...order, startBeforeMs: untilMs });
   }
 
   /** After a hold: what was permitted before counts no more. */
-  replacePermit(untilMs: number): void {
+  replacePermit(untilMs: number, freezeAtMs: number): void {
     this.#permitUntilMs = untilMs;
-    this.#way.order({ kind: "permit", untilMs, replaces: true });
+    this.#way.order({ kind: "permit", untilMs, freezeAtMs, replaces: true });
   }
 
   /** The view is over: what it ordered and was not begun is ordered again, or not. */

@@ -147,9 +147,9 @@ export class ClusterNode {
       state: () => this.#machine.state,
       openGate: (untilMs) => lease?.hold(untilMs),
       isGateHeld: () => lease?.isHeld === true,
-      permit: (untilMs, replaces) => {
-        if (replaces) this.#orders.replacePermit(untilMs);
-        else this.#orders.permit(untilMs);
+      permit: (untilMs, freezeAtMs, replaces) => {
+        if (replaces) this.#orders.replacePermit(untilMs, freezeAtMs);
+        else this.#orders.permit(untilMs, freezeAtMs);
       },
       onOver: () => {
         this.#levels.holdEnded();
@@ -335,6 +335,12 @@ export class ClusterNode {
     this.#replica.flush();
   }
 
+  /** The machine of a lost incarnation does not answer. Sent once, if there is a view. */
+  reportUnreachable(lost: Member): void {
+    this.#submitVolatile({ kind: "unreachable", from: this.#self, lost });
+    this.#replica.flush();
+  }
+
   /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
   reportCopies(report: Omit<CopiesInput, "kind" | "from">): void {
     this.#submitVolatile({ kind: "copies", from: this.#self, ...report });
@@ -376,8 +382,8 @@ export class ClusterNode {
   }
 
   /** Roles may run until then: a quorum answered something that was sent after this was computed from. */
-  onPermit(untilMs: number): void {
-    this.#hold.permitted(untilMs);
+  onPermit(untilMs: number, freezeAtMs = untilMs): void {
+    this.#hold.permitted(untilMs, freezeAtMs);
     if (this.#environment.keepsMachines === true) this.#resiliency.permitted(untilMs);
   }
 

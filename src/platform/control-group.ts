@@ -52,6 +52,8 @@ const OWN_UNIT = "muster.service";
 const OWN_PROCESSES = "service";
 /** Groups share the processor before priorities count. An ordinary one has 100. */
 const OWN_WEIGHT = 1_000;
+/** No hierarchy of version 1 has it, so it stands for version 2. */
+const NO_CONTROLLER = "unified";
 const MOVES_MAX = 20;
 const REMOVE_TRIES = 50;
 const REMOVE_PAUSE_MS = 20;
@@ -109,7 +111,8 @@ export class ControlGroup {
 
 /** Removes groups that an earlier process made and did not remove. */
 export async function removeGroups(isOne: (name: string) => boolean): Promise<void> {
-  const parents = new Set(Object.values(controls).flatMap(({ controller }) => knownParent(controller)));
+  const controllers = [...Object.values(controls).map(({ controller }) => controller), NO_CONTROLLER];
+  const parents = new Set(controllers.flatMap(knownParent));
   const directories = [...parents].flatMap((parent) =>
     readdirSync(parent)
       .filter(isOne)
@@ -118,8 +121,15 @@ export async function removeGroups(isOne: (name: string) => boolean): Promise<vo
   await Promise.all(directories.map(removeDirectory));
 }
 
+/** Where version 2 is mounted, and the group below which this process makes its own; null = it is not mounted. */
+export function unifiedHierarchy(): { readonly root: string; readonly parent: string } | null {
+  const root = mountOf(null)?.at;
+  const isListed = /^0::/m.test(read("/proc/self/cgroup"));
+  return root === undefined || !isListed ? null : { root, parent: parentFor(NO_CONTROLLER).parent };
+}
+
 /** A process that is ending is in its group for a moment longer than it can be seen elsewhere. */
-async function removeDirectory(directory: string): Promise<void> {
+export async function removeDirectory(directory: string): Promise<void> {
   for (let tries = 0; tries < REMOVE_TRIES; tries++) {
     try {
       rmdirSync(directory);
@@ -166,7 +176,8 @@ function knownParent(controller: string): string[] {
 
 /** @param controller null = version 2 */
 function mountOf(controller: string | null): { readonly at: string; readonly root: string } | null {
-  for (const line of read("/proc/self/mountinfo").split("\n")) {
+  // An earlier mount may be hidden by a later one.
+  for (const line of read("/proc/self/mountinfo").split("\n").toReversed()) {
     const [before = "", after = ""] = line.split(" - ");
     const [, , , root = "", at = ""] = before.split(" ");
     const [type, , options = ""] = after.split(" ");
@@ -199,7 +210,11 @@ function handOn(parent: string, controller: string): void {
 }
 
 function processesIn(directory: string): number[] {
-  return read(join(directory, "cgroup.procs")).split("\n").filter(Boolean).map(Number);
+  return read(join(directory, "cgroup.procs"))
+    .split("\n")
+    .filter(Boolean)
+    .map(Number)
+    .filter((processId) => processId > 0);
 }
 
 function moveTo(directory: string, processId: number): void {
@@ -210,7 +225,7 @@ function moveTo(directory: string, processId: number): void {
   }
 }
 
-function kill(processId: number): void {
+export function kill(processId: number): void {
   try {
     process.kill(processId, "SIGKILL");
   } catch {

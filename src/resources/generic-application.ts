@@ -39,6 +39,7 @@ export const genericApplication = defineResourceType<Application>({
   ...builtIn("Generic Application"),
   lockHolder: "processes",
   stopsWhileStarting: true,
+  freezing: {},
 
   validate(values) {
     if (parseCommandLine(text(values, "CommandLine")).length === 0)

@@ -214,8 +214,8 @@ function createLease(
   return (
     engines.createLease?.(incarnation.member, {
       ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
-      onPermit: (untilMs) => {
-        if (!incarnation.over) listener.guarded(() => incarnation.node.onPermit(untilMs));
+      onPermit: (untilMs, freezeAtMs) => {
+        if (!incarnation.over) listener.guarded(() => incarnation.node.onPermit(untilMs, freezeAtMs));
       },
       onReleased: (released) => {
         if (!incarnation.over) listener.guarded(() => incarnation.node.onReleased(released));

@@ -404,6 +404,7 @@ export class ClusterService implements ServiceFacade {
     const { state } = incarnation.node.machine;
     state.lookedAtMs = incarnation.node.clusterNowMs();
     state.sight = this.#status.phase === "active" ? null : sightOf(incarnation, this.#view.lostForMs);
+    state.failoverWaits = incarnation.lease?.failoverWaits ?? null;
     return state;
   }
 

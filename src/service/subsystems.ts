@@ -30,6 +30,7 @@ import { watchWitness } from "./checks/witness-watch.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { Fencing } from "./fencing/fencing.ts";
+import { LostMachines } from "./fencing/lost-machines.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { askNode, callNode } from "./peers/rpc.ts";
@@ -112,6 +113,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     lease && copyToWitness(incarnation),
     disk,
     lease && createFencing(options, incarnation),
+    lease && probeLostMachines(options, incarnation, lease),
     lease && watchLease(options, incarnation, lease, watchdog),
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
@@ -264,5 +266,16 @@ function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation:
     openSecret: (text) => secrets.read(text),
     log,
     nowMs: monotonicMs,
+  });
+}
+
+function probeLostMachines({ engines }: SubsystemOptions, incarnation: Parts, lease: LeaseHost): LostMachines | null {
+  if (engines.ports === undefined) return null;
+  const { node } = incarnation;
+  return new LostMachines({
+    state: () => (node.replica.isOrderer ? node.machine.state : null),
+    port: engines.ports.heartbeats,
+    limitMs: () => lease.failoverWaits.tokenMs,
+    onUnreachable: (member) => incarnation.over || node.reportUnreachable(member),
   });
 }

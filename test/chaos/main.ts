@@ -1,9 +1,11 @@
+import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { longestOutageMs } from "../lab/support/answers.ts";
 import { nowMs } from "../lab/support/clock.ts";
 import * as faults from "../lab/support/faults.ts";
+import type { Heartbeat } from "../lab/support/heartbeats.ts";
 import { Scene, sleep } from "../lab/support/scene.ts";
 import type { Fault } from "../lab/support/scene.ts";
 import { EXCHANGED_MS, Waiting } from "../lab/support/waiting.ts";
@@ -43,6 +45,14 @@ const TWO_AT_ONCE = 0.25;
 const IN_A_ROW = 0.25;
 const HOLD_MIN_MS = 300;
 const HOLD_MAX_MS = 7_000;
+/**
+ * A host that stands still and is unreachable too is a suspended machine, which no takeover wait covers
+ * (docs/safety.md, "Frozen programs"). So beside a second fault it continues before the shortest wait has elapsed.
+ */
+const SUSPENDED_MAX_MS = 500;
+/** A cut that is shorter must kill no program whose node stays its owner. */
+const SURVIVED_CUT_MS = 4_000;
+const STANDS_STILL = "host stands still";
 const SITE_OFF = "the whole site loses power";
 const DISK_BYTES = 256 * 1024 * 1024;
 /** Some faults are held for longer. */
@@ -58,12 +68,13 @@ const KINDS: Readonly<Record<string, Fault>> = {
   "monitor stands still": faults.monitorStopped,
   "corosync killed": faults.corosyncKilled,
   "corosync stands still": faults.corosyncStopped,
-  "host stands still": faults.paused,
+  [STANDS_STILL]: faults.paused,
   "power off": faults.poweredOff,
   "cut off": faults.cutOff,
   "cut off on net0": faults.cutOnFirst,
   "cut off on net1": faults.cutOnSecond,
   "cut off from one": faults.cutFromOne,
+  "cut off, all nodes": allCutOff,
   deaf: faults.deaf,
   mute: faults.mute,
   flapping: faults.flapping,
@@ -80,6 +91,11 @@ const KINDS: Readonly<Record<string, Fault>> = {
   "role moved": faults.movedAway,
   [SITE_OFF]: siteOff,
 };
+
+async function allCutOff({ lab, names }: Scene): Promise<() => Promise<void>> {
+  await Promise.all(names.map((name) => lab.cut(name)));
+  return () => lab.heal();
+}
 
 async function siteOff(scene: Scene): Promise<() => Promise<void>> {
   await scene.client.stop();
@@ -139,9 +155,13 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
   const owner = scene.client.lastReply?.node;
   const undone: (() => Promise<void>)[] = [];
   const names: string[] = [];
-  for (let number = 0; number < count; number++) {
-    const kind = random.pick(Object.keys(KINDS));
-    const target = random.pick(scene.names);
+  const worker = scene.lastBeat;
+  const picked = Array.from(
+    { length: count },
+    () => [random.pick(Object.keys(KINDS)), random.pick(scene.names)] as const,
+  );
+  // The pause comes last, so that the other fault does not prolong it.
+  for (const [kind, target] of picked.toSorted(([a], [b]) => Number(a === STANDS_STILL) - Number(b === STANDS_STILL))) {
     // Nothing more happens to a host that is off or stands still, and a command in it would wait.
     const host = scene.lab.host(target);
     if (!host.isOn || host.isPaused) continue;
@@ -155,8 +175,12 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
       names.push("failed");
     }
   }
-  await sleep(random.integer(HOLD_MIN_MS, HOLD_MAX_MS));
+  const holdMs = random.integer(HOLD_MIN_MS, HOLD_MAX_MS);
+  const isSuspended = count > 1 && picked.some(([kind]) => kind === STANDS_STILL);
+  await sleep(isSuspended ? Math.min(holdMs, SUSPENDED_MAX_MS) : holdMs);
   for (const undo of undone.reverse()) await undo();
+  const isShortCut =
+    wasWhole && nowMs() - fromMs < SURVIVED_CUT_MS && picked.every(([kind]) => kind.startsWith("cut off"));
   if (random.chance(IN_A_ROW)) return names;
   const mendedMs = nowMs();
   await scene.untilWhole();
@@ -168,8 +192,18 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
       `${outageMs.toFixed(0)} ms at most`,
   );
   scene.check();
+  if (isShortCut) checkSurvived(worker, scene.lastBeat);
   isWhole = true;
   return names;
+}
+
+let survivedCuts = 0;
+
+/** The generation changes with the owner, and stays when the owner starts a program again. */
+function checkSurvived(before: Heartbeat, after: Heartbeat): void {
+  if (after.generation !== before.generation) return;
+  assert.equal(after.life, before.life, "a short cut has killed a program whose node is still its owner");
+  survivedCuts++;
 }
 
 async function play(): Promise<void> {
@@ -189,7 +223,7 @@ async function play(): Promise<void> {
     await scene.untilWhole();
     await scene.judge({ diagnostic: tell }, workload);
     await scene.untilKeptFollowed();
-    tell(`${rounds} rounds`);
+    tell(`${rounds} rounds; the program survived all ${survivedCuts} short cuts that its owner did`);
   });
 }
 

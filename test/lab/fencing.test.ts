@@ -29,6 +29,8 @@ describe("what resets a node", { skip: SKIP }, () => {
         await cluster.until("nothing is wrong", async () => !/watchdog/.test(await problems()));
       });
 
+      // Otherwise the program would start early without the agent too.
+      await cluster.muster(others[0]!, "resource", "set", "worker", "FailoverWhenFrozen=0");
       writeFileSync(power, "on");
       await cluster.muster(
         others[0]!,

@@ -39,6 +39,15 @@ export const GroupSchema = component(
       }),
     ),
     restartPending: Type.Optional(PendingChangesSchema),
+    failoverTime: Type.Optional(
+      Type.Object({
+        waitMs: orNull(
+          Type.Number({ description: "After the loss of its machine; null = until that is known to be off." }),
+        ),
+        text: Type.String(),
+        advice: text("What would shorten the wait."),
+      }),
+    ),
     generation: Type.Number(),
     reason: ref(ReasonSchema),
     failovers: Type.Object({ count: Type.Number(), threshold: Type.Number(), periodHours: Type.Number() }),

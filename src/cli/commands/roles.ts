@@ -54,6 +54,7 @@ function roleText(one: GroupView, resources: readonly ResourceView[]): string {
       `Failovers: ${failovers.count} of ${failovers.threshold} in ${failovers.periodHours} h.`,
     ].join(" "),
   ];
+  if (one.failoverTime !== undefined) parts.push(`${one.failoverTime.text}\n${one.failoverTime.advice}`);
   const facts = [...resources.flatMap(factsOf), ...pendingLines(one.restartPending)];
   if (facts.length > 0) parts.push(facts.join("\n"));
   const own = Object.entries(one.properties).flatMap(([name, value]) => {

@@ -13,6 +13,7 @@ import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
 import { changedFiles } from "./checkpoints.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
+import { failoverTimeOf } from "./failover-time.ts";
 import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
 import { hasCheckedRole } from "./readiness.ts";
@@ -136,6 +137,8 @@ function changes(
   else if (view.state === "Online") {
     const others = nodesToGoTo(contextOf(state), group).map((node) => nodeName(state, node));
     sentences.push(ifNodeFails(state, group, others), ...explainResiliency(state, group));
+    const time = others.length === 0 ? null : failoverTimeOf(state, group);
+    if (time !== null) sentences.push(time.text, time.advice);
     for (const resource of resources) {
       sentences.push(`If '${resource.resource}' fails: ${resourceAllows(resource.failures)}`);
     }

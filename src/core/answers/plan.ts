@@ -7,6 +7,7 @@ import { finish } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { failoverNotes } from "./failover-time.ts";
 import { Rehearsal } from "./rehearsal.ts";
 import { watchSettings } from "./setting-changes.ts";
 
@@ -26,7 +27,8 @@ export function whatIfSliced(live: ClusterState, steps: readonly Hypothesis[], c
   const state = frozen(live);
   return (function* () {
     const commands = steps.flatMap((step) => (step.what === "command" ? [step.command] : []));
-    return yield* withAnyway(state, withSettings(state, yield* rehearsed(state, steps, check), commands));
+    const plan = withSettings(state, yield* rehearsed(state, steps, check), commands);
+    return yield* withAnyway(state, { ...plan, notes: [...plan.notes, ...failoverNotes(state, steps, plan)] });
   })();
 }
 
@@ -87,6 +89,7 @@ function frozen(live: ClusterState): ClusterState {
   const state = live.fork(true);
   state.sight = live.sight;
   state.lookedAtMs = live.lookedAtMs;
+  state.failoverWaits = live.failoverWaits;
   return state;
 }
 

@@ -9,6 +9,7 @@ import { WAITING } from "../state/placement-indices.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeGroup, describeGroups, describeResource, describeResources, groupRow, withHold } from "./describe.ts";
+import { failoverTimeOf } from "./failover-time.ts";
 import { contextOf } from "./looking.ts";
 
 /**
@@ -29,7 +30,8 @@ export function describeRoles(state: ClusterState): GroupView[] {
  */
 export function describeRole(state: ClusterState, name: string): GroupView {
   const group = findGroup(state, name);
-  const view = describeGroup(state, group.id);
+  const failoverTime = failoverTimeOf(state, group);
+  const view = { ...describeGroup(state, group.id), ...(failoverTime && { failoverTime }) };
   return group.instance === undefined ? withInstances(state, view) : view;
 }
 

@@ -142,7 +142,12 @@ export class StepContext {
     const isBusy = (bits: number): boolean => (bits & ResourceStatus.Busy) !== 0;
     if (isBusy(before.status) && change.state !== undefined && !isBusy(change.status ?? before.status))
       this.#sayInterrupted(id);
-    this.state.tables.resourceRuntime.put(id, { ...before, ...(ends ? { servedUntilMs: this.now } : {}), ...change });
+    // A promise is about one start.
+    const { freezeProblem: _, ...unpromised } = before;
+    this.state.tables.resourceRuntime.put(id, {
+      ...(ends ? { ...unpromised, servedUntilMs: this.now } : before),
+      ...change,
+    });
   }
 
   /** Whoever looks in the morning is to know that the work of the night was not finished. */

@@ -1,8 +1,10 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import type { ViewInput, ReleasedInput } from "../../model/inputs.ts";
+import type { ViewInput, ReleasedInput, UnreachableInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import type { TakeoverWait } from "../../model/votes.ts";
 import type { StepContext } from "../context/context.ts";
 import { areOrIs } from "../context/words.ts";
+import { promisedBy } from "../roles/frozen-programs.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
 import { startsBehindFence } from "../state/disks.ts";
@@ -17,13 +19,12 @@ import { noteEndOfIncarnation } from "./on-hold.ts";
 export function noteTakeoverWaits(context: StepContext, input: ViewInput): void {
   const { tables } = context.state;
   const present = new Set(input.members.map((member) => member.node));
-  for (const { node, incarnation, leaseMs, permitMs } of input.holds ?? [])
-    addTakeoverWait(context, node, incarnation, leaseMs, permitMs);
+  for (const wait of input.holds ?? []) addTakeoverWait(context, wait);
   const { holdAbsentMs, holdAbsentPermitMs = holdAbsentMs } = input;
   if (holdAbsentMs !== undefined) {
     const absent = context.state.nodeIds().filter((id) => !present.has(id));
     const permitMs = holdAbsentPermitMs ?? holdAbsentMs;
-    for (const id of absent) addTakeoverWait(context, id, null, holdAbsentMs, permitMs);
+    for (const id of absent) addTakeoverWait(context, { node: id, incarnation: null, leaseMs: holdAbsentMs, permitMs });
     sayRolesWait(context, absent, Math.max(holdAbsentMs, permitMs));
   }
   // What was seen to run in an earlier epoch may have been given to somebody else since.
@@ -44,25 +45,50 @@ function sayRolesWait(context: StepContext, absent: readonly NodeId[], waitMs: n
   });
 }
 
-function addTakeoverWait(
-  context: StepContext,
-  node: NodeId,
-  incarnation: number | null,
-  leaseMs: number,
-  permitMs: number,
-): void {
+function addTakeoverWait(context: StepContext, wait: TakeoverWait): void {
+  const { node, incarnation, leaseMs, permitMs } = wait;
   const { holds } = context.state.tables;
   const key = `${node}.${incarnation ?? "*"}`;
   const known = holds.get(key);
   const leaseUntilMs = Math.max(known?.leaseUntilMs ?? 0, context.now + leaseMs);
   const permitUntilMs = Math.max(known?.permitUntilMs ?? 0, context.now + permitMs);
-  const row = withNext(context, { node, incarnation, leaseUntilMs, permitUntilMs, nextMs: null });
+  const row = withNext(context, {
+    ...known,
+    ...promisesOf(context, wait, known),
+    node,
+    incarnation,
+    leaseUntilMs,
+    permitUntilMs,
+    nextMs: null,
+  });
   // One that elapsed while nobody looked: what waits for it is looked at when it is taken away.
   if (row.nextMs !== null || known !== undefined) holds.put(key, { ...row, nextMs: row.nextMs ?? context.now });
 }
 
+/** Promises are taken over in the first view without their incarnation, which has not changed any owner yet. */
+function promisesOf(
+  context: StepContext,
+  { node, incarnation, permitMs, freezeMs = permitMs }: TakeoverWait,
+  known: TakeoverWaitRow | undefined,
+): Pick<TakeoverWaitRow, "promised" | "freezeUntilMs"> {
+  const isJustLost = known === undefined && incarnation !== null && context.node(node).incarnation === incarnation;
+  const promised = known?.promised ?? (isJustLost ? promisedBy(context.state, node) : {});
+  if (Object.keys(promised).length === 0) return {};
+  return { promised, freezeUntilMs: Math.max(known?.freezeUntilMs ?? 0, context.now + freezeMs) };
+}
+
+/** From now on, the promises of the lost incarnation count. */
+export function reactToUnreachable(context: StepContext, { lost }: UnreachableInput): void {
+  const { holds } = context.state.tables;
+  const key = `${lost.node}.${lost.incarnation}`;
+  const row = holds.get(key);
+  if (row?.promised === undefined) return;
+  holds.put(key, { ...row, isUnreachable: true });
+  resumeWaitingRoles(context);
+}
+
 function withNext(context: StepContext, row: TakeoverWaitRow): TakeoverWaitRow {
-  const ahead = [row.leaseUntilMs, row.permitUntilMs].filter((at) => at > context.now);
+  const ahead = [row.leaseUntilMs, row.freezeUntilMs ?? 0, row.permitUntilMs].filter((at) => at > context.now);
   return { ...row, nextMs: ahead.length === 0 ? null : Math.min(...ahead) };
 }
 

@@ -46,7 +46,9 @@ export function noteStatus(
     context.requests.push({ verb: "group.offline", group: resource.group });
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
-  const { score } = status;
+  const { score, freezeProblem } = status;
+  if (freezeProblem !== undefined && freezeProblem !== row.freezeProblem && row.state === "Online")
+    context.setResource(row.id, { freezeProblem });
   if (score !== undefined && (score.value !== row.score?.value || score.reason !== row.score.reason))
     context.setResource(row.id, { score });
   const action = embeddedFailureAction(context.state, resource);

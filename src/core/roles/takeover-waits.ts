@@ -1,4 +1,5 @@
 import type { GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
 import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
 import type { ProtectionClass } from "../../model/states.ts";
@@ -28,16 +29,22 @@ export function whyTakeoverWaits(context: StepContext, resource: ResourceId): st
   const record = resources.get(resource);
   if (record === undefined || holdFree.has(record.group) || isCoveredByFence(context.state, record)) return null;
   const { group } = record;
-  const protections = protectionsOf(context.state, group);
+  const protections = protectedResources(context.state, group);
   let longest: { readonly node: NodeId; readonly untilMs: number } | null = null;
   for (const key of holds.keys()) {
     const row = holds.get(key) as TakeoverWaitRow;
-    const untilMs = takeoverAtMs(protections, row);
+    const untilMs = Math.max(0, ...protections.map((one) => servesUntilMs(one, row)));
     if (untilMs > context.now && untilMs > (longest?.untilMs ?? 0)) longest = { node: row.node, untilMs };
   }
   if (longest === null) return null;
   if (!held.has(group)) held.put(group, { epoch: context.stamp.epoch });
   return `${context.nodeName(longest.node)} may still be serving for up to ${tenths(longest.untilMs - context.now)} s`;
+}
+
+function servesUntilMs({ resource, protection }: Protected, row: TakeoverWaitRow): number {
+  const untilMs = takeoverAtMs([protection], row);
+  const isFrozen = row.isUnreachable === true && row.promised?.[resource.id] === true;
+  return isFrozen ? Math.min(untilMs, row.freezeUntilMs!) : untilMs;
 }
 
 /** Milliseconds as seconds with one decimal, rounded up. */
@@ -46,18 +53,24 @@ export function tenths(ms: number): string {
   return `${Math.floor(rounded / 10)}.${rounded % 10}`;
 }
 
+export interface Protected {
+  readonly resource: ResourceRecord;
+  readonly protection: ProtectionClass;
+}
+
 /** What protects each resource of a role that no fence covers, on the node that had it before. */
-function protectionsOf(state: ClusterState, group: GroupId): readonly ProtectionClass[] {
+export function protectedResources(state: ClusterState, group: GroupId): readonly Protected[] {
   const types = resourceTypes(state);
   const resources = state.resourceIdsOf(group).flatMap((id) => state.tables.resources.get(id) ?? []);
   // Without an address that clients use there is no gate that would keep them from an old copy.
   const hasGate = resources.some((resource) => clientAddressOf(resource) !== null);
   const uncovered = resources.filter((resource) => !isCoveredByFence(state, resource));
-  return uncovered.map(({ type, privateProperties }) => {
+  const protectionOf = ({ type, privateProperties }: ResourceRecord): ProtectionClass => {
     // Of a type that does not say, nothing but its process is known.
     const protection = types.find((one) => one.name === type)?.protection ?? "process";
     if (protection === "gatedNetwork")
       return hasGate || builtInResourceTypes.some(({ name }) => name === type) ? protection : "process";
     return hasGate && privateProperties[SERVED_BY_ADDRESS_ONLY] === 1 ? "gatedNetwork" : protection;
-  });
+  };
+  return uncovered.map((resource) => ({ resource, protection: protectionOf(resource) }));
 }

@@ -90,6 +90,12 @@ export interface TakeoverWaitRow {
   readonly incarnation: number | null;
   readonly leaseUntilMs: number;
   readonly permitUntilMs: number;
+  /** Until when the `promised` resources may run. Both are absent if there are none. */
+  readonly freezeUntilMs?: number;
+  /** What the node had promised to freeze when it was lost (docs/safety.md, "Frozen programs"). */
+  readonly promised?: Readonly<Record<ResourceId, true>>;
+  /** Its machine did not answer. Only then do the promises count. */
+  readonly isUnreachable?: true;
   /** Which of them ends next. */
   readonly nextMs: number | null;
 }
@@ -289,6 +295,8 @@ export interface ResourceRow extends ResourceRuntime {
   readonly isAddition: boolean;
   /** What its ScoreCommand has answered since its last start; absent or null = nothing. */
   readonly score?: Score | null;
+  /** As it was last reported while it is online: `ReportedStatus`. */
+  readonly freezeProblem?: string;
   /** Its last start, on any node, has failed. */
   readonly hasFailedStart?: boolean;
   /** Number of the newest warning of this start that has become an event; absent = none. */

@@ -1,6 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import { ZERO_HASH, addHash, printHash } from "../../model/hash.ts";
 import type { Hash } from "../../model/hash.ts";
+import type { FailoverWaits } from "../../model/heartbeat.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
@@ -69,6 +70,8 @@ export class ClusterState {
    * Like `lookedAtMs`, it is for answers alone: a fork, which is what rehearsals decide on, has none.
    */
   sight: Sight | null = null;
+  /** By the token in force, for answers alone; null = the engine has no takeover waits, or they are not known. */
+  failoverWaits: FailoverWaits | null = null;
 
   constructor(guard: PhaseGuard, tables: Tables, indices: Indices) {
     this.#guard = guard;

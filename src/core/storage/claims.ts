@@ -29,7 +29,7 @@ export interface DiskWait {
 }
 
 /** The id of the claim that the resource needs: a disk without a fence, or a machine with files on such storage. */
-function claimIdOf(state: ClusterState, resource: ResourceRecord): string | null {
+export function claimIdOf(state: ClusterState, resource: ResourceRecord): string | null {
   return unfencedDiskId(resource) ?? (unfencedPathOf(state, resource) === null ? null : machineClaimId(resource.id));
 }
 

@@ -6,7 +6,7 @@ import { TickPace } from "./pace.ts";
 import { GATE_SLOTS, gateTimeoutMs } from "./parameters.ts";
 import type { LeaseParameters } from "./parameters.ts";
 import { OWN, weightsNumber } from "./steps.ts";
-import type { LeaseProgram, LeaseTerms, LeaseTick } from "./steps.ts";
+import type { LeaseProgram, LeaseTerms, LeaseTick, Permit } from "./steps.ts";
 import { watchdogSeconds } from "./watchdog.ts";
 
 /**
@@ -34,7 +34,7 @@ export class LeaseWorker {
    * Until when each tick would permit, by a clock reading from before it was armed; as long as a permit could come of
    * it.
    */
-  readonly #permitUntilMs = new Map<number, number>();
+  readonly #permits = new Map<number, Permit>();
   /** By node, under the present terms: the newest tick of the peer heard, and the newest of it echoed. */
   readonly #heard = new Map<NodeId, { heard: number; echoed: number }>();
   /** By node, under the present terms: the newest own tick that the peer echoed. */
@@ -102,6 +102,11 @@ export class LeaseWorker {
   /** The cluster is on hold until then; null = not any more: the next evidence opens the gate for one lease again. */
   hold(untilMs: number | null): void {
     this.#heldUntilMs = untilMs;
+  }
+
+  /** A hold has been ordered, or the gate is still open by one. */
+  get isOnHold(): boolean {
+    return this.#isHeld || this.#heldUntilMs !== null;
   }
 
   /** Until when the node may run its roles without evidence; null = it needs it. */
@@ -214,9 +219,9 @@ export class LeaseWorker {
       this.#pointedSlot = null;
       yield { do: "close" };
     }
-    const { leaseMs, permitMs, granularityMs } = this.#lengths.acting(terms.weights);
+    const { leaseMs, permitMs, freezeMs, granularityMs } = this.#lengths.acting(terms.weights);
     const nowMs = yield { do: "readClock" };
-    this.#permitUntilMs.set(number, nowMs + permitMs);
+    this.#permits.set(number, { untilMs: nowMs + permitMs, freezeAtMs: nowMs + freezeMs });
     this.#forgetPermits(nowMs);
     this.#number = number;
     this.#armedAtMs[slot] = nowMs;
@@ -275,8 +280,8 @@ export class LeaseWorker {
       yield { do: "point", slot };
       yield* this.#sayHeld(this.#heldSlots.has(slot));
     }
-    const untilMs = this.#permitUntilMs.get(number);
-    if (untilMs !== undefined) yield { do: "permit", untilMs };
+    const permit = this.#permits.get(number);
+    if (permit !== undefined) yield { do: "permit", ...permit };
   }
 
   *#sayHeld(isHeld: boolean): LeaseProgram {
@@ -287,9 +292,9 @@ export class LeaseWorker {
 
   /** Those that are over, of ticks that are not pointed at any more. */
   #forgetPermits(nowMs: number): void {
-    for (const [number, untilMs] of this.#permitUntilMs) {
+    for (const [number, { untilMs }] of this.#permits) {
       if (untilMs > nowMs || number > this.#number - GATE_SLOTS) return;
-      this.#permitUntilMs.delete(number);
+      this.#permits.delete(number);
     }
   }
 }

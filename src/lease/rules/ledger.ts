@@ -142,7 +142,7 @@ export class LeaseLedger {
     node: NodeId,
     workerMs: number,
     nowMs: number,
-    { takeoverWaitMs, permitWaitMs }: LeaseParameters,
+    { takeoverWaitMs, permitWaitMs, freezeWaitMs }: LeaseParameters,
   ): TakeoverWait {
     const incarnation = this.#incarnations.get(node) ?? null;
     // Who was never seen may have incarnations that this one knows nothing of.
@@ -154,6 +154,7 @@ export class LeaseLedger {
       incarnation,
       leaseMs: waitSince(lastEchoMs, takeoverWaitMs, nowMs),
       permitMs: waitSince(lastEchoMs, permitWaitMs, nowMs),
+      freezeMs: waitSince(lastEchoMs, freezeWaitMs, nowMs),
     };
     const running = this.waits.of(node, nowMs);
     return running === null ? own : longerWait(own, running);

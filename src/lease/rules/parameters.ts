@@ -22,6 +22,10 @@ export interface LeaseParameters {
   readonly permitMs: number;
   /** The same as H for the permit, with the time that killing takes. */
   readonly permitWaitMs: number;
+  /** Lf: programs that can be frozen run for so long without evidence. */
+  readonly freezeMs: number;
+  /** The same as H for Lf, with the time that freezing takes. */
+  readonly freezeWaitMs: number;
   /** Main loop that stands still for longer: the worker closes the gate and exits. */
   readonly mainLoopLimitMs: number;
   /** What does not follow from the token. */
@@ -49,6 +53,10 @@ export const GRANULARITY_HZ_250_MS = 30;
 const GRANULARITY_TICKS = 7;
 export const DEFAULT_PERMIT_MS = 5_000;
 export const DEFAULT_KILL_BUDGET_MS = 1_000;
+/** Freezing is one write for each control group, so it needs less time than killing. */
+const FREEZE_BUDGET_MS = 300;
+/** Lf in leases. The second one covers the way of a permit to the monitor, so that a busy node freezes nothing. */
+const FREEZE_LEASES = 2;
 
 const LIMITS: Readonly<Record<keyof LeaseSettings, readonly [minimum: number, maximum: number]>> = {
   tokenMs: [50, 60_000],
@@ -89,6 +97,7 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
       value: permitMs,
       range: `at least the lease (${leaseMs} ms)`,
     });
+  const freezeMs = Math.min(permitMs, FREEZE_LEASES * leaseMs);
   return {
     tokenMs,
     leaseMs,
@@ -98,6 +107,8 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
     granularityMs,
     permitMs,
     permitWaitMs: takeoverWaitFor(permitMs, driftPerMille, granularityMs) + killBudgetMs,
+    freezeMs,
+    freezeWaitMs: takeoverWaitFor(freezeMs, driftPerMille, granularityMs) + Math.min(FREEZE_BUDGET_MS, killBudgetMs),
     mainLoopLimitMs: timeLimits(tokenMs).hangMs,
     bounds: { driftPerMille, granularityMs, permitMs: settings.permitMs ?? DEFAULT_PERMIT_MS, killBudgetMs },
   };

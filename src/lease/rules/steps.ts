@@ -23,11 +23,18 @@ export type LeaseStep =
   | { readonly do: "answer"; readonly order: number }
   /** The gate is open without evidence from now on, because the cluster is on hold; or evidence is needed again. */
   | { readonly do: "held"; readonly isHeld: boolean }
-  /** Processes without a gate may run until then. */
-  | { readonly do: "permit"; readonly untilMs: number }
+  | ({ readonly do: "permit" } & Permit)
   | { readonly do: "exit"; readonly reason: string }
   /** The main thread hands the worker new terms; what it handed before arrives before. */
   | { readonly do: "post"; readonly terms: LeaseTerms };
+
+/** What evidence allows the processes of this node. Times are of its own clock. */
+export interface Permit {
+  /** They are killed then. */
+  readonly untilMs: number;
+  /** Those that can be frozen are frozen then, which is not later. */
+  readonly freezeAtMs: number;
+}
 
 /** Yields steps; each is answered with a number, which is 0 where nothing is asked. */
 export type LeaseProgram<Result = void> = Generator<LeaseStep, Result, number>;
@@ -36,10 +43,10 @@ export type LeaseProgram<Result = void> = Generator<LeaseStep, Result, number>;
  * Memory that the main thread and the worker share, sequentially consistent, each cell with one
  * writer. `lastEcho` (worker): when a new tick of that node was last echoed. `excludedAt`
  * (main): the newest epoch of which an INSTALL that leaves that node out was accepted. `terms`
- * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round. `permit` (worker): the
- * end of the newest permit.
+ * (main): the number of the newest terms. `mainAlive` (main): when its loop last came round. `permit` and `freeze`
+ * (worker): the two deadlines of the newest permit.
  */
-export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive" | "permit";
+export type Cell = "lastEcho" | "excludedAt" | "terms" | "mainAlive" | "permit" | "freeze";
 
 /** For cells of which there is one, not one for each node. */
 export const OWN = 0;

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../model/identifiers.ts";
+import { longerFreezeMs } from "../../model/votes.ts";
 import type { TakeoverWait } from "../../model/votes.ts";
 
 /**
@@ -22,6 +23,7 @@ export function longerWait(a: TakeoverWait, b: TakeoverWait): TakeoverWait {
     incarnation: newestIncarnation(a, b),
     leaseMs: Math.max(a.leaseMs, b.leaseMs),
     permitMs: Math.max(a.permitMs, b.permitMs),
+    freezeMs: longerFreezeMs(a, b),
   };
 }
 
@@ -29,6 +31,13 @@ function newestIncarnation(a: TakeoverWait, b: TakeoverWait): number | null {
   if (isElapsed(a)) return b.incarnation;
   if (isElapsed(b)) return a.incarnation;
   return a.incarnation === null || b.incarnation === null ? null : Math.max(a.incarnation, b.incarnation);
+}
+
+/** Adds to each of its lengths. None gets negative. */
+export function shifted(wait: TakeoverWait, byMs: number): TakeoverWait {
+  const { leaseMs, permitMs, freezeMs = permitMs } = wait;
+  const shift = (ms: number): number => Math.max(0, ms + byMs);
+  return { ...wait, leaseMs: shift(leaseMs), permitMs: shift(permitMs), freezeMs: shift(freezeMs) };
 }
 
 function isElapsed(wait: TakeoverWait): boolean {
@@ -45,7 +54,7 @@ export class TakeoverWaitBook {
     this.forgetElapsed(nowMs);
     for (const wait of waits) {
       if (isElapsed(wait)) continue;
-      const until: TakeoverWait = { ...wait, leaseMs: nowMs + wait.leaseMs, permitMs: nowMs + wait.permitMs };
+      const until = shifted(wait, nowMs);
       const known = this.#until.get(wait.node);
       this.#until.set(wait.node, known === undefined ? until : longerWait(known, until));
     }
@@ -60,11 +69,7 @@ export class TakeoverWaitBook {
   /** What is left, sorted by node. */
   remaining(nowMs: number): TakeoverWait[] {
     return [...this.#until.values()]
-      .map((until) => ({
-        ...until,
-        leaseMs: Math.max(0, until.leaseMs - nowMs),
-        permitMs: Math.max(0, until.permitMs - nowMs),
-      }))
+      .map((until) => shifted(until, -nowMs))
       .filter((wait) => !isElapsed(wait))
       .sort((a, b) => a.node - b.node);
   }

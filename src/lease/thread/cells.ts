@@ -7,7 +7,14 @@ import type { Cell } from "../rules/steps.ts";
  * of JavaScript, and these are sequentially consistent: all threads see all of them in one order,
  * which is what the echo rule needs. A cell is a whole number of 64 bits, 0 at the start.
  */
-const CELLS: Readonly<Record<Cell, number>> = { lastEcho: 0, excludedAt: 1, terms: 2, mainAlive: 3, permit: 4 };
+const CELLS: Readonly<Record<Cell, number>> = {
+  lastEcho: 0,
+  excludedAt: 1,
+  terms: 2,
+  mainAlive: 3,
+  permit: 4,
+  freeze: 5,
+};
 /** Nodes are numbered from 1; place 0 is for cells of which there is one. */
 const PLACES = NODES_MAX + 1;
 

@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
+import type { FailoverWaits } from "../../model/heartbeat.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { ReleasedMember } from "../../model/inputs.ts";
 import { timeLimits } from "../../model/time-limits.ts";
@@ -14,12 +15,12 @@ import { LeaseLedger } from "../rules/ledger.ts";
 import { LeaseLengths } from "../rules/lengths.ts";
 import type { LeaseParameters } from "../rules/parameters.ts";
 import { OWN } from "../rules/steps.ts";
-import type { LeaseProgram, LeaseStep } from "../rules/steps.ts";
+import type { LeaseProgram, LeaseStep, Permit } from "../rules/steps.ts";
 import { SharedCells, makeCellMemory } from "./cells.ts";
 import type { ChannelDescription, NodeAddresses } from "./channel.ts";
 import { monotonicMs } from "./clock.ts";
 import type { FromWorker, ToWorker, WorkerOptions, WorkerStatus } from "./messages.ts";
-import { isPermitNews } from "./permits.ts";
+import { isPermitNews, NO_PERMIT } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import type { WatchdogOrder } from "./watchdog.ts";
 import { stopWatchdog } from "./watchdog.ts";
@@ -45,8 +46,8 @@ export interface LeaseHostOptions {
   readonly realTimePriority: number | null;
   /** An earlier incarnation has left the gate open until then, because the cluster is on hold; absent = it has not. */
   readonly heldUntilMs?: number;
-  /** Processes without a gate may run until then (CLOCK_MONOTONIC, ms). */
-  onPermit(untilMs: number): void;
+  /** Processes without a gate are killed at the first time, and frozen at the second (CLOCK_MONOTONIC, ms). */
+  onPermit(untilMs: number, freezeAtMs: number): void;
   /**
    * Nothing is left of an incarnation of another node: its service died, and its monitor has ended everything. May be
    * told again.
@@ -102,7 +103,7 @@ export class LeaseHost {
   #watchdogOrder: WatchdogOrder = { device: null, isNeeded: false };
   #watchdog: WatchdogView | null = null;
   #isHeld = false;
-  #permitToldMs = 0;
+  #toldPermit = NO_PERMIT;
 
   constructor(options: LeaseHostOptions) {
     this.#options = options;
@@ -170,12 +171,20 @@ export class LeaseHost {
     }
   }
 
+  /** By the longest token in force. */
+  get failoverWaits(): FailoverWaits & { readonly tokenMs: number } {
+    const { tokenMs, detectionMs, takeoverWaitMs, freezeWaitMs, permitWaitMs } = this.#lengths.waiting(
+      this.#ledger.weights,
+    );
+    return { tokenMs, detectionMs, leaseMs: takeoverWaitMs, freezeMs: freezeWaitMs, permitMs: permitWaitMs };
+  }
+
   // ---- what the main thread tells ------------------------------------------
 
   /** The loop came round. It may be told of a permit now. */
   alive(): void {
     this.#run(this.#ledger.alive());
-    this.#tellPermit(this.#cells.load("permit", OWN));
+    this.#tellPermit({ untilMs: this.#cells.load("permit", OWN), freezeAtMs: this.#cells.load("freeze", OWN) });
   }
 
   /** ACTIVE was delivered and lists this node: before anything of its epoch is acknowledged. */
@@ -358,7 +367,7 @@ export class LeaseHost {
         this.#answered(message);
         return;
       case "permit":
-        this.#tellPermit(message.untilMs);
+        this.#tellPermit(message.permit);
         return;
       case "held":
         this.#isHeld = message.isHeld;
@@ -386,10 +395,10 @@ export class LeaseHost {
     }
   }
 
-  #tellPermit(untilMs: number): void {
-    if (this.#isOver || !isPermitNews(untilMs, this.#permitToldMs, monotonicMs())) return;
-    this.#permitToldMs = untilMs;
-    this.#options.onPermit(untilMs);
+  #tellPermit(permit: Permit): void {
+    if (this.#isOver || !isPermitNews(permit, this.#toldPermit, monotonicMs())) return;
+    this.#toldPermit = permit;
+    this.#options.onPermit(permit.untilMs, permit.freezeAtMs);
   }
 
   #answered({ order, error, status }: Extract<FromWorker, { type: "answer" }>): void {

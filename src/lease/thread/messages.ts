@@ -6,7 +6,7 @@ import type { GateState } from "../../network/gate-state.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
 import type { LeaseParameters } from "../rules/parameters.ts";
-import type { LeaseTerms } from "../rules/steps.ts";
+import type { LeaseTerms, Permit } from "../rules/steps.ts";
 import type { ChannelDescription, NodeAddresses } from "./channel.ts";
 import type { LeaseFigures } from "./statistics.ts";
 import type { WatchdogOrder } from "./watchdog.ts";
@@ -70,7 +70,7 @@ export type FromWorker =
       readonly error: ErrorBody | null;
       readonly status?: WorkerStatus;
     }
-  | { readonly type: "permit"; readonly untilMs: number }
+  | { readonly type: "permit"; readonly permit: Permit }
   | { readonly type: "held"; readonly isHeld: boolean }
   /** Little was left of the lease when it was renewed, or nothing. */
   | { readonly type: "late"; readonly renewal: Renewal }

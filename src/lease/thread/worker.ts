@@ -8,19 +8,20 @@ import { isLate } from "../rules/late-renewals.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
 import { LeaseWorker } from "../rules/lease.ts";
 import { OWN } from "../rules/steps.ts";
-import type { LeaseProgram, LeaseStep } from "../rules/steps.ts";
+import type { LeaseProgram, LeaseStep, Permit } from "../rules/steps.ts";
 import { SharedCells } from "./cells.ts";
 import type { LeaseChannel } from "./channel.ts";
 import { monotonicMs } from "./clock.ts";
 import { LEASE_EXIT_CODE } from "./exit-code.ts";
+import { FreezeTimer } from "./freeze-timer.ts";
 import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 import { openChannel } from "./open-channel.ts";
-import { isPermitNews } from "./permits.ts";
+import { isPermitNews, NO_PERMIT } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import { decodeRelease } from "./release.ts";
 import { LeaseStatistics } from "./statistics.ts";
 import { TickCodec } from "./tick-codec.ts";
-import type { Permit } from "./watchdog.ts";
+import type { Permit as WatchdogPermit } from "./watchdog.ts";
 import { WatchdogKeeper } from "./watchdog.ts";
 
 /**
@@ -39,12 +40,13 @@ class LeaseThread {
   readonly #statistics: LeaseStatistics;
   readonly #gate: KernelGate;
   readonly #watchdog: WatchdogKeeper;
+  readonly #freezer: FreezeTimer;
   #channel: LeaseChannel | null = null;
   #timer: NodeJS.Timeout | null = null;
   /** When the last beat was, or the last tick. */
   #beatAtMs = 0;
   #terms: Extract<ToWorker, { type: "terms" }>["terms"] | null = null;
-  #permitUntilMs = Number.NEGATIVE_INFINITY;
+  #newestPermit = NO_PERMIT;
   /** An order of the main thread asked for the end: the process goes on. */
   #isClosing = false;
 
@@ -57,6 +59,7 @@ class LeaseThread {
     this.#statistics = new LeaseStatistics();
     this.#gate = new KernelGate(new Nftables(), options.table);
     this.#watchdog = new WatchdogKeeper((view) => send({ type: "watchdog", view }));
+    this.#freezer = new FreezeTimer(options.clusterId, () => this.#worker.isOnHold);
   }
 
   async start(): Promise<void> {
@@ -100,9 +103,9 @@ class LeaseThread {
     );
   }
 
-  #lastPermit(): Permit {
+  #lastPermit(): WatchdogPermit {
     return {
-      untilMs: Math.max(this.#permitUntilMs, this.#worker.heldUntilMs ?? 0),
+      untilMs: Math.max(this.#newestPermit.untilMs, this.#worker.heldUntilMs ?? 0),
       seconds: this.#worker.watchdogSeconds,
     };
   }
@@ -164,6 +167,7 @@ class LeaseThread {
   #release(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
+    this.#freezer.stop();
     this.#channel?.close();
     this.#channel = null;
   }
@@ -235,7 +239,7 @@ class LeaseThread {
         this.#answer(step.order);
         return 0;
       case "permit":
-        this.#permit(step.untilMs);
+        this.#permit({ untilMs: step.untilMs, freezeAtMs: step.freezeAtMs });
         return 0;
       case "held":
         this.#send({ type: "held", isHeld: step.isHeld });
@@ -254,12 +258,14 @@ class LeaseThread {
   }
 
   /** The main thread finds it when its loop comes round. It is woken only if it may be waiting for one. */
-  #permit(untilMs: number): void {
-    const beforeMs = this.#permitUntilMs;
-    if (untilMs <= beforeMs) return;
-    this.#permitUntilMs = untilMs;
-    this.#cells.store("permit", OWN, untilMs);
-    if (isPermitNews(untilMs, beforeMs, monotonicMs())) this.#send({ type: "permit", untilMs });
+  #permit(permit: Permit): void {
+    const before = this.#newestPermit;
+    if (permit.untilMs <= before.untilMs) return;
+    this.#newestPermit = permit;
+    this.#freezer.extend(permit.freezeAtMs);
+    this.#cells.store("freeze", OWN, permit.freezeAtMs);
+    this.#cells.store("permit", OWN, permit.untilMs);
+    if (isPermitNews(permit, before, monotonicMs())) this.#send({ type: "permit", permit });
   }
 
   /**

@@ -214,6 +214,17 @@ export const resourceProperties = propertyTable([
     description: "Bits that say what is special now.",
   },
   {
+    name: "FailoverWhenFrozen",
+    type: "number",
+    default: 1,
+    minimum: 0,
+    maximum: 1,
+    words: { no: 0, yes: 1 },
+    description:
+      "Muster's own: after its machine was lost, it starts elsewhere as soon as the old copy is frozen. 0 = only " +
+      "when that has been killed: for a program that writes to network storage, or changes the state of the kernel.",
+  },
+  {
     name: "WritesOnlyToDisks",
     type: "number",
     default: 0,

@@ -1,5 +1,6 @@
 import type { GroupLimits } from "../../platform/control-group.ts";
 import { ControlGroup } from "../../platform/control-group.ts";
+import { freezerGroupName } from "./freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { rolePrefix } from "./token.ts";
 
@@ -25,11 +26,14 @@ const WITHOUT_GROUP: { readonly [Limit in keyof GroupLimits]-?: string } = {
   tasks: "the number of processes is not limited",
 };
 
-/** @param number of the program, among those that the resource has started in this life */
-export function keepLimits(limits: ProgramLimits, token: RoleToken, number: number): KeptLimits {
+/**
+ * @param number of the program, among those that the resource has started in this life
+ * @param freezes a process is in only one group of version 2, so that group must be frozen as well
+ */
+export function keepLimits(limits: ProgramLimits, token: RoleToken, number: number, freezes = false): KeptLimits {
   const { openFiles, ...together } = limits;
   const isGrouped = Object.values(together).some((value) => value !== undefined);
-  const name = `${groupPrefix(token)}${token.generation}.${number}`;
+  const name = freezes ? freezerGroupName(token, String(number)) : `${groupPrefix(token)}${token.generation}.${number}`;
   const group = isGrouped ? new ControlGroup(name, together) : null;
   const refused = [...(group?.refused ?? [])];
   const unkept = refused.map(([limit]) => WITHOUT_GROUP[limit]).join(", ");

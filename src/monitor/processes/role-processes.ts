@@ -67,6 +67,15 @@ export function findRoleProcesses(clusterId: string, resource: string): FoundPro
   return findIn(look(), clusterId, resource);
 }
 
+/** One search of the machine for any number of resources. It begins after this call. */
+export async function nextProcessSearch(): Promise<(clusterId: string, resource: string) => ProcessEntry[]> {
+  const one = await nextLook();
+  return (clusterId, resource) => {
+    const found = new Set(findIn(one, clusterId, resource).map(({ processId }) => processId));
+    return one.processes.filter(({ processId }) => found.has(processId));
+  };
+}
+
 /** Whether the process has the token of any role, of any cluster. */
 export function hasRoleToken(processId: number): boolean {
   return readVariable(processId, ROLE_TOKEN_VARIABLE) !== null;

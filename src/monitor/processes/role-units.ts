@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isUnitFrozen, killMembers, thawUnit, unitGroups } from "../../platform/freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { ROLE_TOKEN_VARIABLE, formatRoleToken, parseRoleToken, roleMark } from "./token.ts";
 
@@ -117,6 +118,11 @@ export type UnitsState = "none" | "ended" | "busy";
 export async function endRoleUnits(isOurs: (token: RoleToken) => boolean): Promise<UnitsState> {
   const units = claimedUnits().filter(({ token }) => isOurs(token));
   if (units.length === 0) return "none";
+  // systemd cannot stop a unit whose ExecStop= is frozen. The role's own processes have been killed by now.
+  for (const directory of [...unitGroups(units.map(({ unit }) => unit)).values()].filter(isUnitFrozen)) {
+    killMembers(directory);
+    thawUnit(directory);
+  }
   const ended = await Promise.all(
     units.map(async ({ unit, lifeline }) => {
       // In this order: while the lifeline was there, the unit could have been started.

@@ -10,6 +10,7 @@ import type { Guard } from "../processes/guard.ts";
 import { typeNamed } from "../type-loader.ts";
 import type { LoadedTypes } from "../type-loader.ts";
 import type { CallRecord } from "./call-record.ts";
+import { FreezeWatch } from "./freeze-watch.ts";
 import { LedgerRequests } from "./ledger-requests.ts";
 import { MachineDeadlines } from "./machine-deadlines.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
@@ -45,6 +46,7 @@ export class Monitor {
   #permitTimer: NodeJS.Timeout | null = null;
   #held: "all" | ReadonlySet<ResourceId> = new Set();
   readonly #deadlines = new MachineDeadlines();
+  readonly #freezeWatch: FreezeWatch;
   #ended = false;
   #types: LoadedTypes;
 
@@ -52,6 +54,7 @@ export class Monitor {
     this.#dependencies = dependencies;
     this.#types = dependencies.types;
     this.#ledger = new LedgerRequests(dependencies.report);
+    this.#freezeWatch = new FreezeWatch(dependencies.options.clusterId);
   }
 
   handle(order: MonitorOrder): void {
@@ -72,6 +75,7 @@ export class Monitor {
       case "permit":
         if (order.replaces === true) this.#permitUntilMs = order.untilMs;
         this.#permit(order.untilMs);
+        this.#freezeWatch.permit(order.freezeAtMs ?? order.untilMs, order.replaces === true);
         return;
       case "resiliency":
         this.#deadlines.set(order.permitUntilMs, order.periods);
@@ -256,6 +260,8 @@ export class Monitor {
       changeDiskLedger: (disk, change) => this.#ledger.ask(disk, change),
       reason: order.reason,
       guard,
+      // On one machine, the role's lock proves more than a deadline.
+      freezeWatch: options.isGated && type.freezing !== undefined ? this.#freezeWatch : null,
       addresses,
       notes: calls.of(order.resource),
       isOnHold: () => this.#held === "all" || this.#held.has(order.resource.id),

@@ -27,10 +27,12 @@ import type {
 } from "../resource-type.ts";
 import type { CallNotes } from "./call-record.ts";
 import { EntryCalls } from "./entry-calls.ts";
+import type { FreezeWatch } from "./freeze-watch.ts";
 import { HealthPolls, pollIntervals } from "./health-polls.ts";
 import type { PollIntervals } from "./health-polls.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
+import { ResourceFreezing } from "./resource-freezing.ts";
 import { ResourceMigration } from "./resource-migration.ts";
 import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
@@ -57,6 +59,8 @@ export interface IncarnationOptions {
   readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly reason: string;
   readonly guard: Guard;
+  /** null = its programs are never frozen. */
+  readonly freezeWatch: FreezeWatch | null;
   readonly addresses: OwnedAddresses;
   readonly notes: CallNotes;
   readonly isOnHold: () => boolean;
@@ -125,6 +129,7 @@ export class ResourceLifecycle {
   #terminated: Promise<unknown> | null = null;
   #ending: Promise<void> | null = null;
   readonly #progress: StartProgress;
+  readonly freezing: ResourceFreezing | null;
   /** It is one side of a migration, and must not run before {@link resume}. */
   #isPaused = false;
   #isResuming = false;
@@ -145,6 +150,7 @@ export class ResourceLifecycle {
     this.#programs = new RolePrograms(options);
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
+    this.freezing = options.freezeWatch && this.#makeFreezing(options.freezeWatch);
     this.#scores = new ScorePolls({
       resource: () => this.#resource,
       spawn: (command, words) => {
@@ -218,6 +224,7 @@ export class ResourceLifecycle {
     this.#refuseStart(false);
     this.#output.log(`online, generation ${generation}: ${reason}`);
 
+    if (this.freezing !== null) this.#options.freezeWatch?.add(this.freezing);
     const context = this.#context;
     const limit = this.#pending("it was not online");
     const pending = (async () => {
@@ -234,6 +241,7 @@ export class ResourceLifecycle {
     });
     // The first score is known before the instance counts as online.
     await this.#scores.poll();
+    await this.freezing?.online();
     this.#throwIfEnding();
     // From here the lock is exactly as long-lived as the processes that inherited it.
     if (type.lockHolder === "processes" && this.#programs.isUsed) this.#lock.release();
@@ -339,6 +347,7 @@ export class ResourceLifecycle {
     await this.#close();
     await Promise.allSettled([...this.#owned].map((address) => this.#disown(address)));
     await gone;
+    if (this.freezing !== null) this.#options.freezeWatch?.remove(this.freezing);
     this.#programs.processId = null;
     this.#lock?.release();
     this.#output?.log("ended");
@@ -438,13 +447,27 @@ export class ResourceLifecycle {
       .catch((error: unknown) => this.#output?.log(`close failed: ${reasonOf(error)}`));
   }
 
+  #makeFreezing(watch: FreezeWatch): ResourceFreezing {
+    const { type, resource, onStatus } = this.#options;
+    return new ResourceFreezing({
+      resource: resource.id,
+      watch,
+      programs: this.#programs,
+      signal: this.#abort.signal,
+      typeProblem: () => type.freezing?.whyNotEnough?.(this.#context!, this.#typeState) ?? null,
+      needsLastingProcess: type.freezing?.needsLastingProcess === true,
+      onPromise: (freezeProblem) => onStatus({ freezeProblem }, null),
+      log: (text) => this.#output?.log(text),
+    });
+  }
+
   #makeContext(output: RoleOutput): ResourceContext {
     return resourceContext(this.#options, output, this.#abort.signal, {
       resource: () => this.#resource,
       values: () => this.#values,
       providers: () => this.#providers,
       spawn: (command, words, options) => this.#spawn(command, words, options),
-      mayStart: () => this.#refuseStart(true),
+      mayStart: () => this.#mayStartOutside(),
       isScoreCommand: (session) => this.#scores.isOwn(session),
       isRestart: () => this.#lock?.isRestart === true,
       stopMode: () => this.stopMode,
@@ -520,10 +543,15 @@ export class ResourceLifecycle {
     this.#options.onFailure(failure);
   }
 
-  async #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
+  #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
+    const ask = (): Promise<Health> => this.#askOnce(entry, limitMs);
+    return this.freezing?.check(ask) ?? ask();
+  }
+
+  async #askOnce(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
     const { type } = this.#options;
     const context = this.#context;
-    if (context === null || type[entry] === undefined || this.#isPaused) return true;
+    if (context === null || type[entry] === undefined || this.#isPaused || this.isEnding) return true;
     if (this.#isChecking) {
       // DeadlockTimeout would stop all resources of this monitor.
       if (this.#options.isOnHold()) this.#calls.signOfLife();
@@ -537,6 +565,12 @@ export class ResourceLifecycle {
         this.#isChecking = false;
       }
     });
+  }
+
+  /** What another program starts for the resource does not begin in a frozen group. */
+  #mayStartOutside(): void {
+    this.#refuseStart(true);
+    if (this.#options.freezeWatch?.isFrozen === true) throw new Error("not started: the node has no valid lease");
   }
 
   #refuseStart(hasBegun: boolean): void {

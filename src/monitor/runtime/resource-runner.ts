@@ -242,6 +242,7 @@ export class ResourceRunner {
         return this.endWithPermit("not started: a resource that it depends on was stopped when the permit expired");
       await life.start();
       if (this.#life !== life || life.isEnding) return;
+      this.#status = { ...this.#status, ...life.freezing?.firstPromise };
       this.#set(order.incoming === undefined ? "online" : "incoming", order.reason, this.#effect);
     } catch (error) {
       this.#failed(life, { reason: reasonOf(error) });

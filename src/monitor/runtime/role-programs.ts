@@ -1,10 +1,12 @@
 import type { Generation } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { InstanceInfo } from "../contract.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
 import { stopRoleProcesses } from "../processes/role-processes.ts";
 import type { ResourceType, RoleProcess, SpawnOptions } from "../resource-type.ts";
+import type { FreezeWatch } from "./freeze-watch.ts";
 import type { RoleOutput } from "./role-output.ts";
 import { RoleTree } from "./role-tree.ts";
 
@@ -16,6 +18,8 @@ export interface RoleProgramsOptions {
   readonly instance: InstanceInfo | null;
   readonly generation: Generation;
   readonly guard: Guard;
+  /** null = its programs are never frozen. */
+  readonly freezeWatch: FreezeWatch | null;
 }
 
 /** What a start of a program needs from the life that it belongs to. */
@@ -37,11 +41,23 @@ export class RolePrograms {
 
   constructor(options: RoleProgramsOptions) {
     this.#options = options;
-    this.#tree = this.#newTree();
+    this.#tree = this.#newTree(options.freezeWatch);
   }
 
   get isUsed(): boolean {
     return this.#tree.isUsed;
+  }
+
+  get freezerProblem(): string | null {
+    return this.#tree.freezerProblem;
+  }
+
+  isHelper(entry: ProcessEntry): boolean {
+    return this.#tree.isHelper(entry);
+  }
+
+  capture(strays: readonly ProcessEntry[]): void {
+    this.#tree.capture(strays);
   }
 
   /** @throws MusterError as {@link RoleTree.spawn} does */
@@ -75,6 +91,8 @@ export class RolePrograms {
       limits: options.limits ?? {},
       onProblem: (problem) => output.log(problem),
       lockDescriptor,
+      isHelper: options.main === false,
+      neverFreezes: options.neverFreezes === true,
     });
     if (options.main ?? this.processId === null) {
       this.processId = child.processId;
@@ -98,9 +116,9 @@ export class RolePrograms {
     this.#tree.killNow();
   }
 
-  /** After the end something may have to be taken away with a program. */
+  /** After the end something may have to be taken away with a program. That must work without a lease. */
   reopen(): void {
-    this.#tree = this.#newTree();
+    this.#tree = this.#newTree(null);
   }
 
   /** Resolves when nothing is left, however long that takes. @param onProblem hears what does not end */
@@ -112,9 +130,9 @@ export class RolePrograms {
     }
   }
 
-  #newTree(): RoleTree {
+  #newTree(freezeWatch: FreezeWatch | null): RoleTree {
     const { monitor, resource, generation, guard } = this.#options;
-    return new RoleTree({ clusterId: monitor.clusterId, resource: resource.id, generation }, guard);
+    return new RoleTree({ clusterId: monitor.clusterId, resource: resource.id, generation }, guard, freezeWatch);
   }
 }
 

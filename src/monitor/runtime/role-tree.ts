@@ -5,11 +5,14 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import { isOnVolume } from "../../model/volumes.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { ControlGroup } from "../../platform/control-group.ts";
-import { insideGroup } from "../../platform/control-group.ts";
+import { insideGroup, removeDirectory } from "../../platform/control-group.ts";
 import { findExecutable } from "../../platform/executables.ts";
+import { makeFreezerGroup, moveInto, setFrozen } from "../../platform/freezer.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
 import { readFileLocksLimit, readProcess } from "../../platform/process-table.ts";
+import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { SystemUser } from "../../platform/users.ts";
+import { freezerGroupName } from "../processes/freezer.ts";
 import type { Guard } from "../processes/guard.ts";
 import type { ProgramLimits } from "../processes/program-limits.ts";
 import { keepLimits } from "../processes/program-limits.ts";
@@ -19,6 +22,7 @@ import type { RoleToken } from "../processes/token.ts";
 import { MONITOR_VARIABLE, ROLE_TOKEN_VARIABLE, formatRoleToken, roleMark } from "../processes/token.ts";
 import type { ProcessExit, RoleProcess } from "../resource-type.ts";
 import { CapturedOutput } from "./captured-output.ts";
+import type { FreezeWatch } from "./freeze-watch.ts";
 
 export interface TreeStart {
   readonly command: string;
@@ -36,6 +40,9 @@ export interface TreeStart {
   readonly onProblem: (problem: string) => void;
   /** Inherited as descriptor 3, so that the process holds the role's lock; -1 = none. */
   readonly lockDescriptor: number;
+  /** It is a check or an action of an agent, not what the resource consists of. */
+  readonly isHelper: boolean;
+  readonly neverFreezes: boolean;
 }
 
 /** The processes of one start of a resource, and the certainty that they end. */
@@ -45,12 +52,33 @@ export class RoleTree {
   readonly #processes = new Map<number, ChildProcess>();
   readonly #exits: Promise<ProcessExit>[] = [];
   readonly #groups: ControlGroup[] = [];
+  readonly #freezeWatch: FreezeWatch | null;
+  /** The starts of the processes that still run. */
+  readonly #starts = new Map<number, Pick<TreeStart, "isHelper" | "neverFreezes">>();
+  /** The control group that its processes are frozen in; null = it has none. */
+  #freezer: string | null = null;
+  /** Why this machine cannot freeze them; null = it can. */
+  freezerProblem: string | null = null;
   #used = false;
   #closed = false;
 
-  constructor(token: RoleToken, guard: Guard) {
+  /** @param freezeWatch null = its processes are never frozen */
+  constructor(token: RoleToken, guard: Guard, freezeWatch: FreezeWatch | null) {
     this.#token = token;
     this.#guard = guard;
+    this.#freezeWatch = freezeWatch;
+  }
+
+  /** Whether the process belongs to a helper that has not exited. What an agent leaves behind is no helper. */
+  isHelper({ session }: ProcessEntry): boolean {
+    return this.#starts.get(session)?.isHelper === true;
+  }
+
+  /** Moves processes that have left their control group into the frozen one. */
+  capture(strays: readonly ProcessEntry[]): void {
+    if (this.#freezer === null) return;
+    for (const { processId } of strays)
+      if (this.#starts.get(processId)?.neverFreezes !== true) moveInto(this.#freezer, processId);
   }
 
   /** True when something was (about to be) started here, so that {@link RoleTree.end} has something to prove. */
@@ -78,15 +106,22 @@ export class RoleTree {
     if (!mayBlock) requireProgram(start, environment["PATH"]);
 
     const mark = canMark() ? roleMark(this.#token) : 0n;
-    if (!this.#used) this.#guard.expect(token, mark);
+    if (!this.#used) {
+      this.#guard.expect(token, mark);
+      this.#makeFreezer(token);
+    }
     this.#used = true;
-    const { group, options, problem } = keepLimits(start.limits, this.#token, this.#groups.length);
+    const freezer = this.#freezer === null || start.neverFreezes ? [] : [this.#freezer];
+    const { group, options, problem } = keepLimits(start.limits, this.#token, this.#groups.length, freezer.length > 0);
     if (problem !== null) start.onProblem(problem);
     if (group !== null) this.#groups.push(group);
     for (const directory of group?.directories ?? []) this.#guard.made(token, directory);
+    const directories = [...freezer, ...(group?.directories ?? [])];
+    if (this.#freezeWatch?.isFrozen === true && freezer.length > 0)
+      for (const directory of directories) setFrozen(directory, true);
     // Each of these becomes the next one, and the last one the program: the process id stays.
     const [command = "", ...words] = [
-      ...insideGroup(group?.directories ?? []),
+      ...insideGroup(directories),
       ...withLimits(mark === 0n ? options : [`--locks=${mark}:${mark}`, ...options]),
       ...(mayBlock ? ["/bin/sh", "-c", 'cd -- "$0" && exec "$@"', start.currentDirectory] : []),
       ...(start.user === null ? [] : asUser(start.user)),
@@ -100,14 +135,27 @@ export class RoleTree {
       detached: true,
       stdio: ["ignore", output, output, ...(start.lockDescriptor < 0 ? [] : [start.lockDescriptor])],
     });
+    if (child.pid !== undefined) this.#starts.set(child.pid, start);
     return this.#adopt(child, token, group, start.outputDescriptor === null ? new CapturedOutput(child) : null);
+  }
+
+  #makeFreezer(token: string): void {
+    if (this.#freezeWatch === null) return;
+    try {
+      this.#freezer = makeFreezerGroup(freezerGroupName(this.#token, "all"));
+      this.#guard.made(token, this.#freezer);
+      // An earlier start of this generation may have left it frozen.
+      setFrozen(this.#freezer, this.#freezeWatch.isFrozen);
+    } catch (error) {
+      this.freezerProblem = `its node cannot freeze a control group (${(error as Error).message})`;
+    }
   }
 
   #adopt(child: ChildProcess, token: string, group: ControlGroup | null, captured: CapturedOutput | null): RoleProcess {
     const processId = child.pid;
     const exited = new Promise<ProcessExit>((resolve_) => {
       child.once("exit", (code, signal) => {
-        if (processId !== undefined) this.#processes.delete(processId);
+        if (processId !== undefined) for (const map of [this.#processes, this.#starts]) map.delete(processId);
         resolve_({ code, signal });
       });
       child.once("error", () => resolve_({ code: 127, signal: null }));
@@ -154,6 +202,7 @@ export class RoleTree {
     const result = await endRoleProcesses({ ...this.#token, generationMax: this.#token.generation }, limitMs);
     if (result.remaining.length > 0) return result;
     await Promise.all(this.#groups.map((group) => group.remove()));
+    if (this.#freezer !== null) await removeDirectory(this.#freezer);
     this.#guard.remove(formatRoleToken(this.#token));
     return result;
   }

@@ -17,6 +17,7 @@ import type {
   MonitorOrder,
   MonitorReport,
   MonitorStop,
+  PermitOrder,
 } from "../contract.ts";
 import { examineLimitMs } from "../examine.ts";
 import type { Examined, Proposal } from "../examine.ts";
@@ -96,7 +97,7 @@ export class ProcessMonitorHost implements MonitorHost {
   readonly #checkedAtMs = new Map<MonitorName, number>();
   #examinationNumber = 0;
   #listener: MonitorListener | null = null;
-  #permitMs: number | null = null;
+  #permit: PermitOrder | null = null;
   /** null = nothing is on hold. */
   #hold: MonitorOrder | null = null;
   #processNumber = 0;
@@ -156,7 +157,7 @@ export class ProcessMonitorHost implements MonitorHost {
     switch (order.kind) {
       case "permit":
         // A permit is only worth something when it is new: the newest is given to the next monitor.
-        this.#permitMs = order.replaces === true ? order.untilMs : Math.max(this.#permitMs ?? 0, order.untilMs);
+        if (order.replaces === true || order.untilMs > (this.#permit?.untilMs ?? 0)) this.#permit = order;
         for (const monitor of this.#monitors.values()) monitor.deliver(order);
         return;
       case "resiliency":
@@ -279,7 +280,7 @@ export class ProcessMonitorHost implements MonitorHost {
         return { ...limits, hangMs: this.#options.hangTimeoutMs ?? limits.hangMs };
       },
       diesWithParent: this.#options.diesWithParent === true,
-      permitMs: () => this.#permitMs,
+      permit: () => this.#permit,
       onReport: (report) => this.#onReport(nameNow(), monitor, report),
       onLost: () => {
         this.#gate.lose(monitor);

@@ -6,7 +6,7 @@ import { MONITOR_NODE_OPTIONS } from "../../platform/lean-process.ts";
 import { programPath } from "../../platform/programs.ts";
 import { closeJournal, openJournal } from "../call-journal.ts";
 import type { LastCalls } from "../call-journal.ts";
-import type { MonitorOrder, MonitorReport } from "../contract.ts";
+import type { MonitorOrder, MonitorReport, PermitOrder } from "../contract.ts";
 import { describeMonitorExit } from "../exit-codes.ts";
 import type { MonitorOptions } from "../options.ts";
 import { MONITOR_VARIABLE } from "../processes/token.ts";
@@ -18,7 +18,7 @@ export interface MonitorProcessOptions {
   readonly limits: () => TimeLimits;
   readonly diesWithParent: boolean;
   /** Until when it may run something; null = nobody has said it yet. */
-  readonly permitMs: () => number | null;
+  readonly permit: () => PermitOrder | null;
   readonly onReport: (report: MonitorReport) => void;
   /** It ended, or is about to be killed: nothing of it may be served any more. */
   readonly onLost: () => void;
@@ -232,8 +232,8 @@ export class MonitorProcess {
     this.#silentMs = 0;
     this.#pingedMs = monotonicMs();
     this.#pinging = new Chore(PING_MS, () => this.#ping());
-    const untilMs = this.#options.permitMs();
-    if (untilMs !== null) this.#send({ kind: "permit", untilMs });
+    const permit = this.#options.permit();
+    if (permit !== null) this.#send(permit);
     this.#pump();
   }
 

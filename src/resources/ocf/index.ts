@@ -25,7 +25,7 @@ import {
 import type { Answer } from "./judgement.ts";
 import { MainProcesses } from "./mains.ts";
 import { refusePromoted } from "./promoted.ts";
-import { addressOf, hasNoProcesses, heldIn, tracesOf } from "./traces.ts";
+import { addressOf, hasNoProcesses, heldIn, tracesOf, worksWithoutProcesses } from "./traces.ts";
 import type { Held } from "./traces.ts";
 import { whyNotHere } from "./why-not-here.ts";
 
@@ -85,6 +85,12 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
     },
 
     whyNotHere: (values, place) => whyNotHere(name, given(record, values), place),
+
+    freezing: {
+      needsLastingProcess: true,
+      whyNotEnough: () =>
+        worksWithoutProcesses(name) ? "its agent sets up something that freezing does not stop" : null,
+    },
 
     isAliveLimitMs: (values) => Number(values[AgentProperty.CheckTimeout]) + 1_000,
 

@@ -17,6 +17,18 @@ export function hasNoProcesses({ agent }: AgentName): boolean {
   return agent in ADDRESSES || agent in MOUNTS;
 }
 
+/** Agents whose work is done by the kernel, a container engine or a hypervisor, although they may leave a daemon. */
+const OUTSIDE_PROCESSES = new Set(
+  `AoEtarget CTDB LVM LVM-activate ManageRAID ManageVE Raid1 Route VirtualDomain Xen ZFS clvm controld crypt docker
+  docker-compose drbd exportfs iSCSILogicalUnit iSCSITarget ipsec iscsi lvmlockd lxc mdraid mpathpersist nfsserver
+  o2cb podman portblock rkt sfex sg_persist vmware`.split(/\s+/),
+);
+
+/** Whether what the agent starts is known to go on working while its processes are frozen. */
+export function worksWithoutProcesses(name: AgentName): boolean {
+  return hasNoProcesses(name) || OUTSIDE_PROCESSES.has(name.agent);
+}
+
 /** The address that an agent sets up, without its length; null = it sets up none. */
 export function addressOf({ agent }: AgentName, values: PropertyBag): string | null {
   const value = String(values[ADDRESSES[agent] ?? ""] ?? "");

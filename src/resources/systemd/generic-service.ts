@@ -42,6 +42,8 @@ interface Service {
   parts: readonly string[];
   /** The parts that ran when it had started. Their failure is its failure. */
   watchedParts: readonly string[];
+  /** A unit that has set up something other than processes, such as nfs-server; null = none. */
+  stateKeeper: string | null;
   /** Name of the lifeline's scope; "" until it is known. */
   scope: string;
   /** Dies with this process, and the unit with it (role-units.ts). */
@@ -64,6 +66,10 @@ export const genericService = defineResourceType<Service>({
   ...builtIn("Generic Service"),
   lockHolder: "processes",
   stopsWhileStarting: true,
+  freezing: {
+    whyNotEnough: (_context, { stateKeeper }) =>
+      stateKeeper === null ? null : `${stateKeeper} has no main process, and only its ExecStop= undoes its start`,
+  },
 
   validate(values) {
     const problem = unitNameProblem(unitNameOf(text(values, SERVICE_NAME)));
@@ -82,6 +88,7 @@ export const genericService = defineResourceType<Service>({
     unit: "",
     parts: [],
     watchedParts: [],
+    stateKeeper: null,
     scope: "",
     lifeline: null,
     manager: null,
@@ -222,7 +229,10 @@ async function claim(
   const lifeline = `muster-${roleMark(token).toString(36)}.scope`;
   const more = parseCommandLine(text(values, "StartupParameters"));
   service.scope = lifeline;
-  const holder = context.spawn("setpriv", ["--pdeathsig", "KILL", "--", "sleep", "infinity"], { main: false });
+  const holder = context.spawn("setpriv", ["--pdeathsig", "KILL", "--", "sleep", "infinity"], {
+    main: false,
+    neverFreezes: true,
+  });
   service.lifeline = holder;
   void holder.exited.then(() => {
     const reason = `the process that ties ${service.unit} to the cluster was ended`;
@@ -273,6 +283,7 @@ async function start(
     const lasting = parts.filter((part) => !isDown(part) || part.result !== "success");
     const needed = [main, ...(lasting.length === 0 && isEmptyUnit(main) ? parts : lasting)];
     service.watchedParts = lasting.map(({ name }) => name);
+    service.stateKeeper = needed.find((view) => view.mainProcess === 0 && view.stopCommands.length > 0)?.name ?? null;
     service.isStarted = true;
     service.mainProcess = mainProcessOf(needed);
     const judgement = needed.map(judgeUnit).find((one) => one.kind === "ended");

@@ -6,7 +6,7 @@ import type { Fault } from "./scene.ts";
 
 /** What can happen to a node, each with how it is mended. */
 
-const MONITOR = /src\/resources\/monitor-main\.[jt]s/;
+export const MONITOR = /src\/resources\/monitor-main\.[jt]s/;
 const COROSYNC = "corosync -f";
 
 /**

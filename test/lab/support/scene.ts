@@ -18,6 +18,7 @@ import { LabCluster } from "./cluster.ts";
 import { addContainers } from "./containers.ts";
 import { giveDisks } from "./disks.ts";
 import { checkHeartbeats, parseHeartbeats } from "./heartbeats.ts";
+import type { Heartbeat } from "./heartbeats.ts";
 import { watchStability } from "./stability.ts";
 import { withLab } from "./with-lab.ts";
 import { Workload } from "./workload.ts";
@@ -138,6 +139,11 @@ export class Scene {
 
   get beatsFile(): string {
     return join(this.shared, "beats");
+  }
+
+  /** The newest sign of life of `batch`. */
+  get lastBeat(): Heartbeat {
+    return parseHeartbeats(readFileSync(this.beatsFile, "utf8")).at(-1)!;
   }
 
   async #makeRoles(): Promise<void> {

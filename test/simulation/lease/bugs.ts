@@ -18,5 +18,6 @@ export const BUGS = [
   "an active view ends a claim",
   "a confirmation is no echo",
   "a claim outlives its weights",
+  "a promised program is not frozen",
 ] as const;
 export type Bug = (typeof BUGS)[number];

@@ -2,13 +2,13 @@ import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
 import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseProgram, LeaseTick } from "../../../src/lease/rules/steps.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
-import type { Weights } from "../../../src/model/votes.ts";
+import type { TakeoverWait, Weights } from "../../../src/model/votes.ts";
 import { isQuorum, isViewQuorum } from "../../../src/quorum/weights.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
 import type { Bug } from "./bugs.ts";
-import { Life, Machine, SlewedClock } from "./host.ts";
+import { FROZEN_ROLE, Life, Machine, SlewedClock } from "./host.ts";
 import type { Thread } from "./host.ts";
 import { Witness, activate, decide } from "./views.ts";
 import type { Active, Disk, Formation } from "./views.ts";
@@ -118,7 +118,7 @@ export class LeaseCluster {
       witness: hasWitness ? { id: "w", votes: 1 } : null,
       ...(tokenMs === null ? {} : { tokenMs }),
     };
-    this.roles = ["address-1", "address-2", "address-3", "process-1", "process-2"];
+    this.roles = ["address-1", "address-2", "address-3", "process-1", "process-2", FROZEN_ROLE];
     for (let node = 1; node <= nodes; node++) {
       const rate = this.random.pick([
         1 - DRIFT,
@@ -582,9 +582,9 @@ export class LeaseCluster {
     for (const [role, { owner }] of view.roles) {
       if (!isOwner(life, owner) || service.runs.has(role)) continue;
       const isProcess = role.startsWith("process");
-      if (holds.some((wait) => (isProcess ? wait.permitMs : wait.leaseMs) > 0)) {
+      const waitMs = Math.max(0, ...holds.map((wait) => waitOfRole(role, wait)));
+      if (waitMs > 0) {
         this.count("a start waits");
-        const waitMs = Math.max(...holds.map((wait) => (isProcess ? wait.permitMs : wait.leaseMs)));
         this.scheduler.after(machine.clock.realMs(waitMs) + 0.01, () =>
           life.mainThread.run(this.#startLater(machine, life)),
         );
@@ -592,6 +592,12 @@ export class LeaseCluster {
       }
       if (isProcess && !machine.monitor.start(role)) continue;
       this.count("role started");
+      if (
+        this.machines.some(
+          ({ monitor }) => monitor !== machine.monitor && monitor.isRunning(role) && monitor.isFrozen(role),
+        )
+      )
+        this.count("role started beside a frozen copy");
       this.note(machine.node, "role", role);
       service.runs.add(role);
       if (isProcess) this.#check();
@@ -856,4 +862,8 @@ function* moved(service: Service, epoch: number, role: string, owner: Member, ge
 function* released(life: Life, of: Member): LeaseProgram {
   yield* [];
   life.ledger.released(of.node, of.incarnation);
+}
+
+function waitOfRole(role: string, { leaseMs, permitMs, freezeMs = permitMs }: TakeoverWait): number {
+  return role === FROZEN_ROLE ? freezeMs : role.startsWith("process") ? permitMs : leaseMs;
 }

@@ -3,7 +3,7 @@ import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
 import { LeaseLedger } from "../../../src/lease/rules/ledger.ts";
 import type { LeaseParameters } from "../../../src/lease/rules/parameters.ts";
 import { OWN } from "../../../src/lease/rules/steps.ts";
-import type { Cell, LeaseProgram, LeaseStep, LeaseTerms, LeaseTick } from "../../../src/lease/rules/steps.ts";
+import type { Cell, LeaseProgram, LeaseStep, LeaseTerms, LeaseTick, Permit } from "../../../src/lease/rules/steps.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import type { Random } from "../random.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -153,7 +153,14 @@ export class Life {
   readonly mainThread: Thread;
   readonly #machine: Machine;
   readonly #around: Surroundings;
-  readonly #cells: Record<Cell, number[]> = { lastEcho: [], excludedAt: [], terms: [], mainAlive: [], permit: [] };
+  readonly #cells: Record<Cell, number[]> = {
+    lastEcho: [],
+    excludedAt: [],
+    terms: [],
+    mainAlive: [],
+    permit: [],
+    freeze: [],
+  };
   readonly #bug: Bug | null;
   #workerTerms = 0;
   #postedAtMs = 0;
@@ -225,7 +232,11 @@ export class Life {
       case "held":
         return 0;
       case "permit":
-        this.#machine.monitor.permit(step.untilMs);
+        this.#machine.monitor.permit(
+          this.#bug === "a promised program is not frozen" ? { ...step, freezeAtMs: step.untilMs } : step,
+        );
+        // It may have thawed a program.
+        this.#around.opened();
         return 0;
       case "exit":
         this.#around.exited(step.reason);
@@ -263,18 +274,27 @@ export class Life {
   }
 }
 
-/** The monitor's part: processes that run until their permit ends. It is another process, and not frozen here. */
+/** The role whose program is frozen before it is killed, and whose successor has the short wait. */
+export const FROZEN_ROLE = "process-frozen";
+
+/** The monitor's part: processes that run until their permit ends. It is another process, and is never late here. */
 export class PermitMonitor {
   readonly #machine: Machine;
   untilMs = 0;
+  #freezeAtMs = 0;
   running: ReadonlySet<string> = new Set();
 
   constructor(machine: Machine) {
     this.#machine = machine;
   }
 
-  permit(untilMs: number): void {
+  permit({ untilMs, freezeAtMs }: Permit): void {
     this.untilMs = Math.max(this.untilMs, untilMs);
+    this.#freezeAtMs = Math.max(this.#freezeAtMs, freezeAtMs);
+  }
+
+  isFrozen(role: string): boolean {
+    return role === FROZEN_ROLE && this.#machine.clock.nowMs >= this.#freezeAtMs;
   }
 
   isRunning(role: string): boolean {
@@ -294,7 +314,7 @@ export class PermitMonitor {
 
   stopAll(): void {
     this.running = new Set();
-    this.untilMs = 0;
+    this.untilMs = this.#freezeAtMs = 0;
   }
 }
 
@@ -316,6 +336,8 @@ export class Machine {
   }
 
   serves(role: string): boolean {
-    return role.startsWith("process") ? this.monitor.isRunning(role) : this.gate.passes(role, this.clock.exactMs);
+    return role.startsWith("process")
+      ? this.monitor.isRunning(role) && !this.monitor.isFrozen(role)
+      : this.gate.passes(role, this.clock.exactMs);
   }
 }

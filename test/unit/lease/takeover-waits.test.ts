@@ -4,10 +4,10 @@ import { TakeoverWaitBook, waitSince } from "../../../src/lease/rules/takeover-w
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Bench, PARAMETERS, install, member, members, terms, tick, weights } from "./support.ts";
 
-const { takeoverWaitMs, permitWaitMs } = PARAMETERS;
+const { takeoverWaitMs, permitWaitMs, freezeWaitMs } = PARAMETERS;
 
 function wait(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): TakeoverWait {
-  return { node, incarnation, leaseMs, permitMs };
+  return { node, incarnation, leaseMs, permitMs, freezeMs: permitMs };
 }
 
 test("hold_m[h] = max(0, lastEcho + H - now)", () => {
@@ -26,8 +26,8 @@ test("never set = process start", () => {
   const bench = new Bench();
   bench.nowMs += 100;
   assert.deepEqual(bench.run(bench.ledger.accept(install(6, [3, 2]))), [
-    wait(2, takeoverWaitMs - 100, permitWaitMs - 100, null),
-    wait(3, takeoverWaitMs - 100, permitWaitMs - 100, null),
+    { ...wait(2, takeoverWaitMs - 100, permitWaitMs - 100, null), freezeMs: freezeWaitMs - 100 },
+    { ...wait(3, takeoverWaitMs - 100, permitWaitMs - 100, null), freezeMs: freezeWaitMs - 100 },
   ]);
 });
 

@@ -4,8 +4,15 @@ import { longestTakeoverWaits } from "../../../src/log/takeover-waits.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 
 function wait(node: number, leaseMs: number, permitMs: number, incarnation: number | null = 1): TakeoverWait {
-  return { node, incarnation, leaseMs, permitMs };
+  return { node, incarnation, leaseMs, permitMs, freezeMs: permitMs };
 }
+
+test("an ACCEPT of an earlier release counts with its wait for the kill", () => {
+  const short = { ...wait(3, 0, 900), freezeMs: 200 };
+  const { freezeMs: _, ...earlier } = wait(3, 0, 700);
+  const longest = (...waits: TakeoverWait[]): unknown => longestTakeoverWaits(waits)[0]!.freezeMs;
+  assert.deepEqual([longest(short), longest(short, earlier), longest(earlier, short)], [200, 700, 700]);
+});
 
 test("the takeover wait of each incarnation is the maximum over the ACCEPTs", () => {
   assert.deepEqual(longestTakeoverWaits([wait(4, 0, 5), wait(3, 100, 900), wait(3, 250, 700)]), [

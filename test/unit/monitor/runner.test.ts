@@ -87,6 +87,7 @@ describe("a resource that takes its time to end", () => {
           isHandover: false,
           reason: order.reason,
           guard,
+          freezeWatch: null,
           addresses: new OwnedAddresses(false, () => undefined),
           notes: { make: (_entry, call) => call(), over: () => undefined },
           isOnHold: () => false,

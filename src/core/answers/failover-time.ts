@@ -1,0 +1,87 @@
+import { EventCatalogue } from "../../model/events.ts";
+import type { Hypothesis, Plan } from "../../model/explanations.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import type { FailoverTime } from "../../model/views.ts";
+import { quote, quoted } from "../context/words.ts";
+import { whyNotFrozen } from "../roles/frozen-programs.ts";
+import { protectedResources, tenths } from "../roles/takeover-waits.ts";
+import { nodeText } from "../state/cluster-properties.ts";
+import { startsBehindFence } from "../state/disks.ts";
+import { periodsOf, stoppedAtMs } from "../state/resiliency.ts";
+import type { ClusterState } from "../state/state.ts";
+import { claimIdOf } from "../storage/claims.ts";
+
+/** How long a role is away after the loss of its machine, and what would shorten that. */
+
+const SHORTER_HEARTBEAT = "A lower SameSubnetDelay of the cluster would shorten that.";
+const NOTES_MAX = 20;
+
+/** null = the role runs nowhere, or the engine has no takeover waits. */
+export function failoverTimeOf(state: ClusterState, group: GroupRecord): FailoverTime | null {
+  const waits = state.failoverWaits;
+  const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
+  if (waits === null || owner === null || state.sight !== null) return null;
+  const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id)!);
+  const agent = nodeText(state, owner, "FenceAgent") === "" ? "A fence agent" : "An answer of its fence agent";
+  const unfenced = resources.find((resource) => claimIdOf(state, resource) !== null);
+  if (unfenced !== undefined)
+    return {
+      waitMs: null,
+      text: `After the loss of its machine it waits until that is known to be off: '${unfenced.name}' has no fence.`,
+      advice: `${agent} would shorten that.`,
+    };
+  const [periodMs] = Object.values(periodsOf(state, [group.id]));
+  if (periodMs !== undefined) {
+    const waitMs = stoppedAtMs({ permitUntilMs: waits.permitMs }, periodMs)!;
+    return timed(waitMs, "its resiliency period has passed", `${agent} or a shorter period would shorten that.`);
+  }
+  const programs = protectedResources(state, group.id).filter(({ protection }) => protection !== "gatedNetwork");
+  for (const { resource } of programs) {
+    const problem = whyNotFrozen(state, resource, owner);
+    if (problem === null) continue;
+    const advice = `${agent} would shorten that.${declaration(state, resource, resources)}`;
+    return timed(waits.permitMs, `'${resource.name}' has been killed there, because ${problem}`, advice);
+  }
+  const [first] = programs;
+  if (first === undefined)
+    return timed(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", SHORTER_HEARTBEAT);
+  const advice = SHORTER_HEARTBEAT + declaration(state, first.resource, resources);
+  return timed(Math.max(waits.detectionMs, waits.freezeMs), "its programs are frozen there", advice);
+}
+
+function timed(waitMs: number, when: string, advice: string): FailoverTime {
+  const text = `After the loss of its machine it starts elsewhere in about ${tenths(waitMs)} s, when ${when}.`;
+  return { waitMs, text, advice };
+}
+
+/** The property with which the resource would need no wait of its own, as a sentence after a space; "" = none. */
+function declaration(state: ClusterState, resource: ResourceRecord, all: readonly ResourceRecord[]): string {
+  const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=1`;
+  if (!["Generic Application", "Generic Service"].includes(resource.type)) return "";
+  if (startsBehindFence(state, resource)) return ` If it writes only to its disks: ${set("WritesOnlyToDisks")}`;
+  if (all.every((one) => clientAddressOf(one) === null)) return "";
+  return ` If a second copy without clients does no harm: ${set(SERVED_BY_ADDRESS_ONLY)}`;
+}
+
+/** For "what if": the failover times of the roles that a lost node has now. Roles with the same time share a note. */
+export function failoverNotes(state: ClusterState, steps: readonly Hypothesis[], plan: Plan): string[] {
+  const isLoss = ({ what }: Hypothesis): boolean =>
+    what === "nodeDown" || what === "nodesDown" || what === "networkCut";
+  if (steps.length !== 1 || !isLoss(steps[0]!)) return [];
+  const failedOver = new Set(
+    plan.events.flatMap(({ code, group }) => (code === EventCatalogue.GroupFailover.code ? [group] : [])),
+  );
+  const times = plan.groups.flatMap(({ group }) => {
+    const record = failedOver.has(group) ? state.tables.groups.get(state.groupIdNamed(group) ?? "") : undefined;
+    const time = record === undefined ? null : failoverTimeOf(state, record);
+    return time === null ? [] : [{ group, note: `${time.text} ${time.advice}` }];
+  });
+  const notes = [...Map.groupBy(times, ({ note }) => note)].map(
+    ([note, some]) => `${quoted(some.map(({ group }) => group))}: ${note}`,
+  );
+  return notes.length <= NOTES_MAX
+    ? notes
+    : [...notes.slice(0, NOTES_MAX), "For the other roles, see: muster why ROLE"];
+}

@@ -1,0 +1,57 @@
+import {
+  groupNames,
+  isUnitFrozen,
+  ownGroupPath,
+  pinUnit,
+  setFrozen,
+  thawUnit,
+  unitGroups,
+} from "../../platform/freezer.ts";
+import { claimedUnits } from "./role-units.ts";
+import type { RoleToken } from "./token.ts";
+import { formatRoleToken, parseRoleToken } from "./token.ts";
+
+/**
+ * Which control groups are frozen when the lease of this node stays away (docs/safety.md, "Frozen programs"). They are
+ * found by their names, so that the lease thread can freeze them without the help of a monitor.
+ */
+
+export interface FreezerGroup {
+  readonly token: RoleToken;
+  readonly directory: string;
+  /** It is systemd's. */
+  readonly isUnit: boolean;
+}
+
+const NAME = /^muster-(.+)\.\w+\.freezer$/;
+
+/** @param part tells the groups of one start apart: letters and digits */
+export function freezerGroupName(token: RoleToken, part: string): string {
+  return `muster-${formatRoleToken(token)}.${part}.freezer`;
+}
+
+/** The groups that monitors have made for the cluster's resources, and those of its systemd units. */
+export function freezerGroups(clusterId: string): FreezerGroup[] {
+  const made = groupNames().flatMap((name) => {
+    const token = parseRoleToken(NAME.exec(name)?.[1] ?? "");
+    return token === null ? [] : [{ token, directory: ownGroupPath(name), isUnit: false }];
+  });
+  const claims = claimedUnits();
+  const directories = unitGroups(claims.map(({ unit }) => unit));
+  const ofUnits = claims.flatMap(({ unit, token }) => {
+    const directory = directories.get(unit);
+    return directory === undefined ? [] : [{ token, directory, isUnit: true }];
+  });
+  return [...made, ...ofUnits].filter(({ token }) => token.clusterId === clusterId);
+}
+
+export function freezeGroups(groups: readonly FreezerGroup[]): void {
+  for (const { directory } of groups) setFrozen(directory, true);
+  // Afterwards, because moving processes is slow.
+  for (const { directory, isUnit } of groups) if (isUnit) pinUnit(directory);
+}
+
+export function thawGroup({ directory, isUnit }: FreezerGroup): void {
+  if (!isUnit) setFrozen(directory, false);
+  else if (isUnitFrozen(directory)) thawUnit(directory);
+}

@@ -1,0 +1,162 @@
+import type { ResourceId } from "../../model/identifiers.ts";
+import { clampTimerMs, monotonicMs } from "../../platform/clock.ts";
+import { membersOf } from "../../platform/freezer.ts";
+import type { ProcessEntry } from "../../platform/process-table.ts";
+import { freezeGroups, freezerGroups, thawGroup } from "../processes/freezer.ts";
+import type { FreezerGroup } from "../processes/freezer.ts";
+import { nextProcessSearch } from "../processes/role-processes.ts";
+
+/** Freezes and thaws the programs of one monitor (docs/safety.md, "Frozen programs"). Times are CLOCK_MONOTONIC ms. */
+
+/** What runs for a resource. */
+export interface Census {
+  readonly processes: readonly ProcessEntry[];
+  /** Those that are in none of its control groups. */
+  readonly strays: readonly ProcessEntry[];
+}
+
+/** One start of a resource whose type can be frozen. */
+export interface Freezable {
+  readonly resource: ResourceId;
+  /** Its processes were sent SIGKILL, and must never run again. */
+  readonly isKilled: () => boolean;
+  /** The lease has stayed away, or is back. */
+  readonly onChange: (isFrozen: boolean) => void;
+  /** Freezes processes that have left the control groups. */
+  readonly capture: (strays: readonly ProcessEntry[]) => void;
+  /** Gets a census at regular times, to renew or withdraw the promise. */
+  readonly review: (census: Census) => void;
+}
+
+/** While frozen: systemd may make a new group, and a stray process may have forked. */
+const REPEAT_MS = 100;
+/** After a start, daemons have forked and helpers have exited by then. */
+const FIRST_REVIEW_MS = 2_000;
+const REVIEW_MS = 30_000;
+
+export class FreezeWatch {
+  readonly #clusterId: string;
+  readonly #members = new Set<Freezable>();
+  /** The resources that were ever promised. The log may not have the withdrawal, or a later start. */
+  readonly promised = new Set<ResourceId>();
+  /** Infinite until the first permit, as the permit itself is. */
+  #freezeAtMs = Number.POSITIVE_INFINITY;
+  #thawedAtMs = Number.NEGATIVE_INFINITY;
+  #hasFrozen = false;
+  #timer: NodeJS.Timeout | undefined;
+  #reviewTimer: NodeJS.Timeout | undefined;
+  #reviewAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(clusterId: string) {
+    this.#clusterId = clusterId;
+  }
+
+  /** By the clock: the lease thread may have frozen the groups before this process has noticed. */
+  get isFrozen(): boolean {
+    return monotonicMs() >= this.#freezeAtMs;
+  }
+
+  wasFrozenSince(sinceMs: number): boolean {
+    return this.isFrozen || this.#thawedAtMs >= sinceMs;
+  }
+
+  add(member: Freezable): void {
+    this.#members.add(member);
+    this.#watch();
+  }
+
+  remove(member: Freezable): void {
+    this.#members.delete(member);
+  }
+
+  /** A permit has come. @param replaces earlier deadlines no longer count */
+  permit(freezeAtMs: number, replaces: boolean): void {
+    const wasFrozen = this.isFrozen;
+    const isFirst = this.#freezeAtMs === Number.POSITIVE_INFINITY;
+    this.#freezeAtMs = replaces || isFirst ? freezeAtMs : Math.max(this.#freezeAtMs, freezeAtMs);
+    if (wasFrozen && !this.isFrozen) this.#thaw();
+    this.#watch();
+  }
+
+  /** What runs for the resource now. */
+  async census(resource: ResourceId): Promise<Census> {
+    return (await this.#nextCensus())(resource);
+  }
+
+  /** Has all members reviewed within a few seconds. */
+  reviewSoon(): void {
+    this.#reviewIn(FIRST_REVIEW_MS);
+  }
+
+  #watch(): void {
+    clearTimeout(this.#timer);
+    if (this.#members.size === 0) return;
+    const isFrozen = this.isFrozen;
+    if (isFrozen) this.#freeze();
+    const delayMs = isFrozen ? REPEAT_MS : Math.ceil(this.#freezeAtMs - monotonicMs());
+    this.#timer = setTimeout(() => this.#watch(), clampTimerMs(delayMs)).unref();
+  }
+
+  #freeze(): void {
+    freezeGroups(this.#groups());
+    if (!this.#hasFrozen) for (const member of this.#living()) member.onChange(true);
+    this.#hasFrozen = true;
+    void this.#nextCensus().then((censusOf) => {
+      // Others are left where they are: a login session that loses its processes is closed.
+      const bound = this.isFrozen ? this.#living().filter(({ resource }) => this.promised.has(resource)) : [];
+      for (const member of bound) member.capture(censusOf(member.resource).strays);
+    });
+  }
+
+  #thaw(): void {
+    this.#thawedAtMs = monotonicMs();
+    this.#hasFrozen = false;
+    this.#thawGroups();
+    for (const member of this.#living()) member.onChange(false);
+    this.reviewSoon();
+  }
+
+  #thawGroups(): void {
+    // Thawing takes time, and the deadline may pass meanwhile.
+    for (const group of this.#groups()) if (!this.isFrozen) thawGroup(group);
+  }
+
+  #living(): Freezable[] {
+    return [...this.#members].filter((member) => !member.isKilled());
+  }
+
+  /** Without those of other monitors, which may have another deadline. */
+  #groups(): FreezerGroup[] {
+    const resources = new Set(this.#living().map(({ resource }) => resource));
+    return resources.size === 0
+      ? []
+      : freezerGroups(this.#clusterId).filter(({ token }) => resources.has(token.resource));
+  }
+
+  async #nextCensus(): Promise<(resource: ResourceId) => Census> {
+    const search = await nextProcessSearch();
+    let groups: Map<ResourceId, FreezerGroup[]> | undefined;
+    return (resource) => {
+      groups ??= Map.groupBy(freezerGroups(this.#clusterId), ({ token }) => token.resource);
+      const inside = new Set((groups.get(resource) ?? []).flatMap(({ directory }) => membersOf(directory)));
+      const processes = search(this.#clusterId, resource);
+      return { processes, strays: processes.filter(({ processId }) => !inside.has(processId)) };
+    };
+  }
+
+  #reviewIn(delayMs: number): void {
+    if (this.#members.size === 0 || monotonicMs() + delayMs >= this.#reviewAtMs) return;
+    clearTimeout(this.#reviewTimer);
+    this.#reviewAtMs = monotonicMs() + delayMs;
+    this.#reviewTimer = setTimeout(() => void this.#review(), delayMs).unref();
+  }
+
+  async #review(): Promise<void> {
+    this.#reviewAtMs = Number.POSITIVE_INFINITY;
+    this.#reviewIn(REVIEW_MS);
+    // The lease thread never thaws, and it may have frozen once more while the cluster was put on hold.
+    this.#thawGroups();
+    const censusOf = await this.#nextCensus();
+    for (const member of this.#living()) member.review(censusOf(member.resource));
+  }
+}

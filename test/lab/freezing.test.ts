@@ -1,0 +1,207 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import type { GroupView } from "../../src/model/views.ts";
+import { checkSafety } from "../support/safety.ts";
+import { sampleOf } from "../support/sample.ts";
+import type { Sampled } from "../support/sample.ts";
+import { nowMs } from "./support/clock.ts";
+import { MONITOR } from "./support/faults.ts";
+import { checkHeartbeats, parseHeartbeats } from "./support/heartbeats.ts";
+import type { Heartbeat } from "./support/heartbeats.ts";
+import { sleep } from "./support/scene.ts";
+import { Site } from "./support/site.ts";
+import { sh, writeUnit } from "./support/units.ts";
+
+/** Programs, units and agents whose node loses its lease (docs/safety.md, "Frozen programs"). */
+
+const PROGRAM = fileURLToPath(new URL("./support/programs/process-role.ts", import.meta.url));
+const PROMISED = ["application", "service", "agent"] as const;
+/** Its program moves itself to another control group, after its node has made the promise. */
+const STRAY = "stray";
+const ROLES = [...PROMISED, STRAY] as const;
+/** A frozen copy is silent for 0.6 s before its successor may start, and for 5.6 s if that waits for the kill. */
+const BETWEEN_THE_WAITS_MS = 4_000;
+
+class Roles {
+  readonly site: Site;
+
+  constructor(site: Site) {
+    this.site = site;
+  }
+
+  async create(): Promise<void> {
+    const { cluster, shared } = this.site;
+    const words = (role: string): string[] => [process.execPath, "--no-warnings", PROGRAM, join(shared, role)];
+    for (const host of cluster.lab.hosts) {
+      writeUnit(host, "beats.service", `ExecStart=${words("service").join(" ")}`, "ExecStop=/bin/true");
+      await sh(host, "mkdir /sys/fs/cgroup/elsewhere; systemctl daemon-reload");
+      // The agent uses su, and pam_systemd would move its daemon into a login session.
+      await sh(host, "sed -i /pam_systemd/d /etc/pam.d/common-session");
+    }
+    await cluster.muster("n1", "cluster", "set", "QuarantineThreshold=0");
+    const create = async (role: string, type: string, privateProperties: object, properties = {}): Promise<void> => {
+      await this.site.post("n1", "/groups", { name: role, properties: { FailoverThreshold: 100 } });
+      await this.site.post("n1", "/resources", {
+        name: `${role} program`,
+        group: role,
+        type,
+        privateProperties,
+        properties,
+      });
+      await this.site.post("n1", `/groups/${role}/online`);
+    };
+    // One check that counted during a freeze would restart it.
+    const strict = { IsAlivePollInterval: 500, HealthCheckThreshold: 1 };
+    const check = { HealthCheckCommand: "/bin/true", HealthCheckTimeout: 1_000 };
+    await create(
+      "application",
+      "Generic Application",
+      { CommandLine: words("application").join(" "), ...check },
+      strict,
+    );
+    await create("service", "Generic Service", { ServiceName: "beats" });
+    const [binfile, ...options] = words("agent");
+    await create("agent", "ocf:heartbeat:anything", { binfile, cmdline_options: options.join(" ") });
+    const leave = `sh -c 'sleep 0.5; echo $$ > /sys/fs/cgroup/elsewhere/cgroup.procs; exec ${words(STRAY).join(" ")}'`;
+    await create(STRAY, "Generic Application", { CommandLine: leave });
+  }
+
+  async untilWhole(): Promise<void> {
+    const { cluster } = this.site;
+    for (const { name } of cluster.lab.hosts)
+      await cluster.until(`${name} has all nodes and roles`, async () => {
+        const view = await cluster.view(name);
+        return view?.state === "Active" && view.nodesUp === 3 && view.groupsOnline === view.groups;
+      });
+  }
+
+  /** All roles run on the node, which has promised what it can. */
+  async gatherOn(node: string): Promise<void> {
+    const { cluster } = this.site;
+    await this.untilWhole();
+    // A freeze has moved it back into its group.
+    for (const verb of ["stop", "start"]) await cluster.muster(node, "role", verb, STRAY);
+    const show = (role: string): Promise<GroupView> => cluster.api(node).get(`/v1/groups/${role}`);
+    for (const role of ROLES)
+      if ((await show(role)).ownerNode !== node) await cluster.muster(node, "role", "move", role, "--to", node);
+    for (const role of ROLES) {
+      const expected = role === STRAY ? /has left its control group/ : /its programs are frozen/;
+      let text = "";
+      const look = async (): Promise<boolean> => expected.test((text = (await show(role)).failoverTime?.text ?? ""));
+      await cluster.until(`${role} shows its failover time`, look, () => text);
+    }
+  }
+
+  /** @throws SafetyViolation */
+  beats(role: string): Heartbeat[] {
+    const path = join(this.site.shared, role);
+    const beats = existsSync(path) ? parseHeartbeats(readFileSync(path, "utf8")) : [];
+    checkSafety("two owners", () => assert.deepEqual(checkHeartbeats(beats), [], role));
+    return beats;
+  }
+
+  /** Waits until every role runs on another node. @returns for each the time between its two copies */
+  async pausesAfterLossOf(node: string, roles: readonly string[] = ROLES): Promise<Record<string, number>> {
+    const hasMoved = async (): Promise<boolean> => roles.every((role) => this.beats(role).at(-1)!.node !== node);
+    await this.site.cluster.until(`the roles have left ${node}`, hasMoved);
+    const pauseOf = (role: string): number => {
+      const beats = this.beats(role);
+      const last = beats.findLastIndex((beat) => beat.node === node);
+      return beats[last + 1]!.atMs - beats[last]!.atMs;
+    };
+    return Object.fromEntries(roles.map((role) => [role, Math.round(pauseOf(role))]));
+  }
+}
+
+interface Scenario extends Sampled {
+  readonly name: string;
+  readonly play: (roles: Roles) => Promise<void>;
+}
+
+const SCENARIOS: readonly Scenario[] = [
+  {
+    name: "a short loss of the majority freezes all programs, and kills none",
+    isSampled: true,
+    async play(roles) {
+      const { cluster } = roles.site;
+      const lives = ROLES.map((role) => roles.beats(role).at(-1)!.life);
+      const cutMs = nowMs();
+      await Promise.all(["n1", "n2", "n3"].map((node) => cluster.lab.cut(node)));
+      await sleep(3_000);
+      await cluster.lab.heal();
+      await roles.untilWhole();
+      // The health check is repeated after the thaw.
+      await sleep(2_500);
+      assert.deepEqual(
+        ROLES.map((role) => roles.beats(role).at(-1)!.life),
+        lives,
+      );
+      for (const role of ROLES) {
+        const times = roles.beats(role).flatMap(({ atMs }) => (atMs > cutMs ? [atMs] : []));
+        assert.ok(
+          times.some((atMs, at) => atMs - (times[at - 1] ?? atMs) > 1_000),
+          `${role} was not frozen`,
+        );
+      }
+      assert.deepEqual(await roles.site.events("n2", "ResourceFailed", "HealthCheckFailed"), []);
+    },
+  },
+  {
+    name: "the promised programs of a node that is cut off start elsewhere before they are killed",
+    isSampled: true,
+    async play(roles) {
+      const { lab } = roles.site.cluster;
+      await lab.cut("n2");
+      const pauses = await roles.pausesAfterLossOf("n2");
+      await lab.heal();
+      for (const role of PROMISED) assert.ok(pauses[role]! < BETWEEN_THE_WAITS_MS, JSON.stringify(pauses));
+      assert.ok(pauses[STRAY]! > BETWEEN_THE_WAITS_MS, JSON.stringify(pauses));
+    },
+  },
+  {
+    name: "a node that returns after the takeover kills its frozen programs without thawing them",
+    async play(roles) {
+      const { lab } = roles.site.cluster;
+      await lab.cut("n2");
+      await roles.pausesAfterLossOf("n2", ["application"]);
+      await lab.heal();
+    },
+  },
+  {
+    name: "the lease thread freezes the programs of a monitor that hangs",
+    async play(roles) {
+      const { lab } = roles.site.cluster;
+      await Promise.all([lab.kill("n2", MONITOR, "SIGSTOP"), lab.cut("n2")]);
+      await roles.pausesAfterLossOf("n2");
+      await lab.heal();
+    },
+  },
+  {
+    name: "a machine whose kernel still answers gets the long wait",
+    async play(roles) {
+      const { lab } = roles.site.cluster;
+      await lab.pause("n2");
+      await sleep(4_000);
+      const owners = ROLES.map((role) => roles.beats(role).at(-1)!.node);
+      await lab.resume("n2");
+      assert.deepEqual(new Set(owners), new Set(["n2"]));
+      await roles.pausesAfterLossOf("n2");
+    },
+  },
+];
+
+test("frozen programs", (t) =>
+  Site.with(3, async (site) => {
+    const roles = new Roles(site);
+    await roles.create();
+    for (const { name, play } of sampleOf(SCENARIOS))
+      await t.test(name, async () => {
+        await roles.gatherOn("n2");
+        await play(roles);
+        await roles.untilWhole();
+        for (const role of ROLES) roles.beats(role);
+      });
+  }));

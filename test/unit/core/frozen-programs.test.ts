@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as core from "../../../src/core/index.ts";
+import type { TakeoverWait } from "../../../src/model/votes.ts";
+import { Driver } from "./driver.ts";
+
+/** The short takeover wait (docs/safety.md, "Frozen programs"). */
+
+const [FREEZE_MS, PERMIT_MS] = [1_000, 6_000];
+const LOST: TakeoverWait = { node: 3, incarnation: 1, leaseMs: 0, permitMs: PERMIT_MS, freezeMs: FREEZE_MS };
+
+/** Three nodes; the third runs the role. @param freezeProblem what it reports; null = nothing */
+function running(freezeProblem: string | null = ""): Driver {
+  const driver = Driver.started(3, true);
+  driver.role("batch", { preferred: ["node3", "node1"] });
+  driver.state.failoverWaits = { detectionMs: 1_100, leaseMs: 950, freezeMs: 2_200, permitMs: 7_200 };
+  if (freezeProblem !== null) report(driver, freezeProblem);
+  return driver;
+}
+
+function report(driver: Driver, freezeProblem: string): void {
+  const { id: resource } = core.describeResource(driver.state, "batch-program");
+  const { generation } = core.describeGroup(driver.state, "batch");
+  const level = { resource, generation, effect: null, state: "online", reason: "", processId: 1 } as const;
+  driver.step({ kind: "report", from: driver.member(3), ...level, status: { freezeProblem } });
+}
+
+function view(driver: Driver, holds: readonly TakeoverWait[]): void {
+  driver.epoch++;
+  driver.index = -1;
+  driver.step({ kind: "view", members: [1, 2].map((node) => driver.member(node)), learners: [], orderer: 1, holds });
+  for (const node of [1, 2]) driver.inventory(node, []);
+}
+
+function unreachable(driver: Driver): void {
+  for (const { member } of core.unprobedLosses(driver.state))
+    driver.step({ kind: "unreachable", from: driver.member(1), lost: member });
+}
+
+/** How long after now the successor is ordered to start. */
+function startsAfterMs(driver: Driver): number {
+  const fromMs = driver.now;
+  while (!driver.orders.some(({ action }) => action === "online")) {
+    driver.now = core.nextDeadline(driver.state)!;
+    driver.step({ kind: "due" });
+  }
+  return driver.now - fromMs;
+}
+
+function failoverMs(driver: Driver, holds: readonly TakeoverWait[] = [LOST]): number {
+  view(driver, holds);
+  unreachable(driver);
+  return startsAfterMs(driver);
+}
+
+const timeOf = (driver: Driver) => core.describeRole(driver.state, "batch").failoverTime!;
+
+test("a promised program starts elsewhere when it is frozen", () => {
+  const driver = running();
+  assert.equal(timeOf(driver).waitMs, 2_200);
+  assert.match(core.explainRole(driver.state, "batch").whatWouldChangeIt.join(" "), /in about 2\.2 s/);
+  assert.match(core.whatIf(driver.state, [{ what: "nodeDown", node: "node3" }]).notes.join(), /'batch': .* 2\.2 s/);
+  assert.equal(failoverMs(driver), FREEZE_MS);
+});
+
+const LONG: readonly (readonly [string, () => Driver, RegExp])[] = [
+  ["its node has promised nothing", () => running(null), /has not promised/],
+  ["its node cannot freeze it", () => running("its process 7 has left"), /its process 7 has left/],
+  ["the promise was withdrawn", () => changed((one) => report(one, "its process 7 has left")), /has left/],
+  [
+    "the administrator asks for it",
+    () =>
+      changed((one) =>
+        one.do({ verb: "resource.set", resource: "batch-program", properties: { FailoverWhenFrozen: 0 } }),
+      ),
+    /FailoverWhenFrozen=0/,
+  ],
+  [
+    "its node has a watchdog",
+    () => changed((one) => one.do({ verb: "node.set", node: "node3", properties: { Watchdog: "/dev/watchdog" } })),
+    /watchdog/,
+  ],
+  [
+    "the promise was for an earlier start",
+    () =>
+      changed((one) =>
+        ["group.offline", "group.online"].forEach((verb) => one.do({ verb: verb as "group.online", group: "batch" })),
+      ),
+    /has not promised/,
+  ],
+  ["another program of the role has no promise", () => changed((one) => one.program("helper", "batch")), /'helper'/],
+];
+
+function changed(change: (driver: Driver) => unknown): Driver {
+  const driver = running();
+  change(driver);
+  return driver;
+}
+
+for (const [name, make, reason] of LONG)
+  test(`the long wait stays, with its reason, if ${name}`, () => {
+    const driver = make();
+    assert.equal(timeOf(driver).waitMs, 7_200);
+    assert.match(timeOf(driver).text, reason);
+    assert.equal(failoverMs(driver), PERMIT_MS);
+  });
+
+test("the long wait stays while the kernel of the lost node answers", () => {
+  const driver = running();
+  view(driver, [LOST]);
+  assert.equal(startsAfterMs(driver), PERMIT_MS);
+});
+
+test("a promise does not cover another incarnation, another node, or a wait of an earlier release", () => {
+  const { freezeMs: _, ...earlier } = LOST;
+  for (const holds of [
+    [LOST, { ...LOST, incarnation: null }],
+    [LOST, { ...LOST, incarnation: 2 }],
+    [LOST, { ...LOST, node: 4 }],
+    [earlier],
+  ])
+    assert.equal(failoverMs(running(), holds), PERMIT_MS, JSON.stringify(holds));
+});
+
+test("a later view keeps the promise, and may prolong its wait", () => {
+  const driver = running();
+  view(driver, [LOST]);
+  unreachable(driver);
+  assert.equal(failoverMs(driver, [{ ...LOST, freezeMs: 2 * FREEZE_MS }]), 2 * FREEZE_MS);
+});
