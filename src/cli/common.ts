@@ -128,7 +128,7 @@ export function planText(plan: Plan): string {
   if (!plan.quiet) parts.push("The plan was cut off here. More would happen.");
   if (plan.unchecked !== undefined)
     parts.push(`Not checked: whether ${list(plan.unchecked)} can start these roles. Next: muster node check`);
-  if (plan.notes.length > 0) parts.push(list(plan.notes));
+  if (plan.notes.length > 0) parts.push(plan.notes.join("\n"));
   return parts.join("\n\n");
 }
 

@@ -76,6 +76,7 @@ export interface CutView {
 
 /** From the last sign of a node until it is missed, and until each of its takeover waits has elapsed. */
 export interface FailoverWaits {
+  readonly tokenMs: number;
   readonly detectionMs: number;
   readonly leaseMs: number;
   readonly freezeMs: number;

@@ -176,13 +176,13 @@ function knownParent(controller: string): string[] {
 
 /** @param controller null = version 2 */
 function mountOf(controller: string | null): { readonly at: string; readonly root: string } | null {
-  // An earlier mount may be hidden by a later one.
+  // A later mount may hide an earlier one, at the same place or above it.
   for (const line of read("/proc/self/mountinfo").split("\n").toReversed()) {
     const [before = "", after = ""] = line.split(" - ");
     const [, , , root = "", at = ""] = before.split(" ");
     const [type, , options = ""] = after.split(" ");
     if (controller === null ? type === "cgroup2" : type === "cgroup" && options.split(",").includes(controller))
-      return { at, root };
+      return existsSync(join(at, controller === null ? "cgroup.controllers" : "tasks")) ? { at, root } : null;
   }
   return null;
 }

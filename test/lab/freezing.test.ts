@@ -55,7 +55,8 @@ class Roles {
     };
     // One check that counted during a freeze would restart it.
     const strict = { IsAlivePollInterval: 500, HealthCheckThreshold: 1 };
-    const check = { HealthCheckCommand: "/bin/true", HealthCheckTimeout: 1_000 };
+    // With a limit, it has a second control group if the machine has that controller.
+    const check = { HealthCheckCommand: "/bin/true", HealthCheckTimeout: 1_000, TasksMax: 100 };
     await create(
       "application",
       "Generic Application",

@@ -1,6 +1,9 @@
 import { EventCatalogue } from "../../model/events.ts";
 import type { Hypothesis, Plan } from "../../model/explanations.ts";
+import { tokenFromHeartbeat } from "../../model/heartbeat.ts";
+import type { FailoverWaits } from "../../model/heartbeat.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { FailoverTime } from "../../model/views.ts";
@@ -15,7 +18,8 @@ import { claimIdOf } from "../storage/claims.ts";
 
 /** How long a role is away after the loss of its machine, and what would shorten that. */
 
-const SHORTER_HEARTBEAT = "A lower SameSubnetDelay of the cluster would shorten that.";
+/** The defaults of this pair stand for the profile, so merely lowering one of them would lengthen the token. */
+const SHORTEST_HEARTBEAT = { SameSubnetDelay: 250, SameSubnetThreshold: 3 } as const;
 const NOTES_MAX = 20;
 
 /** null = the role runs nowhere, or the engine has no takeover waits. */
@@ -24,7 +28,8 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
   if (waits === null || owner === null || state.sight !== null) return null;
   const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id)!);
-  const agent = nodeText(state, owner, "FenceAgent") === "" ? "A fence agent" : "An answer of its fence agent";
+  const agent =
+    nodeText(state, owner, "FenceAgent") === "" ? "A FenceAgent for its node" : "An answer of its fence agent";
   const unfenced = resources.find((resource) => claimIdOf(state, resource) !== null);
   if (unfenced !== undefined)
     return {
@@ -46,9 +51,17 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   }
   const [first] = programs;
   if (first === undefined)
-    return timed(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", SHORTER_HEARTBEAT);
-  const advice = SHORTER_HEARTBEAT + declaration(state, first.resource, resources);
+    return timed(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", shorterHeartbeat(waits));
+  const advice = declaration(state, first.resource, resources).trim() || shorterHeartbeat(waits);
   return timed(Math.max(waits.detectionMs, waits.freezeMs), "its programs are frozen there", advice);
+}
+
+function shorterHeartbeat({ tokenMs }: FailoverWaits): string {
+  if (tokenFromHeartbeat(SHORTEST_HEARTBEAT, [], tokenMs).tokenMs >= tokenMs)
+    return "No heartbeat setting would shorten that.";
+  const { SameSubnetDelay, SameSubnetThreshold } = SHORTEST_HEARTBEAT;
+  const command = `muster cluster set SameSubnetDelay=${SameSubnetDelay}ms SameSubnetThreshold=${SameSubnetThreshold}`;
+  return `On a reliable network, a shorter heartbeat would shorten that: ${command}`;
 }
 
 function timed(waitMs: number, when: string, advice: string): FailoverTime {
@@ -59,10 +72,13 @@ function timed(waitMs: number, when: string, advice: string): FailoverTime {
 /** The property with which the resource would need no wait of its own, as a sentence after a space; "" = none. */
 function declaration(state: ClusterState, resource: ResourceRecord, all: readonly ResourceRecord[]): string {
   const set = (property: string): string => `muster resource set ${quote(resource.name)} ${property}=1`;
+  if (numberPropertyOf(resourceProperties, resource.properties, "FailoverWhenFrozen") === 0)
+    return ` If it writes to no shared storage without a fence: ${set("FailoverWhenFrozen")}`;
   if (!["Generic Application", "Generic Service"].includes(resource.type)) return "";
-  if (startsBehindFence(state, resource)) return ` If it writes only to its disks: ${set("WritesOnlyToDisks")}`;
+  if (startsBehindFence(state, resource))
+    return ` If it writes only to its disks, it can start sooner: ${set("WritesOnlyToDisks")}`;
   if (all.every((one) => clientAddressOf(one) === null)) return "";
-  return ` If a second copy without clients does no harm: ${set(SERVED_BY_ADDRESS_ONLY)}`;
+  return ` If a second copy without clients does no harm, it can start sooner: ${set(SERVED_BY_ADDRESS_ONLY)}`;
 }
 
 /** For "what if": the failover times of the roles that a lost node has now. Roles with the same time share a note. */

@@ -172,7 +172,7 @@ export class LeaseHost {
   }
 
   /** By the longest token in force. */
-  get failoverWaits(): FailoverWaits & { readonly tokenMs: number } {
+  get failoverWaits(): FailoverWaits {
     const { tokenMs, detectionMs, takeoverWaitMs, freezeWaitMs, permitWaitMs } = this.#lengths.waiting(
       this.#ledger.weights,
     );

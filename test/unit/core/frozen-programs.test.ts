@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { tokenFromHeartbeat } from "../../../src/model/heartbeat.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Driver } from "./driver.ts";
 
@@ -13,7 +14,7 @@ const LOST: TakeoverWait = { node: 3, incarnation: 1, leaseMs: 0, permitMs: PERM
 function running(freezeProblem: string | null = ""): Driver {
   const driver = Driver.started(3, true);
   driver.role("batch", { preferred: ["node3", "node1"] });
-  driver.state.failoverWaits = { detectionMs: 1_100, leaseMs: 950, freezeMs: 2_200, permitMs: 7_200 };
+  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 950, freezeMs: 2_200, permitMs: 7_200 };
   if (freezeProblem !== null) report(driver, freezeProblem);
   return driver;
 }
@@ -61,6 +62,17 @@ test("a promised program starts elsewhere when it is frozen", () => {
   assert.match(core.explainRole(driver.state, "batch").whatWouldChangeIt.join(" "), /in about 2\.2 s/);
   assert.match(core.whatIf(driver.state, [{ what: "nodeDown", node: "node3" }]).notes.join(), /'batch': .* 2\.2 s/);
   assert.equal(failoverMs(driver), FREEZE_MS);
+});
+
+test("the heartbeat that is advised is accepted and has a shorter token", () => {
+  const driver = running();
+  const [, delay, threshold] = /SameSubnetDelay=(\d+)ms SameSubnetThreshold=(\d+)/.exec(timeOf(driver).advice)!;
+  const properties = { SameSubnetDelay: Number(delay), SameSubnetThreshold: Number(threshold) };
+  driver.do({ verb: "cluster.set", properties });
+  const { tokenMs } = tokenFromHeartbeat(properties, [], 500);
+  assert.ok(tokenMs < 500);
+  driver.state.failoverWaits = { ...driver.state.failoverWaits!, tokenMs };
+  assert.doesNotMatch(timeOf(driver).advice, /cluster set/);
 });
 
 const LONG: readonly (readonly [string, () => Driver, RegExp])[] = [
