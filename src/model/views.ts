@@ -158,7 +158,7 @@ export interface GroupView {
   readonly resources: readonly string[];
   /** Of a role that runs on several nodes; empty = it runs on one. */
   readonly instances: readonly InstanceView[];
-  /** Only in the answer about one role, and only if that has an owner in a cluster of machines. */
+  /** Only in the answer about one role, and only if it would fail over in a cluster of machines. */
   readonly failoverTime?: FailoverTime;
   readonly generation: number;
   readonly reason: ReasonView;

@@ -209,15 +209,15 @@ function handOn(parent: string, controller: string): void {
     writeFileSync(join(parent, OWN_PROCESSES, "cpu.weight"), String(OWN_WEIGHT));
 }
 
-function processesIn(directory: string): number[] {
+/** Without those of other PID namespaces, which are listed as 0. */
+export function processesIn(directory: string): number[] {
   return read(join(directory, "cgroup.procs"))
     .split("\n")
-    .filter(Boolean)
     .map(Number)
     .filter((processId) => processId > 0);
 }
 
-function moveTo(directory: string, processId: number): void {
+export function moveTo(directory: string, processId: number): void {
   try {
     writeFileSync(join(directory, "cgroup.procs"), String(processId));
   } catch {
@@ -234,7 +234,7 @@ export function kill(processId: number): void {
 }
 
 /** @returns "" when there is no such file */
-function read(path: string): string {
+export function read(path: string): string {
   try {
     return readFileSync(path, "latin1");
   } catch {

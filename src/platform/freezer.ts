@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { kill, unifiedHierarchy } from "./control-group.ts";
+import { kill, moveTo, processesIn, read, unifiedHierarchy } from "./control-group.ts";
 
 /**
  * The freezer of cgroup v2 (Linux 5.2; Documentation/admin-guide/cgroup-v2.rst, "cgroup.freeze"). A frozen process
@@ -52,7 +52,11 @@ export function unitGroups(units: readonly string[]): Map<string, string> {
 
 /** Does nothing if the group has been removed. */
 export function setFrozen(directory: string, isFrozen: boolean): void {
-  write(join(directory, FREEZE_FILE), isFrozen ? "1" : "0");
+  try {
+    writeFileSync(join(directory, FREEZE_FILE), isFrozen ? "1" : "0", { flag: "r+" });
+  } catch {
+    // The group is gone.
+  }
 }
 
 /**
@@ -68,7 +72,7 @@ export function pinUnit(directory: string): void {
     // It exists already, or the unit has stopped.
   }
   for (const name of groupsIn(directory)) setFrozen(join(directory, name), true);
-  for (const processId of ownMembersOf(directory)) moveInto(pinned, processId);
+  for (const processId of processesIn(directory)) moveTo(pinned, processId);
 }
 
 export function thawUnit(directory: string): void {
@@ -79,20 +83,9 @@ export function isUnitFrozen(directory: string): boolean {
   return [".", PINNED].some((name) => read(join(directory, name, FREEZE_FILE)).startsWith("1"));
 }
 
-/** Does nothing if the process has exited. */
-export function moveInto(directory: string, processId: number): void {
-  write(join(directory, "cgroup.procs"), String(processId));
-}
-
 /** The processes of a group and of the groups below it. */
 export function membersOf(directory: string): number[] {
-  return [...ownMembersOf(directory), ...groupsIn(directory).flatMap((name) => membersOf(join(directory, name)))];
-}
-
-function ownMembersOf(directory: string): number[] {
-  const listed = read(join(directory, "cgroup.procs")).split("\n").map(Number);
-  // A process of another PID namespace is listed as 0.
-  return listed.filter((processId) => processId > 0);
+  return [...processesIn(directory), ...groupsIn(directory).flatMap((name) => membersOf(join(directory, name)))];
 }
 
 /** Sends SIGKILL to {@link membersOf}. */
@@ -105,21 +98,5 @@ function groupsIn(directory: string): string[] {
     return readdirSync(directory, { withFileTypes: true }).flatMap((one) => (one.isDirectory() ? [one.name] : []));
   } catch {
     return [];
-  }
-}
-
-function read(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
-}
-
-function write(path: string, text: string): void {
-  try {
-    writeFileSync(path, text, { flag: "r+" });
-  } catch {
-    // The group or the process is gone.
   }
 }

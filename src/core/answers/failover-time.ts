@@ -12,8 +12,10 @@ import { whyNotFrozen } from "../roles/frozen-programs.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { nodeText } from "../state/cluster-properties.ts";
 import { startsBehindFence } from "../state/disks.ts";
+import { isOnHold } from "../state/on-hold.ts";
 import { periodsOf, stoppedAtMs } from "../state/resiliency.ts";
 import type { ClusterState } from "../state/state.ts";
+import { wantsAnything } from "../state/wanted.ts";
 import { claimIdOf } from "../storage/claims.ts";
 
 /** How long a role is away after the loss of its machine, and what would shorten that. */
@@ -22,11 +24,12 @@ import { claimIdOf } from "../storage/claims.ts";
 const SHORTEST_HEARTBEAT = { SameSubnetDelay: 250, SameSubnetThreshold: 3 } as const;
 const NOTES_MAX = 20;
 
-/** null = the role runs nowhere, or the engine has no takeover waits. */
+/** null = the role would not fail over, or the engine has no takeover waits. */
 export function failoverTimeOf(state: ClusterState, group: GroupRecord): FailoverTime | null {
   const waits = state.failoverWaits;
   const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
   if (waits === null || owner === null || state.sight !== null) return null;
+  if (isOnHold(state, group) || !wantsAnything(state, group.id)) return null;
   const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id)!);
   const agent =
     nodeText(state, owner, "FenceAgent") === "" ? "A FenceAgent for its node" : "An answer of its fence agent";

@@ -34,7 +34,7 @@ function newestIncarnation(a: TakeoverWait, b: TakeoverWait): number | null {
 }
 
 /** Adds to each of its lengths. None gets negative. */
-export function shifted(wait: TakeoverWait, byMs: number): TakeoverWait {
+function shifted(wait: TakeoverWait, byMs: number): TakeoverWait {
   const { leaseMs, permitMs, freezeMs = permitMs } = wait;
   const shift = (ms: number): number => Math.max(0, ms + byMs);
   return { ...wait, leaseMs: shift(leaseMs), permitMs: shift(permitMs), freezeMs: shift(freezeMs) };

@@ -5,9 +5,9 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import { isOnVolume } from "../../model/volumes.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { ControlGroup } from "../../platform/control-group.ts";
-import { insideGroup, removeDirectory } from "../../platform/control-group.ts";
+import { insideGroup, moveTo, removeDirectory } from "../../platform/control-group.ts";
 import { findExecutable } from "../../platform/executables.ts";
-import { makeFreezerGroup, moveInto, setFrozen } from "../../platform/freezer.ts";
+import { makeFreezerGroup, setFrozen } from "../../platform/freezer.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
 import { readFileLocksLimit, readProcess } from "../../platform/process-table.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
@@ -78,7 +78,7 @@ export class RoleTree {
   capture(strays: readonly ProcessEntry[]): void {
     if (this.#freezer === null) return;
     for (const { processId } of strays)
-      if (this.#starts.get(processId)?.neverFreezes !== true) moveInto(this.#freezer, processId);
+      if (this.#starts.get(processId)?.neverFreezes !== true) moveTo(this.#freezer, processId);
   }
 
   /** True when something was (about to be) started here, so that {@link RoleTree.end} has something to prove. */

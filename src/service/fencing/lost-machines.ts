@@ -41,7 +41,7 @@ export class LostMachines {
 }
 
 /** A kernel accepts or refuses a connection without any process. */
-export async function answers(host: string, port: number, limitMs: number): Promise<boolean> {
+async function answers(host: string, port: number, limitMs: number): Promise<boolean> {
   const socket = connect({ host, port });
   const answer = new Promise<boolean>((resolve) => {
     socket.once("connect", () => resolve(true));

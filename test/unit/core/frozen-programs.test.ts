@@ -140,3 +140,12 @@ test("a later view keeps the promise, and may prolong its wait", () => {
   unreachable(driver);
   assert.equal(failoverMs(driver, [{ ...LOST, freezeMs: 2 * FREEZE_MS }]), 2 * FREEZE_MS);
 });
+
+test("a role that would not fail over has no failover time", () => {
+  const commands = [
+    { verb: "cluster.hold" },
+    { verb: "group.hold", group: "batch", isOnHold: true },
+    { verb: "group.offline", group: "batch" },
+  ] as const;
+  for (const command of commands) assert.equal(timeOf(changed((one) => one.do(command))), undefined, command.verb);
+});
