@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { GroupView } from "../../src/model/views.ts";
+import { IGNORE_ROOT_PROFILE } from "../support/login.ts";
 import { checkSafety } from "../support/safety.ts";
 import { sampleOf } from "../support/sample.ts";
 import type { Sampled } from "../support/sample.ts";
@@ -40,6 +41,7 @@ class Roles {
       await sh(host, "mkdir /sys/fs/cgroup/elsewhere; systemctl daemon-reload");
       // The agent uses su, and pam_systemd would move its daemon into a login session.
       await sh(host, "sed -i /pam_systemd/d /etc/pam.d/common-session");
+      await sh(host, IGNORE_ROOT_PROFILE);
     }
     await cluster.muster("n1", "cluster", "set", "QuarantineThreshold=0");
     const create = async (role: string, type: string, privateProperties: object, properties = {}): Promise<void> => {

@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { isThere } from "../../scripts/testing/packages.ts";
+import { IGNORE_ROOT_PROFILE } from "../support/login.ts";
 import { chosenCases } from "./support/cases.ts";
 
 /**
@@ -23,10 +24,7 @@ mkdir -p /run/resource-agents /run/lock /run/etc /run/var /run/scratch/etc /run/
 for one in etc var; do
   mount -t overlay -o lowerdir=/$one,upperdir=/run/$one,workdir=/run/scratch/$one overlay /$one
 done
-# Agents log in as root: what that user's shell sets up is the machine's business.
-for one in .profile .bash_profile .bash_login .bashrc; do
-  [ ! -e "/root/$one" ] || mount --bind /dev/null "/root/$one"
-done
+${IGNORE_ROOT_PROFILE}
 install -d -o redis /run/redis 2> /dev/null || true
 "$@"
 `;
