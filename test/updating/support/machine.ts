@@ -121,7 +121,7 @@ export class TestMachine {
 
   async untilOff(): Promise<void> {
     await this.#power;
-    if (this.#hasSystemd) await removeGroups("updating", String(process.pid));
+    await removeGroups("updating", String(process.pid));
   }
 
   async remove(): Promise<void> {
