@@ -27,7 +27,11 @@ const watched: Partial<Readonly<Record<TableName, Watched>>> = {
     object: "node",
     fields: { ...named, paused: "state", faultDomain: "relations", addresses: "properties" },
   },
-  nodeRuntime: { object: "node", fields: { state: "state" } },
+  // A member is shown as Joining until its inventory is known.
+  nodeRuntime: {
+    object: "node",
+    fields: { state: "state", inventoryKnown: "state", leaving: "state", drainStatus: "state" },
+  },
   groups: {
     object: "role",
     fields: { ...named, instances: "properties", preferredOwners: "relations", startsAfter: "relations" },
