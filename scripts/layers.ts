@@ -292,6 +292,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     ],
     about: "what a node checks about itself and its peers",
   },
+  "service/usage": {
+    uses: ["model", "platform", "core", "monitor/processes", "service/peers"],
+    about: "samples what this node and its roles use of processors, memory and disks, and keeps the last hour",
+  },
   "service/storage": {
     uses: ["model", "platform", "qemu", "core", "storage", "file-server", "security", "node"],
     about: "keeps this node's copies of replicated disks and its mounts of volumes, and does its part of operations",

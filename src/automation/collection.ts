@@ -1,5 +1,6 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { invalid } from "../model/errors.ts";
+import { same } from "../model/identifiers.ts";
 import type { Collection } from "./declaration.ts";
 import type { CommandName } from "./requests.ts";
 
@@ -118,11 +119,6 @@ export class Items<One extends object> {
     const own = where === undefined ? null : await this.#owner.name();
     return all.filter((one) => own === null || same(String(one[where!]), own)).map((one) => String(one["name"]));
   }
-}
-
-/** Names are compared as the cluster does. */
-export function same(left: string, right: string): boolean {
-  return left.toLowerCase() === right.toLowerCase();
 }
 
 function cannot(method: string, what: string): Error {

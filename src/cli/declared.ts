@@ -21,13 +21,13 @@ import {
 } from "../model/commands/words.ts";
 import type { KnownTypes, NamedCommand } from "../model/commands/words.ts";
 import { MusterError } from "../model/errors.ts";
+import { same } from "../model/identifiers.ts";
 import { groupProperties } from "../model/properties.ts";
 import { changeText, pendingLines } from "../model/restart-pending.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { changing, printPlan, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
-import { same } from "./outcome.ts";
 import { data, json, talk } from "./output.ts";
 import { placesBefore, settle } from "./settle.ts";
 

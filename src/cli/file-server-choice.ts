@@ -4,9 +4,9 @@ import { quoteWord } from "../model/command-line.ts";
 import type { Command } from "../model/commands/index.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { FileServerView } from "../model/file-servers.ts";
+import { same } from "../model/identifiers.ts";
 import { printPlan, timeoutMs, until } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
-import { same } from "./outcome.ts";
 import { talk } from "./output.ts";
 
 /** What the commands for shares and their users have in common. */

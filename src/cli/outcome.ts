@@ -1,6 +1,7 @@
 import type { NodeAnswer } from "../client/queries.ts";
 import { mayBeShortLived } from "../client/steady.ts";
 import type { Settled } from "../model/commands/declaration.ts";
+import { same } from "../model/identifiers.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";
 import { list } from "./output.ts";
 import { nodesOf, whereIs } from "./where.ts";
@@ -191,8 +192,4 @@ function inWords(state: string): string {
     StateUnknown: "in an unknown state",
   };
   return words[state] ?? state.toLowerCase();
-}
-
-export function same(left: string, right: string): boolean {
-  return left.toLowerCase() === right.toLowerCase();
 }

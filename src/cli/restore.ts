@@ -1,7 +1,6 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
+import { applyRestore } from "../client/restore.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
-import type { Command } from "../model/commands/index.ts";
-import { MusterError } from "../model/errors.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { data, json, list, table, talk } from "./output.ts";
@@ -11,8 +10,6 @@ import { stateWord, whereIs } from "./where.ts";
 
 const INCOMPLETE_EXIT_CODE = 1;
 const ASK_EVERY_MS = 200;
-/** Errors after which no further command could work, or its effect is not known. */
-const FATAL = new Set(["MUSTER_NO_QUORUM", "MUSTER_NOT_REACHABLE", "MUSTER_TIMEOUT"]);
 
 export interface RestoreRun {
   /** Names of the roles in the backup. */
@@ -30,22 +27,7 @@ export function sayObstacles(obstacles: readonly RestoreObstacle[]): void {
 
 /** Sets the exit code if something is missing. @throws MusterError if the cluster stops answering */
 export async function runRestore(client: ClusterClient, plan: RestorePlan, run: RestoreRun): Promise<void> {
-  const obstacles = [...plan.obstacles];
-  const incomplete = new Set<string>();
-  const roleOfResource = new Map<string, string>();
-  for (const { command, words } of plan.commands) {
-    if (command.verb === "resource.create") roleOfResource.set(command.name, command.group);
-    const role = roleOf(command, roleOfResource);
-    if (command.verb.endsWith(".online") && role !== undefined && incomplete.has(role)) continue;
-    talk(words);
-    await client.command(command, { timeoutMs: run.limitMs }).catch((error: unknown) => {
-      const { code, message } = MusterError.from(error);
-      if (FATAL.has(code)) throw error;
-      talk(`  failed: ${message}`);
-      obstacles.push({ what: words, problem: message, outcome: "not restored" });
-      if (role !== undefined) incomplete.add(role);
-    });
-  }
+  const obstacles = await applyRestore(plan, (command) => client.command(command, { timeoutMs: run.limitMs }), talk);
   const roles = await settledRoles(client, run);
   const isWhole = obstacles.length === 0 && roles.every(({ wantedState, state }) => !isMissing(wantedState, state));
   if (run.isJson) json({ ...plan, obstacles, roles });
@@ -66,11 +48,6 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
 
 function isMissing(wanted: GroupView["wantedState"], state: GroupView["state"]): boolean {
   return wanted === "Online" && state !== "Online" && state !== "PartialOnline";
-}
-
-function roleOf(command: Command, roleOfResource: ReadonlyMap<string, string>): string | undefined {
-  if ("group" in command && typeof command.group === "string") return command.group;
-  return "resource" in command ? roleOfResource.get(String(command.resource)) : undefined;
 }
 
 /** The roles of the backup, once none is starting any more or the time is over. */

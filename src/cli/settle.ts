@@ -4,6 +4,7 @@ import type { Settled } from "../model/commands/declaration.ts";
 import { MusterError } from "../model/errors.ts";
 import { EventCatalogue } from "../model/events.ts";
 import type { ClusterEvent } from "../model/events.ts";
+import { same } from "../model/identifiers.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { tellWhenInterrupted } from "./interruption.ts";
@@ -15,7 +16,6 @@ import {
   placesOf,
   resourceOutcome,
   roleOutcome,
-  same,
 } from "./outcome.ts";
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import { duration } from "./output.ts";

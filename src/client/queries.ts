@@ -10,6 +10,7 @@ import type { MachineView } from "../model/machine-requests.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
+import type { NodeUsage, UsageView } from "../model/usage.ts";
 import type { UserView } from "../model/users.ts";
 import type {
   AffinityRuleView,
@@ -62,10 +63,13 @@ export const queries = {
   "node list": query<readonly NodeAnswer[]>("/nodes", "All nodes"),
   "node show": query<NodeAnswer>("/nodes/:node", "One node, with the process ids of its service and monitors"),
   "node why": query<NodeExplanation>("/nodes/:node/why", "Why a node is as it is, and what would change it"),
+  "node usage": query<UsageView>("/nodes/:node/usage", "Processor, memory and disk use of a node in the last hour"),
+  "usage list": query<readonly NodeUsage[]>("/usage", "Processor, memory and disk use of all nodes now"),
   "readiness list": query<readonly ReadinessView[]>("/readiness", "Which roles each node could not start, and why"),
   "role list": query<readonly GroupView[]>("/groups", "All roles"),
   "role show": query<GroupView>("/groups/:group", "One role"),
   "role why": query<Explanation>("/groups/:group/why", "Why a role is where and how it is"),
+  "role usage": query<UsageView>("/groups/:group/usage", "Processor, memory and disk use of a role in the last hour"),
   "resource list": query<readonly ResourceView[]>("/resources", "All resources"),
   "resource show": query<ResourceView>("/resources/:resource", "One resource"),
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Why a resource is as it is"),
@@ -109,3 +113,8 @@ export const queries = {
 
 export type QueryName = keyof typeof queries;
 export type AnswerOf<Name extends QueryName> = (typeof queries)[Name] extends Query<infer Answer> ? Answer : never;
+
+/** Whatever can ask a cluster: the client of a program, or that of a page. */
+export interface Asker {
+  ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
+}

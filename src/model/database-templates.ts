@@ -6,6 +6,9 @@ import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT_REFERENCE } fro
 
 /** `role create --template`: a database server on a cluster disk, as a Generic Application (docs/databases.md). */
 
+/** Debian has a directory in it for each major version. */
+export const POSTGRESQL_ROOT = "/usr/lib/postgresql";
+
 export const DATABASE_SERVERS = ["postgresql", "mariadb"] as const;
 export type DatabaseServer = (typeof DATABASE_SERVERS)[number];
 

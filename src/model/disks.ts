@@ -120,9 +120,20 @@ export interface SeenDisk {
   readonly drivers: readonly DiskDriverName[];
   /** The iSCSI names under which the node reaches it; absent = it is no iSCSI disk. */
   readonly initiators?: readonly string[];
+  /** The members of a dm-multipath device; absent = it is none. */
+  readonly paths?: readonly SeenPath[];
   readonly content: DiskContent;
   /** Why this node could not use it now, as a clause; null = it could. */
   readonly problem: string | null;
+}
+
+/** One way to a multipath device. */
+export interface SeenPath {
+  readonly device: string;
+  /** Whether it can carry I/O now. */
+  readonly isUsable: boolean;
+  /** "active" or "failed" as multipath has it, or what is wrong with the device: "offline", "blocked", … */
+  readonly state: string;
 }
 
 /** What is on a device. _unknown_ = it has data without a known signature, or could not be read. */

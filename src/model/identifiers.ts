@@ -70,3 +70,8 @@ export function compareOrdinalIds(left: string, right: string): number {
 export function sameMember(a: Member, b: Member): boolean {
   return a.node === b.node && a.incarnation === b.incarnation;
 }
+
+/** Whether two names mean the same object: their case does not count. */
+export function same(left: string, right: string): boolean {
+  return left.toLowerCase() === right.toLowerCase();
+}

@@ -14,3 +14,10 @@ export function writeSize(bytes: number): string {
   for (; value > 0 && value % 1024 === 0 && suffix < SUFFIXES.length - 1; suffix++) value /= 1024;
   return `${value}${SUFFIXES[suffix]}`;
 }
+
+/** For reading only, with at most one decimal: "1.5 GiB". */
+export function roundedSize(bytes: number): string {
+  const power = Math.min(SUFFIXES.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const value = bytes / 1024 ** power;
+  return `${Number(value.toFixed(value < 10 && power > 0 ? 1 : 0))} ${SUFFIXES[power]}${power === 0 ? "" : "i"}B`;
+}

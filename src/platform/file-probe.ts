@@ -84,10 +84,12 @@ export function probeFreeBytes(directory: string): Promise<number | null> {
   });
 }
 
-/** Size and free space of the file system with this directory; null = there is no such directory. */
-export function probeSpace(directory: string): Promise<{ freeBytes: number; sizeBytes: number } | null> {
+/** Size, free and used space of the file system with this directory; null = there is no such directory. */
+export function probeSpace(
+  directory: string,
+): Promise<{ freeBytes: number; usedBytes: number; sizeBytes: number } | null> {
   return probe(directory, async () => {
-    const { bavail, blocks, bsize } = await statfs(directory);
-    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+    const { bavail, bfree, blocks, bsize } = await statfs(directory);
+    return { freeBytes: bavail * bsize, usedBytes: (blocks - bfree) * bsize, sizeBytes: blocks * bsize };
   });
 }

@@ -23,6 +23,15 @@ export function readKernelFile(path: string): string {
   }
 }
 
+/** @returns null when it is gone, or not ours to read */
+export function readKernelFileOrNull(path: string): string | null {
+  try {
+    return readKernelFile(path);
+  } catch {
+    return null;
+  }
+}
+
 /**
  * A table of the kernel's as text. Such a file gives a page at a time, and makes its lines while it is read: handing
  * each page to another thread takes longer than that. So it is read here, a little at a time, with turns for all else

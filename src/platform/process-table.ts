@@ -13,6 +13,8 @@ export interface ProcessEntry {
   readonly threads: number;
   /** The time it has computed so far, in steps of 10 ms. */
   readonly computedMs: number;
+  /** The same of the children that it has waited for. */
+  readonly childrenMs: number;
   /** Clock ticks after boot; with the process id it names one process for ever. */
   readonly startTicks: number;
 }
@@ -39,6 +41,7 @@ export function readProcess(processId: number): ProcessEntry | null {
     session: Number(fields[3]),
     threads: Number(fields[17]),
     computedMs: (Number(fields[11]) + Number(fields[12])) * TICK_MS,
+    childrenMs: (Number(fields[13]) + Number(fields[14])) * TICK_MS,
     startTicks: Number(fields[19]),
   };
 }

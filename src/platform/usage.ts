@@ -1,6 +1,7 @@
-import { availableParallelism, cpus, freemem, totalmem } from "node:os";
-import { readKernelFile } from "./kernel-file.ts";
-import { readProcess } from "./process-table.ts";
+import { availableParallelism, freemem, totalmem } from "node:os";
+import { readKernelFile, readKernelFileOrNull } from "./kernel-file.ts";
+import { readProcess, TICK_MS } from "./process-table.ts";
+import { parseProcessors } from "./usage-files.ts";
 
 /** What this machine or one of its processes uses. */
 export interface Usage {
@@ -15,10 +16,19 @@ export function machineSize(): { readonly memoryMib: number; readonly processors
   return { memoryMib: Math.floor(totalmem() / MIB), processors: availableParallelism() };
 }
 
-/** Caches that the kernel can drop do not count. */
+/** All processors, also those that this process may not use. Not `os.cpus()`: it also asks each for its frequency. */
+export function machineProcessors(): { readonly busyMs: number; readonly count: number } | null {
+  const found = parseProcessors(readKernelFileOrNull("/proc/stat") ?? "");
+  return found && { busyMs: found.busyTicks * TICK_MS, count: found.count };
+}
+
+/** What is in use. Caches that the kernel can drop do not count. */
+export function machineMemoryBytes(): number {
+  return totalmem() - freemem();
+}
+
 export function machineUsage(): Usage {
-  const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
-  return { busyMs, memoryMib: Math.round((totalmem() - freemem()) / MIB) };
+  return { busyMs: machineProcessors()?.busyMs ?? 0, memoryMib: Math.round(machineMemoryBytes() / MIB) };
 }
 
 /** @returns null if there is no such process */

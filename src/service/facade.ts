@@ -7,6 +7,7 @@ import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
 import type { NodeFinding, UnitFix } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
+import type { OutputLine } from "../model/history.ts";
 import type { Command } from "../model/inputs.ts";
 import type { MachineAnswer, MachineOrder, MachineOrderName } from "../model/machine-requests.ts";
 import type { OperationProgress } from "../model/operations.ts";
@@ -29,6 +30,7 @@ import type { ServiceHistory } from "./events/history.ts";
 import type { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
+import type { UsageOfNodes } from "./usage/usage-of-nodes.ts";
 
 export type ServiceStatus =
   | { readonly phase: "active"; readonly epoch: number; readonly members: readonly string[]; readonly orderer: string }
@@ -55,6 +57,8 @@ export interface ServiceFacade {
   };
   /** What the programs of roles wrote, on all nodes. */
   readonly output: Pick<OutputOfNodes, "list" | "follow">;
+  /** What nodes and roles have used of processors, memory and disks. */
+  readonly usage: Pick<UsageOfNodes, "ofNode" | "ofRole" | "latest">;
   readonly alerts: Pick<AlertSender, "test">;
   readonly secrets: Secrets;
   /** Those of the validations that this node has led. */
@@ -116,6 +120,8 @@ export interface ServiceFacade {
   shareSessions(role: string, filter: SessionFilter, closes: boolean): Promise<readonly ShareSession[]>;
   /** Has a node create or inspect a Ceph image; null when it does not answer. */
   imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
+  /** The last lines of the log of a node's service; null when it does not answer. */
+  serviceLogOf(nodeName: string): Promise<readonly OutputLine[] | null>;
   /** Has a node do its part of a `muster vm` command; null when it does not answer. */
   machineOrder<Name extends MachineOrderName>(
     nodeName: string,

@@ -26,6 +26,7 @@ import { informationOf } from "./information.ts";
 import type { NamedOrder } from "./machine-orders.ts";
 import { askNode } from "./peers/rpc.ts";
 import type { NodeAnswered, RpcMethod, Rpc } from "./peers/rpc.ts";
+import type { Sampler, UsageRequest } from "./usage/sampler.ts";
 import type { UserTypes } from "./user-types.ts";
 
 export interface RpcHandlerOptions {
@@ -39,6 +40,7 @@ export interface RpcHandlerOptions {
   readonly history: () => ServiceHistory;
   readonly alerts: () => AlertSender;
   readonly updateActivity: () => string | null;
+  readonly sampler: Pick<Sampler, "answer">;
   readonly examiner: () => Promise<Examiner>;
 }
 
@@ -105,6 +107,8 @@ export class RpcHandlers implements Rpc {
         return incarnation.files.keep(contents, from);
       },
       output: (_life, about) => readOutput(directory, nodeName, about as OutputRequest),
+      serviceLog: async () => (await import("./events/service-log.ts")).readServiceLog(directory, nodeName),
+      usage: (_life, about) => options.sampler.answer(about as UsageRequest),
       crash: crashSoon,
       validate: async (_life, step) => (await options.examiner()).answer(step as Step),
       testAlert: (_life, about) => alerts().testHere(about as string),

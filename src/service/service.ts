@@ -60,6 +60,8 @@ import type { KeyKeeper } from "./peers/key-keeper.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UpdateKeeper } from "./update-keeper.ts";
+import { Sampler } from "./usage/sampler.ts";
+import { UsageOfNodes } from "./usage/usage-of-nodes.ts";
 import { UserTypes } from "./user-types.ts";
 import type { ClusterValidation } from "./validation.ts";
 import { detectionMs, sightOf, ViewWatch } from "./view-watch.ts";
@@ -95,6 +97,8 @@ export class ClusterService implements ServiceFacade {
   readonly joining: Joining;
   readonly history: ServiceHistory;
   readonly output: OutputOfNodes;
+  readonly usage: UsageOfNodes;
+  readonly #sampler: Sampler;
   readonly agents: AgentTypes;
   readonly alerts: AlertSender;
   readonly #engines: EngineSource;
@@ -134,6 +138,7 @@ export class ClusterService implements ServiceFacade {
       command: (command) => this.command(command, JOIN_TIMEOUT_MS),
       tokenMs: () => configuration.host?.tokenMs ?? 0,
     });
+    this.#sampler = this.#createSampler();
     this.#rpc = new RpcHandlers({
       nodeName: options.node,
       directory,
@@ -144,6 +149,7 @@ export class ClusterService implements ServiceFacade {
       history: () => this.history,
       alerts: () => this.alerts,
       updateActivity: () => this.#updates?.activity() ?? null,
+      sampler: this.#sampler,
       examiner: async () => (await this.validation()).examiner,
     });
     const rpc = this.#rpc;
@@ -161,6 +167,7 @@ export class ClusterService implements ServiceFacade {
     this.alerts = this.#createAlerts(self, state);
     const isShared = configuration.host === undefined;
     this.output = new OutputOfNodes({ rpc, directory, node: options.node, isShared });
+    this.usage = new UsageOfNodes(options.node, (request) => this.#sampler.answer(request), rpc);
     this.validationReports = new Reports(clusterPaths.validation(clusterPaths.node(directory, options.node)));
     this.#types = new UserTypes(this, log);
     this.#updates = isShared ? null : new UpdateKeeper({ service: this, self: () => self().id, incarnation, log });
@@ -180,7 +187,7 @@ export class ClusterService implements ServiceFacade {
         engines: this.#engines,
         secrets: this.secrets,
         storedKeys,
-        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer), this.#updates],
+        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer), this.#updates, this.#sampler],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         log,
@@ -195,6 +202,15 @@ export class ClusterService implements ServiceFacade {
         onLeft: (reason) => this.#setStatus({ phase: "left", reason }),
       },
     );
+  }
+
+  #createSampler(): Sampler {
+    const { node, directory, configuration, log } = this.#options;
+    const running = () => {
+      const { current } = this.#incarnations;
+      return current && { state: current.node.machine.state, inventory: current.monitor.inventory() };
+    };
+    return new Sampler({ node, directory, clusterId: configuration.clusterId, running, log });
   }
 
   #createAlerts(self: AlertSenderOptions["self"], state: AlertSenderOptions["state"]): AlertSender {
@@ -362,6 +378,8 @@ export class ClusterService implements ServiceFacade {
     (await import("./share-sessions.ts")).shareSessions(this.state(), this.#rpc, ...words);
 
   readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
+
+  readonly serviceLogOf: ServiceFacade["serviceLogOf"] = (nodeName) => this.#rpc.ask(nodeName, "serviceLog");
 
   readonly machineOrder: ServiceFacade["machineOrder"] = (node, name, order) =>
     this.#rpc.ask(node, LONG_ORDERS.includes(name) ? "machineChange" : "machineQuery", { name, order });

@@ -5,7 +5,7 @@ import { blockDevices, deviceLinks, findWritableDevice, problemOf } from "./devi
 import type { BlockDevice } from "./devices.ts";
 import { hasNvmeReservations } from "./drivers/nvme/driver.ts";
 import { supportsReservations } from "./drivers/scsi/driver.ts";
-import { initiatorsOf } from "./drivers/scsi/paths.ts";
+import { initiatorsOf, seenPathsOf } from "./drivers/scsi/paths.ts";
 import { isInUse } from "./mounts.ts";
 
 const DEVICES_MAX = 1_024;
@@ -29,8 +29,9 @@ async function inspect(device: BlockDevice, all: BlockDevice[]): Promise<SeenDis
   const id = device.id ?? path;
   const problem = problemOf(() => findWritableDevice(id, all)) ?? (await whyBusy(path));
   const initiators = initiatorsOf(device);
+  const paths = await seenPathsOf(device);
   const seen = { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path) };
-  return { ...seen, ...(initiators.length > 0 && { initiators }), problem };
+  return { ...seen, ...(initiators.length > 0 && { initiators }), ...(paths !== null && { paths }), problem };
 }
 
 async function whyBusy(path: string): Promise<string | null> {

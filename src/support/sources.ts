@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { open, readdir, stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { hostname, machine, release, uptime } from "node:os";
 import { join } from "node:path";
 import { ClusterClient } from "../client/cluster-client.ts";
@@ -9,6 +9,7 @@ import { describeDocument, loadState } from "../core/index.ts";
 import type { DurableState } from "../database/contract.ts";
 import { version } from "../model/version.ts";
 import { SYSTEM_PATH } from "../platform/executables.ts";
+import { tail } from "../platform/file-tail.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 import { ignoreMissing, readEvents } from "./own-files.ts";
 import { limited, linesSince, PART_LENGTH_MAX, PART_LIMIT_MS } from "./parts.ts";
@@ -209,16 +210,4 @@ function file(name: string, path: string, sinceMs: number, bytesMax = PART_LENGT
     return { text, isTruncated: whole.length > bytesMax && text.length === kept.length };
   };
   return { name, source: path, isLog: true, read };
-}
-
-async function tail(path: string, bytesMax: number): Promise<Buffer> {
-  const handle = await open(path, "r");
-  try {
-    const { size } = await handle.stat();
-    const length = Math.min(size, bytesMax);
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, size - length);
-    return buffer.subarray(0, bytesRead);
-  } finally {
-    await handle.close();
-  }
 }

@@ -2,12 +2,15 @@ import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import { sessionRoutes } from "../../browser/session-routes.ts";
 import type { ConsoleSessions } from "../../browser/sessions.ts";
+import { TEMPLATE_NAMES } from "../../client/role-templates.ts";
 import { describeUser, shareState } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
+import { POSTGRESQL_ROOT } from "../../model/database-templates.ts";
 import type { SessionView } from "../../model/session.ts";
+import { installedVersions } from "../../platform/installed-versions.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import { OverviewStream } from "../overview-stream.ts";
@@ -62,6 +65,19 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
       reply.hijack();
       openEventStream(reply.raw, (reader) => stream.add(reader));
     },
+  );
+  server.get(
+    "/templates",
+    {
+      schema: {
+        ...about("The templates for roles; PostgreSQL once for each version that this node has", "templateList"),
+        response: { 200: Type.Array(Type.String()), ...failures },
+      },
+    },
+    async () => [
+      ...installedVersions(POSTGRESQL_ROOT, "bin/postgres").map((version) => `postgresql-${version}`),
+      ...TEMPLATE_NAMES.filter((name) => name !== "postgresql"),
+    ],
   );
   server.get(
     "/state",

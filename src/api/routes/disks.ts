@@ -12,7 +12,7 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/devices/scan",
     {
-      config: { needs: "Full" },
+      config: { needs: "Full", isQuery: true },
       schema: {
         operationId: "diskDiscover",
         tags: ["disk"],

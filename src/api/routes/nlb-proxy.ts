@@ -14,7 +14,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
  */
 
 const LOOKING = ["status", "why", "who", "connections", "configuration", "events", "affinity/list"] as const;
-const CHANGING = { POST: ["command", "changes"], PATCH: ["host"] } as const;
+const CHANGING = { POST: ["command", "changes", "sync", "dismissal", "tokens"], PATCH: ["host"] } as const;
 const ANSWER_LIMIT_MS = 20_000;
 
 export function nlbProxyRoutes(server: ApiServer, facade: Pick<ServiceFacade, "directory">): void {

@@ -1,10 +1,11 @@
 import type { ServerResponse } from "node:http";
 import * as Type from "typebox";
 import type { Static } from "typebox";
-import { describeGroup, describeResource, describeRole } from "../../core/index.ts";
+import { describeGroup, describeNode, describeResource, describeRole } from "../../core/index.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
+import { MusterError } from "../../model/errors.ts";
 import type { OutputWanted } from "../../service/events/output-of-nodes.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
@@ -55,6 +56,34 @@ export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
       const wanted = wantedOf(facade, params.group, query);
       reply.hijack();
       stream(facade, params.group, wanted, reply.raw);
+    },
+  );
+  serviceLogRoute(server, facade);
+}
+
+/** The log names paths, commands and addresses of the machine, so it needs full access. */
+function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
+  server.get(
+    "/nodes/:node/log",
+    {
+      config: { needs: "Full" },
+      schema: {
+        operationId: "nodeLog",
+        tags: ["node"],
+        summary: "The last lines that the Cluster Service of a node has logged, oldest first",
+        params: Type.Object({ node: NameSchema }),
+        response: { 200: Type.Array(OutputLineSchema), ...failures },
+      },
+    },
+    async ({ params }) => {
+      const { name } = describeNode(facade.state(), params.node);
+      const lines = await facade.serviceLogOf(name);
+      if (lines === null)
+        throw new MusterError("MUSTER_NOT_AS_ASKED", {
+          what: `${name} does not answer.`,
+          command: `muster why ${name}`,
+        });
+      return mutable(lines);
     },
   );
 }

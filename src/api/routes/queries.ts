@@ -71,6 +71,7 @@ import { AffinityRuleSchema, FaultDomainSchema } from "../schemas/placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "../schemas/quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "../schemas/roles.ts";
 import { UpdateReportSchema, UpdateRunSummarySchema, UpdateStatusSchema } from "../schemas/updates.ts";
+import { NodeUsageSchema, UsageSchema } from "../schemas/usage.ts";
 import { UserSchema } from "../schemas/users.ts";
 import { VolumeSchema } from "../schemas/volumes.ts";
 import { beforeReading } from "./answers.ts";
@@ -120,10 +121,22 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     },
   },
   "node why": one(NodeExplanationSchema, explainNode),
+  "node usage": {
+    schema: ref(UsageSchema),
+    answer: (facade, name) => facade.usage.ofNode(describeNode(facade.state(), name).name),
+  },
+  "usage list": {
+    schema: Type.Array(ref(NodeUsageSchema)),
+    answer: (facade) => Promise.all(describeNodes(facade.state()).map(({ name }) => facade.usage.latest(name))),
+  },
   "readiness list": { schema: Type.Array(ref(ReadinessSchema)), answer: readinessAnswer },
   "role list": all(GroupSchema, describeRoles),
   "role show": one(GroupSchema, describeRole),
   "role why": one(ExplanationSchema, explainRole),
+  "role usage": {
+    schema: ref(UsageSchema),
+    answer: (facade, name) => facade.usage.ofRole(describeRole(facade.state(), name).id),
+  },
   "resource list": all(ResourceSchema, describeRoleResources),
   "resource show": one(ResourceSchema, describeRoleResource),
   "resource why": one(ResourceExplanationSchema, explainResource),

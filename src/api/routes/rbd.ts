@@ -51,7 +51,7 @@ export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/rbd-images/scan",
     {
-      config: { needs: "Full" },
+      config: { needs: "Full", isQuery: true },
       schema: {
         operationId: "diskInspectImage",
         tags: ["disk"],

@@ -32,6 +32,12 @@ const ContentSchema = Type.Union([
   Type.Object({ kind: Type.Literal("signature"), type: Type.String(), uuid: Type.String() }),
 ]);
 
+const PathSchema = Type.Object({
+  device: Type.String(),
+  isUsable: Type.Boolean(),
+  state: text("active or failed as multipath has it, or what is wrong with the device: offline, blocked, …"),
+});
+
 export const SeenDiskSchema = Type.Object({
   id: Type.String(),
   device: Type.String(),
@@ -39,6 +45,7 @@ export const SeenDiskSchema = Type.Object({
   drivers: Type.Array(choice(DISK_DRIVER_NAMES), { description: "Those that could use it, the safest first." }),
   links: Type.Optional(Type.Array(Type.String(), { description: "Its other names, in /dev/mapper and /dev/disk." })),
   initiators: Type.Optional(Type.Array(Type.String(), { description: "The iSCSI names of the node for it." })),
+  paths: Type.Optional(Type.Array(PathSchema, { description: "The members of a dm-multipath device." })),
   content: ContentSchema,
   problem: orNull(text("Why this node could not use it now.")),
 });

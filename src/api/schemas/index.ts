@@ -27,6 +27,7 @@ import { AffinityRuleSchema, FaultDomainSchema } from "./placement.ts";
 import { QuorumExplanationSchema, QuorumSchema } from "./quorum.ts";
 import { GroupSchema, ResourceSchema, ResourceTypeAnswerSchema, ResourceTypeSchema } from "./roles.ts";
 import { UpdateReportSchema, UpdateRunSummarySchema, UpdateStatusSchema } from "./updates.ts";
+import { NodeUsageSchema, UsageSchema } from "./usage.ts";
 import { UserSchema } from "./users.ts";
 import { VolumeSchema } from "./volumes.ts";
 
@@ -61,6 +62,8 @@ export const components = [
   UpdateReportSchema,
   UpdateStatusSchema,
   ReadinessSchema,
+  UsageSchema,
+  NodeUsageSchema,
   NetworkInterfaceSchema,
   QuorumSchema,
   QuorumExplanationSchema,

@@ -1,12 +1,11 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { findDisk } from "../../client/disk-choice.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { AVAILABLE_STORAGE, diskDrivers } from "../../model/disks.ts";
-import type { DisksOfNode, DiskView } from "../../model/disks.ts";
-import { MusterError } from "../../model/errors.ts";
+import type { DisksOfNode } from "../../model/disks.ts";
 import { print, printPlan } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
-import { same } from "../outcome.ts";
 import { talk } from "../output.ts";
 import { settle } from "../settle.ts";
 
@@ -68,11 +67,4 @@ export async function addDisk(
     `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${view.fileSystem}. ` +
       `Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`,
   );
-}
-
-/** @throws MusterError if there is no such cluster disk */
-export async function findDisk(client: ClusterClient, name: string): Promise<DiskView> {
-  const found = (await client.ask("disk list")).find((one) => same(one.name, name));
-  if (found === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
-  return found;
 }

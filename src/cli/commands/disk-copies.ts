@@ -1,4 +1,7 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { copiesToCreate, copyToReplace } from "../../client/copy-choice.ts";
+import type { Scan } from "../../client/copy-choice.ts";
+import { findDisk } from "../../client/disk-choice.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import type { DiskView, FileSystem } from "../../model/disks.ts";
@@ -7,10 +10,8 @@ import { monotonicMs } from "../../platform/clock.ts";
 import { print, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { copiesToCreate, copyToReplace } from "../copy-choice.ts";
-import type { Scan } from "../copy-choice.ts";
 import { list, table, talk } from "../output.ts";
-import { addDisk, discover, findDisk } from "./disk-add.ts";
+import { addDisk, discover } from "./disk-add.ts";
 import { progressText } from "./operations.ts";
 
 /** Replicated disks: `disk create --copy`, `disk replace`, and the copies in `disk show`. */

@@ -1,9 +1,12 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { commandToAdd } from "../../client/disk-choice.ts";
+import type { DiskWish } from "../../client/disk-choice.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import type { FileSystem } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
 import { IMAGE_BYTES, RBD_PREFIX } from "../../model/rbd.ts";
 import type { ImageAnswer, ImageName } from "../../model/rbd.ts";
 import { readSize, writeSize } from "../../model/sizes.ts";
@@ -11,9 +14,6 @@ import { monotonicMs } from "../../platform/clock.ts";
 import { print, timeoutMs } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { commandToAdd } from "../disk-choice.ts";
-import type { DiskWish } from "../disk-choice.ts";
-import { same } from "../outcome.ts";
 import { talk } from "../output.ts";
 import { addDisk, planToAdd } from "./disk-add.ts";
 

@@ -1,8 +1,9 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
-import type { ClusterClient } from "../../client/cluster-client.ts";
+import { commandToAdd, driversOf, findDisk, unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
+import type { DiskWish } from "../../client/disk-choice.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { AVAILABLE_STORAGE, describeContent, DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../../model/disks.ts";
+import { describeContent, DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../../model/disks.ts";
 import type { DiskView, GrownDisk } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { RBD_PREFIX } from "../../model/rbd.ts";
@@ -12,10 +13,8 @@ import { asking, changing, print, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { commandToAdd, driversOf, sharedDisks, whyUnavailable } from "../disk-choice.ts";
-import type { DiskWish } from "../disk-choice.ts";
 import { list, table, talk } from "../output.ts";
-import { addDisk, discover, findDisk } from "./disk-add.ts";
+import { addDisk, discover } from "./disk-add.ts";
 import { replaceCopy, showDisk } from "./disk-copies.ts";
 import { addImage, sizeOf, withCephOptions } from "./disk-create-rbd.ts";
 import type { CephOptions } from "./disk-create-rbd.ts";
@@ -82,15 +81,10 @@ async function listDisks(options: CommonOptions): Promise<void> {
   );
 }
 
-/** A path is no id for the whole cluster: another node may have a free device with it. */
-function isCopy({ copies }: DiskView, id: string): boolean {
-  return !id.startsWith("/") && copies.some(({ device }) => device === id);
-}
-
 async function listAvailable(options: CommonOptions): Promise<void> {
   const client = await connect(options);
   const [nodes, taken] = await Promise.all([discover(client), client.ask("disk list")]);
-  const disks = sharedDisks(nodes).filter(({ id }) => !taken.some((one) => one.id === id || isCopy(one, id)));
+  const disks = unusedDisks(nodes, taken);
   const rows = disks.map((disk) => [
     disk.id,
     writeSize(disk.sightings[0]!.sizeBytes),
@@ -149,24 +143,4 @@ async function remove(name: string, options: ChangeOptions): Promise<void> {
   if (options.json === true) print(options, disk, () => disk.name);
   const reserved = disk.driver === "scsi" ? " So is its reservation: docs/disks.md says how to clear that." : "";
   talk(`Removed disk '${disk.name}'. Its data are still on it.${reserved}`);
-}
-
-/**
- * The disks of `role create --disk NAME:/path`.
- *
- * @throws MusterError unless each is in Available Storage
- */
-export async function disksOfRole(
-  client: ClusterClient,
-  words: readonly string[],
-): Promise<{ readonly name: string; readonly mountPoint: string }[]> {
-  return Promise.all(
-    words.map(async (word) => {
-      const [, name, mountPoint = `/srv/${name}`] = /^([^:]+)(?::(\/.*))?$/.exec(word) ?? [];
-      if (name === undefined) throw invalid("--disk", "write NAME or NAME:/path");
-      const disk = await findDisk(client, name);
-      if (disk.role !== AVAILABLE_STORAGE) throw invalid("--disk", `'${disk.name}' belongs to role '${disk.role}'`);
-      return { name: disk.name, mountPoint: mountPoint.replace(/(?<=.)\/+$/, "") };
-    }),
-  );
 }

@@ -3,6 +3,7 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
 import { checkLun, ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import type { IscsiDiskView, IscsiTargetView } from "../../model/iscsi.ts";
 import { readList } from "../../model/property-lists.ts";
@@ -10,7 +11,6 @@ import { writeSize } from "../../model/sizes.ts";
 import { asking, print, printPlan, timeoutMs, until, waiting } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
 import { newPassword } from "../password.ts";
 

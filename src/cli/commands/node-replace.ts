@@ -1,21 +1,21 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { copyOnNewMachine } from "../../client/copy-choice.ts";
+import { findDisk } from "../../client/disk-choice.ts";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { DiskView } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
 import type { OperationView } from "../../model/operations.ts";
 import { changing, timeoutMs, until } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { copyOnNewMachine } from "../copy-choice.ts";
 import { showMachinePlan } from "../machine-plan.ts";
-import { same } from "../outcome.ts";
 import { data, json, talk } from "../output.ts";
 import { askOverSsh, joinOverSsh, reaching, runOverSsh } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
 import { AFTER_ROTATION, followRotation } from "./cluster-keys.ts";
-import { findDisk } from "./disk-add.ts";
 import { scan } from "./disk-copies.ts";
 import { followOperation } from "./operations.ts";
 

@@ -1,20 +1,17 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { createRole } from "../../client/new-role.ts";
+import { addressOfRole, adviceOn, createRole, disksOfRole, portOfRole } from "../../client/new-role.ts";
+import { applyTemplate, TEMPLATE_NAMES } from "../../client/role-templates.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command, FieldsOf } from "../../model/commands/index.ts";
 import { isPair, namedCommands } from "../../model/commands/words.ts";
-import { adviceOnDatabase } from "../../model/database-templates.ts";
+import { POSTGRESQL_ROOT } from "../../model/database-templates.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { isFileServer } from "../../model/file-servers.ts";
-import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import { newRole, volumesOfRole } from "../../model/new-role.ts";
 import type { NewRole, RolePart } from "../../model/new-role.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
-import { DATA_DIRECTORY } from "../../model/references.ts";
-import { serviceTemplateOf } from "../../model/service-templates.ts";
-import { isInside, parseSubnet } from "../../model/subnets.ts";
 import { monotonicMs } from "../../platform/clock.ts";
+import { installedVersions } from "../../platform/installed-versions.ts";
 import { print, printPlan, timeoutMs, waiting, wordsAfterDashes } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -25,9 +22,7 @@ import { partOf, sortPairs, withPairs } from "../role-part.ts";
 import type { PartOptions } from "../role-part.ts";
 import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
-import { applyTemplate, TEMPLATE_NAMES } from "../template.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
-import { disksOfRole } from "./disks.ts";
 import { planDomainJoin } from "./domain.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
 import { findVolume } from "./volumes.ts";
@@ -53,7 +48,6 @@ Examples:
   muster role create files --address 10.0.0.61 --template file-server --disk data
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`;
-const PORT_MAX = 65_535;
 const create = namedCommands.get("role create")!;
 
 /** `role create shop --address 10.0.0.60 -- python3 /srv/shop.py`: created and brought online in one command. */
@@ -119,8 +113,9 @@ async function createWhole(words: readonly string[], given: RolePart | null, opt
   const { name } = role!;
   const client = await connect(options);
   const disks = await disksOfRole(client, options.disk ?? []);
-  const named = { name, address: await addressOf(client, options.address), disks, volumes: options.volume ?? [] };
-  const templated = template === undefined ? null : applyTemplate(template, named);
+  const named = { name, address: await addressOfRole(client, options.address), disks, volumes: options.volume ?? [] };
+  const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
+  const templated = template === undefined ? null : applyTemplate(template, named, postgresql);
   const part = templated?.part ?? given;
   const more = template === undefined ? [] : [...(user ? [`User=${user}`] : []), ...(port ? [`Port=${port}`] : [])];
   const whole: NewRole = {
@@ -128,7 +123,7 @@ async function createWhole(words: readonly string[], given: RolePart | null, opt
     ...named,
     ...(templated && { ...templated, properties: { ...templated.properties, ...role!.properties } }),
     part: part === null ? null : await withPairs(client, name, part, [...ofPart, ...more]),
-    port: port === undefined || template !== undefined ? null : portOf(port),
+    port: port === undefined || template !== undefined ? null : portOfRole(port),
     force: options.force === true,
   };
   for (const volume of volumesOfRole(whole)) await findVolume(client, volume);
@@ -188,39 +183,4 @@ async function make(client: ClusterClient, role: NewRole, isFixing: boolean, sig
       talk("To do that on all nodes at once, repeat the command with --fix.");
     throw error;
   }
-}
-
-/** What only an administrator can decide about a service that Muster knows. */
-function adviceOn({ name, part }: NewRole): readonly string[] {
-  const values = part?.privateProperties ?? {};
-  if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];
-  if (isFileServer(part?.type ?? ""))
-    return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
-  if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];
-  const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
-  if (known === null) return [];
-  const resource = quoteWord(`${name} ${part!.word}`);
-  return [
-    ...known.advice.map((advice) => advice.replace("ROLE", quoteWord(name))),
-    ...(known.keepsData && values[DATA_DIRECTORY] === undefined
-      ? [`Its data stay on each node. With a common disk: muster resource set ${resource} DataDirectory=PATH`]
-      : []),
-  ];
-}
-
-/** An address has the length of its network, so another length is refused rather than dropped. */
-async function addressOf(client: ClusterClient, text: string | undefined): Promise<string | null> {
-  const subnet = text === undefined ? null : parseSubnet(text);
-  if (subnet === null) return text ?? null;
-  const prefixes = (await client.ask("network list")).flatMap((network) => network.prefixes);
-  const own = prefixes.filter((prefix) => isInside(subnet.address, prefix));
-  if (own.length > 0 && !own.includes(subnet.prefix))
-    throw invalid("--address", `${subnet.address} is in the network ${own[0]}. Leave out /${subnet.length}`);
-  return subnet.address;
-}
-
-function portOf(text: string): number {
-  const port = Number(text);
-  if (!/^\d+$/.test(text) || port < 1 || port > PORT_MAX) throw invalid("--port", `a port from 1 to ${PORT_MAX}`);
-  return port;
 }

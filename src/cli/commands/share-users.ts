@@ -3,12 +3,12 @@ import { commands } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import { checkAccountName } from "../../model/file-servers.ts";
 import type { FileServerView } from "../../model/file-servers.ts";
+import { same } from "../../model/identifiers.ts";
 import { ntHash } from "../../security/nt-hash.ts";
 import { asking, print, waiting } from "../common.ts";
 import { connect } from "../connect.ts";
 import { changeFileServer, chooseFileServer, commaList, fileServersOf, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
-import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
 import { newPassword } from "../password.ts";
 

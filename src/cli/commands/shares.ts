@@ -1,18 +1,18 @@
 import type { Command as Program } from "commander";
+import { cautionsOf } from "../../client/share-cautions.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import { commands } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { EVERYONE } from "../../model/file-servers.ts";
 import type { FileServerView, ShareProtocol, ShareView } from "../../model/file-servers.ts";
+import { same } from "../../model/identifiers.ts";
 import { SHARE_PROTOCOLS } from "../../model/share-limits.ts";
 import { asking, print, waiting } from "../common.ts";
 import { connect } from "../connect.ts";
 import { changeFileServer, chooseFileServer, commaList, fileServersOf } from "../file-server-choice.ts";
 import { NO_FILE_SERVER, withRole } from "../file-server-choice.ts";
 import type { ServerOptions } from "../file-server-choice.ts";
-import { same } from "../outcome.ts";
 import { list, table, talk } from "../output.ts";
-import { cautionsOf } from "../share-cautions.ts";
 import { shareSessionCommands } from "./share-sessions.ts";
 import { shareUserCommands } from "./share-users.ts";
 

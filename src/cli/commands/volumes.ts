@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { findDisk } from "../../client/disk-choice.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -12,7 +13,6 @@ import { connect } from "../connect.ts";
 import { list, table, talk } from "../output.ts";
 import { placesBefore, settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
-import { findDisk } from "./disk-add.ts";
 import { withCephOptions } from "./disk-create-rbd.ts";
 import type { CephOptions } from "./disk-create-rbd.ts";
 import { growDisk } from "./disks.ts";

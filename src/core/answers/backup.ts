@@ -30,7 +30,9 @@ export function describeBackup(state: ClusterState): Kept {
 /** @param deletes also what the backup does not name */
 export function changesBackTo(state: ClusterState, backup: Restored, deletes: boolean): Changes {
   const { document, database } = backup;
-  const { commands, others } = changesTo(state, document, deletes, true);
+  // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
+  const whole = { sites: {}, roles: {}, orders: {}, rules: {}, users: {}, alerts: {}, ...document };
+  const { commands, others } = changesTo(state, whole, deletes, true);
   const is = freeKeys(state);
   const set = Object.entries(database)
     .filter(([key, value]) => !key.startsWith(OWN_KEYS) && !isSame(is[key], value))

@@ -106,6 +106,8 @@ export function checkName(value: unknown, field = "name"): string {
   if (name.length === 0 || name.length > NAME_LENGTH_MAX || !NAME.test(name) || name !== name.trim()) {
     throw invalid(field, `a name has 1 to ${NAME_LENGTH_MAX} of the characters A-Z a-z 0-9 . _ - and blanks inside`);
   }
+  // The API could not name it: a path drops such a part.
+  if (name === "." || name === "..") throw invalid(field, `'${name}' is not a name`);
   if (ID.test(name)) throw invalid(field, `'${name}' has the form of an id`);
   return name;
 }

@@ -1,6 +1,6 @@
 import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "../share-limits.ts";
 import { command } from "./declaration.ts";
-import { choice, flag, name, names, optional, paths, secret, text } from "./field.ts";
+import { as, choice, flag, name, names, optional, paths, secret, text } from "./field.ts";
 
 const ACCOUNT_MAX = 96;
 const role = name("the role of the file server");
@@ -19,7 +19,7 @@ const settings = {
   comment: optional(text("shown to clients that list the shares", COMMENT_MAX)),
 };
 const passwordHash = secret(text("the NT hash of the password: MD4 of its UTF-16LE form, as 32 hex digits", 256));
-const groups = optional(names("the user's groups; a new one is created", ACCESS_LIST_MAX));
+const groups = as("groups", optional(names("the user's groups; a new one is created", ACCESS_LIST_MAX)));
 
 /** These edit private properties of a file server, which applies them without a restart. */
 export const shareCommands = {

@@ -25,6 +25,8 @@ export const ANSWER_LIMITS_MS = {
   lastEntry: 3_000,
   past: 15_000,
   output: 8_000,
+  serviceLog: 8_000,
+  usage: 2_000,
   files: 15_000,
   keepFiles: 20_000,
   testAlert: 35_000,

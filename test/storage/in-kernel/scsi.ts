@@ -231,7 +231,14 @@ describe("scsi: as administrators set it up", () => {
     const isQueueing = () => succeeds(`dmsetup table ${wwidOf(0)} | grep queue_if_no_path`);
     assert.ok(await isQueueing());
 
-    for (const one of paths) await sh(`echo offline > /sys/block/${one}/device/state`);
+    const seenPaths = async () => (await discoverDisks()).flatMap((disk) => disk.paths ?? []);
+    const active = paths.map((one) => ({ device: `/dev/${one}`, isUsable: true, state: "active" }));
+    assert.equal(active.length, 2);
+    assert.deepEqual(await seenPaths(), active);
+    await sh(`echo offline > /sys/block/${paths[0]}/device/state`);
+    assert.deepEqual(await seenPaths(), [{ ...active[0], isUsable: false, state: "offline" }, active[1]]);
+
+    for (const one of paths.slice(1)) await sh(`echo offline > /sys/block/${one}/device/state`);
     const write = succeeds(`dd if=/dev/zero of=${path}/file count=1 conv=fsync`);
     await until("no path", async () => /no path/.test((await scsiDriver.check(node.disk, claimant))?.text ?? ""));
     assert.equal(await releaseVolume(node.disk, claimant, number, work.log), null);

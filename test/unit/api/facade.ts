@@ -31,6 +31,7 @@ import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
+import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 import { Reports } from "../../../src/validation/reports.ts";
 import { validate } from "../../../src/validation/validate.ts";
 
@@ -69,6 +70,7 @@ export class FacadeOfCore implements ServiceFacade {
   shareSessions: ServiceFacade["shareSessions"] = async () => [];
   machineOrder: ServiceFacade["machineOrder"] = async () => null;
   imageOn: ServiceFacade["imageOn"] = async () => null;
+  serviceLogOf: ServiceFacade["serviceLogOf"] = async () => [];
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {
     for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))
@@ -109,6 +111,12 @@ export class FacadeOfCore implements ServiceFacade {
     list: async () => ({ lines: [], missing: [] }),
     follow: () => () => undefined,
   };
+  /** It has no samples, and no other node answers. */
+  readonly usage = new UsageOfNodes(
+    "n1",
+    () => ({ stepMs: 15_000, samples: [], processors: null, memoryBytes: null, diskBytes: null }),
+    { ask: async () => null, askOthers: async () => [] },
+  );
   readonly agents: ServiceFacade["agents"] = {
     installed: () => [],
     isUnregistered: () => false,

@@ -1,4 +1,4 @@
-import { applyTemplate } from "../../../src/cli/template.ts";
+import { applyTemplate } from "../../../src/client/role-templates.ts";
 import { fileServers } from "../../../src/core/state/file-servers.ts";
 import { iscsiServers } from "../../../src/core/state/iscsi.ts";
 import type { Command } from "../../../src/model/commands/index.ts";

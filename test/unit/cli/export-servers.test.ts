@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { applyTemplate } from "../../../src/cli/template.ts";
+import { applyTemplate } from "../../../src/client/role-templates.ts";
 import { describeDocument, describeFileServers, describeIscsiTargets } from "../../../src/core/index.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
 import { newRole } from "../../../src/model/new-role.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cautionsOf } from "../../../src/cli/share-cautions.ts";
-import { applyTemplate } from "../../../src/cli/template.ts";
+import { applyTemplate } from "../../../src/client/role-templates.ts";
+import { cautionsOf } from "../../../src/client/share-cautions.ts";
 import * as core from "../../../src/core/index.ts";
 import { readSambaOptions } from "../../../src/file-server/smb-conf.ts";
 import type { Command } from "../../../src/model/commands/index.ts";

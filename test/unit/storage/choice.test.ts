@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commandToAdd } from "../../../src/cli/disk-choice.ts";
+import { commandToAdd } from "../../../src/client/disk-choice.ts";
 import type { DiskConsent, DiskContent, DisksOfNode, SeenDisk } from "../../../src/model/disks.ts";
 import { planFor } from "../../../src/storage/volume.ts";
 import type { Volume } from "../../../src/storage/volume.ts";

@@ -2,8 +2,8 @@ import { constants } from "node:os";
 import type { Command as Program } from "commander";
 import type { Lab } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { timeIn } from "../../../model/option-values.ts";
 import { json, list, talk } from "../../output.ts";
-import { timeIn } from "../nlb/values.ts";
 import { change, common, numberOf, open, scaled } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
 

@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import { listOf } from "../../../model/option-values.ts";
 import { clusterHardware } from "../../../nlb/core/hardware-address.ts";
 import type { ClusterParameters, HostId } from "../../../nlb/core/parameters.ts";
 import { ruleKey, virtualAddresses } from "../../../nlb/core/parameters.ts";
@@ -10,7 +11,6 @@ import { changeCluster } from "./cluster-changes.ts";
 import { ask, asksNlb, changesNlb } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { plainAddress } from "./hosts.ts";
-import { listOf } from "./values.ts";
 
 interface AddressView {
   readonly address: string;

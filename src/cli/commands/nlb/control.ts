@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { isHostRunning, startHost } from "../../../host/balanced-host.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { listOf, timeIn } from "../../../model/option-values.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { HostState } from "../../../nlb/core/states.ts";
 import type { CommandForecast, CommandRequest, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";
@@ -13,7 +14,6 @@ import { requireRoot } from "../../own-machine.ts";
 import { ask, changesNlb, common, hostOf, isHost, nameOf, ruleOf, send } from "./common.ts";
 import type { NlbChangeOptions } from "./common.ts";
 import { forecastText } from "./outcomes.ts";
-import { listOf, timeIn } from "./values.ts";
 
 interface HostControlOptions extends NlbChangeOptions {
   readonly all?: boolean;

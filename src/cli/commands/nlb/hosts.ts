@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { addressBytes, addressText } from "../../../model/addresses.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { given, listOf, wholeNumber, wordOf, yesOrNo } from "../../../model/option-values.ts";
 import { parseSubnet } from "../../../model/subnets.ts";
 import type { Mismatch } from "../../../nlb/core/consistency.ts";
 import { differences } from "../../../nlb/core/document.ts";
@@ -12,7 +13,6 @@ import { list, table, talk } from "../../output.ts";
 import { ask, asksNlb, changesNlb, hostOf, hostQuery, nameOf, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { hostText, hostsTable } from "./texts.ts";
-import { given, listOf, wholeNumber, wordOf, yesOrNo } from "./values.ts";
 
 interface HostSetOptions extends NlbChangeOptions {
   readonly id?: string;

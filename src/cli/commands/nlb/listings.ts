@@ -1,11 +1,11 @@
 import type { Command as Program } from "commander";
+import { wholeNumber } from "../../../model/option-values.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { AffinityList, HostConnections, NlbStatus, StayingClient } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
 import { duration, table, talk } from "../../output.ts";
 import { ask, asksNlb, hostOf, hostQuery, ruleOf } from "./common.ts";
 import type { NlbOptions } from "./common.ts";
-import { wholeNumber } from "./values.ts";
 
 interface LimitedOptions extends NlbOptions {
   readonly limit: string;

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command as Program } from "commander";
 import { MusterError } from "../../../model/errors.ts";
+import { wholeNumber } from "../../../model/option-values.ts";
 import type { Answer } from "../../../nlb/core/explain.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { Explanation, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";
@@ -14,7 +15,6 @@ import { printLink } from "../console.ts";
 import { ask, asksNlb, consoleLink, hostOf, hostQuery, isHost, nameOf, ruleOf, watch } from "./common.ts";
 import type { NlbOptions } from "./common.ts";
 import { clusterText, eventText, hostText, statusText } from "./texts.ts";
-import { wholeNumber } from "./values.ts";
 
 interface EventOptions extends NlbOptions {
   readonly host?: string;

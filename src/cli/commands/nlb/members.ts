@@ -3,6 +3,7 @@ import { createBalancingCluster, joinBalancingCluster, startHost } from "../../.
 import type { NewHost } from "../../../host/balanced-host.ts";
 import { ownName } from "../../../host/settings.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { listOf, timeIn, wholeNumber, wordOf } from "../../../model/option-values.ts";
 import { maskOf, parseSubnet, refuseReservedAddress } from "../../../model/subnets.ts";
 import { DEFAULT_RULE, HEARTBEAT_PROFILES } from "../../../nlb/core/parameters.ts";
 import type { ClusterParameters } from "../../../nlb/core/parameters.ts";
@@ -17,7 +18,6 @@ import { asksNlb, changesNlb, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { planCreate, planJoin } from "./host-plans.ts";
 import { MODE_WORDS, modeOf } from "./settings.ts";
-import { listOf, timeIn, wholeNumber, wordOf } from "./values.ts";
 
 /** Of a machine that becomes a host. */
 export interface NewHostOptions extends NlbChangeOptions {

@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { removeHost } from "../../../host/balanced-host.ts";
 import { MusterError } from "../../../model/errors.ts";
+import { listOf } from "../../../model/option-values.ts";
 import type { Dismissal, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
 import { showMachinePlan } from "../../machine-plan.ts";
@@ -13,7 +14,6 @@ import type { NlbChangeOptions } from "./common.ts";
 import { planRemove } from "./host-plans.ts";
 import { issueToken, newHost } from "./members.ts";
 import type { NewHostOptions } from "./members.ts";
-import { listOf } from "./values.ts";
 
 const BY_HAND = "muster nlb join TOKEN --adapter NAME";
 

@@ -1,17 +1,18 @@
 import type { Command as Program } from "commander";
 import { MusterError } from "../../../model/errors.ts";
+import { listOf } from "../../../model/option-values.ts";
 import type { HostId, HostParameters, HostRule } from "../../../nlb/core/parameters.ts";
 import { DEFAULT_RULE, ruleKey } from "../../../nlb/core/parameters.ts";
+import { fieldsOf, ownOf } from "../../../nlb/core/rule-words.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
 import { talk } from "../../output.ts";
 import { changeCluster, oneOrAll, sendChanges } from "./cluster-changes.ts";
 import { ask, asksNlb, changesNlb, hostOf, hostQuery, ruleOf, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
-import { fieldsOf, ownOf, ruleFields } from "./rule-options.ts";
+import { ruleFields } from "./rule-options.ts";
 import type { RuleOptions } from "./rule-options.ts";
 import { outcomeText, ruleDetails, rulesTable } from "./rule-texts.ts";
-import { listOf } from "./values.ts";
 
 const RULES_WORDS = "keys, or ports that they cover";
 

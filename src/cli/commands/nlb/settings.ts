@@ -1,9 +1,9 @@
 import type { Command as Program } from "commander";
+import { given, listOf, timeIn, wholeNumber, wordOf, yesOrNo } from "../../../model/option-values.ts";
 import type { OperationMode } from "../../../nlb/core/filter-contract.ts";
 import { changeCluster } from "./cluster-changes.ts";
 import { changesNlb } from "./common.ts";
 import type { NlbChangeOptions } from "./common.ts";
-import { given, listOf, timeIn, wholeNumber, wordOf, yesOrNo } from "./values.ts";
 
 interface SetOptions extends NlbChangeOptions {
   readonly fullName?: string;

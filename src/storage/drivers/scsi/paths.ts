@@ -1,5 +1,6 @@
 import { readFileSync, realpathSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
+import type { SeenPath } from "../../../model/disks.ts";
 import { withinMs } from "../../../platform/clock.ts";
 import { attributeOf, isMultipath } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
@@ -30,6 +31,28 @@ export async function pathsOf(device: BlockDevice): Promise<Paths> {
   const status = isMultipath(device.name) ? await dmsetup(device, "status", "--noflush") : "";
   const connected = allPathsOf(device).filter((path) => attributeOf(path, "device/state") === "running");
   return { connected, usable: connected.filter((path) => !status.includes(` ${attributeOf(path, "dev")} F `)) };
+}
+
+/** The members of a multipath device, as people see them; null = it is another kind of device. */
+export async function seenPathsOf(device: BlockDevice): Promise<SeenPath[] | null> {
+  if (!isMultipath(device.name)) return null;
+  const status = await dmsetup(device, "status", "--noflush").catch(() => "");
+  return device.paths.map((name) =>
+    judgePath({ name, number: attributeOf(name, "dev"), state: attributeOf(name, "device/state") }, status),
+  );
+}
+
+/**
+ * @param path with its "major:minor", and the state of its device; "" = that kind has none
+ * @param status what `dmsetup status` says of the map; "" = not known
+ */
+export function judgePath(path: { name: string; number: string; state: string }, status: string): SeenPath {
+  const device = `/dev/${path.name}`;
+  // Multipath notices a dead device only at its next I/O or check. NVMe says "live".
+  if (!["running", "live", ""].includes(path.state)) return { device, isUsable: false, state: path.state };
+  if (status.includes(` ${path.number} F `)) return { device, isUsable: false, state: "failed" };
+  if (status.includes(` ${path.number} A `)) return { device, isUsable: true, state: "active" };
+  return { device, isUsable: path.state !== "", state: path.state || "unknown" };
 }
 
 /** The iSCSI names under which this machine reaches the device. */

@@ -1,5 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
-import { databasePart } from "../model/database-templates.ts";
+import { databasePart, POSTGRESQL_ROOT } from "../model/database-templates.ts";
 import { invalid } from "../model/errors.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
 import { ISCSI_TARGET_SERVER } from "../model/iscsi.ts";
@@ -7,10 +6,7 @@ import type { NewRole, RolePart } from "../model/new-role.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { GroupType } from "../model/states.ts";
 
-/** Debian has a directory for each major version. */
-const POSTGRESQL = "/usr/lib/postgresql";
-
-/** What the command line says of the role. */
+/** What the administrator has said of the role. */
 type Given = Pick<NewRole, "name" | "address" | "disks" | "volumes">;
 
 /** What a template adds to it. */
@@ -27,7 +23,12 @@ export interface Templated extends Pick<NewRole, "instances"> {
 const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Templated>> = {
   postgresql: (role, version) => {
     const mountPoint = firstDisk(role, "a database");
-    return { part: databasePart("postgresql", `${POSTGRESQL}/${version ?? newestVersion()}/bin`, mountPoint) };
+    if (version === undefined)
+      throw invalid(
+        "--template",
+        "this machine has no PostgreSQL. Install it on every node, or name the version that they have: postgresql-15",
+      );
+    return { part: databasePart("postgresql", `${POSTGRESQL_ROOT}/${version}/bin`, mountPoint) };
   },
   mariadb: (role) => ({ part: databasePart("mariadb", "/usr/sbin", firstDisk(role, "a database")) }),
   "file-server": (role) => {
@@ -70,12 +71,12 @@ const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Temp
 export const TEMPLATE_NAMES = Object.keys(TEMPLATES);
 
 /**
- * @param name one of {@link TEMPLATE_NAMES}. `postgresql` is the newest version on this machine, `postgresql-15` that
- *   one
+ * @param name one of {@link TEMPLATE_NAMES}, or `postgresql-15` for that version
+ * @param newest the version that `postgresql` stands for; absent = none is installed
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
-export function applyTemplate(name: string, role: Given): Templated {
-  const [, server = name, version] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
+export function applyTemplate(name: string, role: Given, newest?: string): Templated {
+  const [, server = name, version = newest] = /^(postgresql)-(\d+)$/.exec(name) ?? [];
   if (!Object.hasOwn(TEMPLATES, server)) throw invalid("--template", `one of ${TEMPLATE_NAMES.join(", ")}`);
   return TEMPLATES[server]!(role, version);
 }
@@ -83,15 +84,4 @@ export function applyTemplate(name: string, role: Given): Templated {
 function firstDisk({ disks = [] }: Given, what: string): string {
   if (disks.length === 0) throw invalid("--template", `${what} needs --disk NAME. See: muster disk list`);
   return disks[0]!.mountPoint;
-}
-
-function newestVersion(): number {
-  const versions = (existsSync(POSTGRESQL) ? readdirSync(POSTGRESQL) : []).filter((version) =>
-    existsSync(`${POSTGRESQL}/${version}/bin/postgres`),
-  );
-  if (versions.length > 0) return Math.max(...versions.map(Number));
-  throw invalid(
-    "--template",
-    "this machine has no PostgreSQL. Install it on every node, or name the version that they have: postgresql-15",
-  );
 }

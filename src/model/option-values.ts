@@ -1,6 +1,6 @@
-import { closest } from "../../../model/commands/closest.ts";
-import { readDuration, writeDuration } from "../../../model/durations.ts";
-import { MusterError } from "../../../model/errors.ts";
+import { closest } from "./commands/closest.ts";
+import { readDuration, writeDuration } from "./durations.ts";
+import { MusterError } from "./errors.ts";
 
 /** Values of options as people write them. All throw a MusterError that names the field. */
 

@@ -1,9 +1,11 @@
 import type { CommandOf } from "../model/commands/index.ts";
 import { describeContent, FILE_SYSTEMS } from "../model/disks.ts";
-import type { DiskDriverName, DisksOfNode, FileSystem, SeenDisk } from "../model/disks.ts";
-import { invalid } from "../model/errors.ts";
+import type { DiskDriverName, DisksOfNode, DiskView, FileSystem, SeenDisk } from "../model/disks.ts";
+import { invalid, MusterError } from "../model/errors.ts";
+import { same } from "../model/identifiers.ts";
+import type { Asker } from "./queries.ts";
 
-/** From what the nodes see and what an administrator typed to the command that adds a disk. Asks nothing. */
+/** From what the nodes see and what an administrator typed to the command that adds a disk. */
 
 /** One disk, as all nodes that have it see it. */
 export interface SharedDisk {
@@ -24,6 +26,14 @@ export interface DiskWish {
 export function sharedDisks(nodes: readonly DisksOfNode[]): SharedDisk[] {
   const sightings = nodes.flatMap(({ node, disks }) => (disks ?? []).map((disk) => ({ ...disk, node })));
   return [...Map.groupBy(sightings, ({ id }) => id)].map(([id, own]) => ({ id, sightings: own }));
+}
+
+/** Those that are neither a cluster disk nor a copy of one. */
+export function unusedDisks(nodes: readonly DisksOfNode[], taken: readonly DiskView[]): SharedDisk[] {
+  // A path is no id for the whole cluster: another node may have a free device with it.
+  const isCopy = ({ copies }: DiskView, id: string): boolean =>
+    !id.startsWith("/") && copies.some(({ device }) => device === id);
+  return sharedDisks(nodes).filter(({ id }) => !taken.some((one) => one.id === id || isCopy(one, id)));
 }
 
 /** Why the disk cannot become a cluster disk, as a clause; null = it can. */
@@ -100,4 +110,11 @@ function requireCertain(nodes: readonly DisksOfNode[], disk: SharedDisk, wanted:
     `${silent.node} does not answer, and ${wanted} may be another disk there. On ${seen.node} it is ${disk.id}. ` +
       "If you mean that disk, give its id",
   );
+}
+
+/** @throws MusterError if there is no such cluster disk */
+export async function findDisk(client: Asker, name: string): Promise<DiskView> {
+  const found = (await client.ask("disk list")).find((one) => same(one.name, name));
+  if (found === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
+  return found;
 }

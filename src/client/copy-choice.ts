@@ -2,8 +2,8 @@ import { deviceOfCopy, nodeOfCopy } from "../model/disk-ledger.ts";
 import { describeContent } from "../model/disks.ts";
 import type { DisksOfNode, DiskView, SeenDisk } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
+import { same } from "../model/identifiers.ts";
 import { writeSize } from "../model/sizes.ts";
-import { same } from "./outcome.ts";
 
 /** From `--copy NODE:DEVICE` and what the nodes see to the copies of a replicated disk. Asks nothing. */
 

@@ -1,0 +1,42 @@
+/** From counters of the kernel that come, go and start again to what was used between two looks. */
+
+export interface Counter {
+  readonly value: number;
+  /** It began at 0 after the previous look. */
+  readonly isNew?: boolean;
+  /** The counter that this one is added to when it ends, as a process is to its parent. */
+  readonly heir?: string;
+}
+
+/** By a key that is never used again for another process or control group. */
+export type Counters = ReadonlyMap<string, Counter>;
+
+/** @returns by how much all have grown; null = that is known of none */
+export function growthOf(before: Counters | undefined, now: Counters): number | null {
+  const inherited = inheritance(before ?? new Map(), now);
+  return sumOf(
+    [...now].map(([key, { value, isNew }]) => {
+      const then = before?.get(key)?.value ?? (isNew === true ? 0 : null);
+      // One that has fallen was reset at an unknown time.
+      return then === null || value < then ? null : Math.max(0, value - then - (inherited.get(key) ?? 0));
+    }),
+  );
+}
+
+/** What counters have taken over from those that ended, as far as it was counted already. */
+function inheritance(before: Counters, now: Counters): Map<string, number> {
+  const inherited = new Map<string, number>();
+  for (const [key, counter] of before) {
+    if (now.has(key)) continue;
+    let { heir } = counter;
+    for (let left = before.size; heir !== undefined && !now.has(heir) && left > 0; left--)
+      heir = before.get(heir)?.heir;
+    if (heir !== undefined) inherited.set(heir, (inherited.get(heir) ?? 0) + counter.value);
+  }
+  return inherited;
+}
+
+/** @returns null if no value is known */
+export function sumOf(values: readonly (number | null)[]): number | null {
+  return values.reduce((sum, value) => (value === null ? sum : (sum ?? 0) + value), null);
+}

@@ -1,0 +1,112 @@
+import { totalmem } from "node:os";
+import { originalId } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { mountPointOf } from "../../model/disks.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import type { InventoryItem } from "../../model/inputs.ts";
+import type { UsageView } from "../../model/usage.ts";
+import { runInSlices } from "../../platform/slices.ts";
+import { machineProcessors } from "../../platform/usage.ts";
+import { Meter } from "./meter.ts";
+import type { MeteredResource } from "./meter.ts";
+import { Ring, Rings } from "./ring.ts";
+import { Spaces, totalOf } from "./spaces.ts";
+
+export interface SamplerOptions {
+  readonly node: string;
+  readonly clusterId: string;
+  /** The state directory. */
+  readonly directory: string;
+  /** null = between two incarnations. */
+  readonly running: () => { readonly state: ClusterState; readonly inventory: readonly InventoryItem[] } | null;
+  readonly log: (line: string) => void;
+}
+
+/** What one node asks another. */
+export type UsageRequest = { readonly of: "node" | "latest" } | { readonly of: "role"; readonly role: GroupId };
+export type UsageAnswer = Omit<UsageView, "missing">;
+
+/** Tests shorten the step, and with it the history. */
+const STEP_MS = Math.max(1_000, Number(process.env["MUSTER_USAGE_STEP_MS"]) || 15_000);
+/** The kernel counts in 10 ms, so a rate needs some time. */
+const APART_MS = 800;
+/** An older sample says nothing about now. */
+const LATEST_STEPS = 3;
+/** 10 MB. */
+const ROLES_MAX = 2_000;
+
+const stepNow = (): number => Math.floor(Date.now() / STEP_MS);
+
+/** Samples this node and its roles, and keeps the last hour. It outlasts incarnations, but not the process. */
+export class Sampler {
+  readonly #options: SamplerOptions;
+  readonly #meter: Meter;
+  readonly #spaces = new Spaces();
+  readonly #node = new Ring();
+  readonly #roles = new Rings(ROLES_MAX);
+  /** The last look; a step of null = it only read the counters. */
+  #last: { readonly atMs: number; readonly step: number | null } | null = null;
+  #isBusy = false;
+  #problem = "";
+
+  constructor(options: SamplerOptions) {
+    this.#options = options;
+    this.#meter = new Meter(options.clusterId);
+  }
+
+  /** @param nowMs monotonic */
+  tick(nowMs: number): void {
+    const [step, last] = [stepNow(), this.#last];
+    if (this.#isBusy || (last !== null && (last.step === step || nowMs - last.atMs < APART_MS))) return;
+    this.#last = { atMs: nowMs, step: last === null ? null : step };
+    this.#isBusy = true;
+    void this.#sample(this.#last.step)
+      .catch((error: unknown) => {
+        if (String(error) !== this.#problem) this.#options.log(`usage is not measured: ${String(error)}`);
+        this.#problem = String(error);
+      })
+      .finally(() => (this.#isBusy = false));
+  }
+
+  answer(request: UsageRequest): UsageAnswer {
+    const ring = request.of === "role" ? this.#roles.get(request.role) : this.#node;
+    const kept = request.of === "latest" ? ring?.read(stepNow(), LATEST_STEPS).slice(-1) : ring?.read(stepNow());
+    const { node } = this.#options;
+    return {
+      stepMs: STEP_MS,
+      samples: (kept ?? []).map(({ step, ...figures }) => ({ atMs: step * STEP_MS, node, ...figures })),
+      processors: request.of === "role" ? null : (machineProcessors()?.count ?? null),
+      memoryBytes: request.of === "role" ? null : totalmem(),
+      diskBytes: ring?.diskBytes ?? null,
+    };
+  }
+
+  async #sample(step: number | null): Promise<void> {
+    const { node, roles } = await runInSlices(this.#meter.measure(this.#running()));
+    if (step === null) return;
+    const { directory } = this.#options;
+    const disks = this.#running().filter(({ mountPoint }) => mountPoint !== "");
+    const spaces = await this.#spaces.measure([directory, ...disks.map(({ mountPoint }) => mountPoint)]);
+    const own = spaces.get(directory);
+    this.#node.put(step, { ...node, diskUsedBytes: own?.usedBytes ?? null }, own?.sizeBytes ?? null);
+    const disksOfRoles = Map.groupBy(disks, ({ role }) => role);
+    this.#roles.expire(step);
+    for (const [role, metered] of roles) {
+      const space = totalOf((disksOfRoles.get(role) ?? []).map(({ mountPoint }) => spaces.get(mountPoint)));
+      this.#roles.put(role, step, { ...metered, diskUsedBytes: space?.usedBytes ?? null }, space?.sizeBytes ?? null);
+    }
+  }
+
+  /** The resources of this node. A mount point of "" = it is no mounted disk. */
+  #running(): (MeteredResource & { readonly mountPoint: string })[] {
+    const running = this.#options.running();
+    return (running?.inventory ?? []).flatMap(({ resource: id, state, generation, processId }) => {
+      const record = running!.state.tables.resources.get(id);
+      if (record === undefined || state === "offline" || state === "failed") return [];
+      const mountPoint = state === "online" ? mountPointOf(record) : "";
+      return [
+        { id, role: originalId(record.group), processId, stage: `${generation} ${state} ${processId}`, mountPoint },
+      ];
+    });
+  }
+}
