@@ -7,7 +7,7 @@ import type { Metafile } from "esbuild";
 
 /**
  * Makes the files of the console for browsers: `node scripts/build-console.ts DIRECTORY`. An installed Muster has them
- * from `npm run build`, compressed as well as can be; a clone makes them when somebody looks.
+ * from `npm run build`, compressed as well as can be; a clone makes them at the first request.
  */
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -19,12 +19,13 @@ const QUICK = 4;
 export async function buildConsole(directory: string, isForGood: boolean): Promise<Metafile> {
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
-    entryPoints: [...ENTRIES, "src/console/app/icon.svg", "src/console/elsewhere.ts"],
+    entryPoints: [...ENTRIES, "src/console/elsewhere.ts"],
     outdir: join(directory, "assets"),
     entryNames: "[name]-[hash]",
     chunkNames: "[name]-[hash]",
     assetNames: "[name]-[hash]",
-    loader: { ".svg": "copy" },
+    loader: { ".svg": "file" },
+    publicPath: "/assets",
     bundle: true,
     splitting: true,
     minify: true,

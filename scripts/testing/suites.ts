@@ -87,6 +87,13 @@ const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dis
 export const WIRE = ["ip", "nft", "openssl", "ping"];
 export const UPDATING = ["apt-ftparchive", "dbus-daemon", "ip", "python3", "systemctl"];
 const QEMU_PROGRAMS = ["qemu-system-x86_64", "qemu-img", "../lib/x86_64-linux-gnu/qemu/block-rbd.so", "../share/OVMF"];
+/** What the errands in the browser set up. */
+const CONSOLE_PROGRAMS = [
+  ...QEMU_PROGRAMS,
+  ...FILE_SERVER_PROGRAMS,
+  ...UPDATING,
+  ..."nginx psql mkfs.ext4 ceph-mon ceph-osd ceph-mds ceph-fuse".split(" "),
+];
 const SIMULATION = "test/simulation";
 
 /** `npm test`. */
@@ -339,7 +346,7 @@ export const SUITES: readonly Suite[] = [
     name: "console",
     covers: "the pages in a real browser, at a real cluster",
     command: nodeTest(2, "test/console/*.test.ts"),
-    needs: ["chromium", ...MACHINES, "systemctl", "dbus-daemon", "nginx"],
+    needs: ["chromium", ...MACHINES, ...CONSOLE_PROGRAMS],
     isBuilt: true,
   },
   {

@@ -1,13 +1,15 @@
 import { render } from "preact";
+import { Brand } from "./app/Brand.tsx";
 import { followLinks } from "./app/router.ts";
-import "./app/style.css";
-import { theme } from "./app/theme.ts";
-import { findSession, logOut, session } from "./data/session.ts";
-import { page } from "./pages/balancing/index.tsx";
+import { Toast } from "./app/Toast.tsx";
+import { UserMenu } from "./app/UserMenu.tsx";
+import { findSession, session } from "./data/session.ts";
+import { ActionDialog } from "./forms/ActionDialog.tsx";
 import { View } from "./pages/balancing/view.tsx";
 import { CommandLine } from "./parts/CommandLine.tsx";
+import "./styles/index.css";
 
-/** The console of a host that balances load and is no node: the page that says something there. */
+/** The console of a host that balances load and is no node. It has only that page. */
 
 const RETRY_MS = 1_000;
 
@@ -16,28 +18,29 @@ function Console() {
   if (who === undefined) return null;
   if (who === null)
     return (
-      <main class="login">
-        <h1>Muster</h1>
+      <main class="login card">
+        <h1>
+          <Brand />
+        </h1>
         <p>Run this on the host to get a login link:</p>
         <CommandLine line="muster nlb console" />
       </main>
     );
   return (
     <>
-      <header class="top">
-        <a href="/" class="brand">
-          {who.node}
-        </a>
-        <span class="menu" />
-        <button type="button" class="quiet" onClick={() => void logOut()}>
-          Log out
-        </button>
+      <header class="top alone">
+        <Brand />
+        <span class="quiet host">{who.node}</span>
+        <UserMenu who={who} />
       </header>
       <main id="page">
-        <h1>{page.title}</h1>
-        <p class="question">{page.question}</p>
-        <View />
+        <h1>Load balancing</h1>
+        <div class="stack">
+          <View />
+        </div>
       </main>
+      <ActionDialog />
+      <Toast />
     </>
   );
 }
@@ -50,7 +53,6 @@ async function start(): Promise<void> {
   }
 }
 
-document.documentElement.dataset["theme"] = theme.value;
 followLinks();
 render(<Console />, document.body);
 void start();

@@ -1,12 +1,11 @@
 import { effect } from "@preact/signals";
 import { render } from "preact";
-import { Frame, pageAt } from "./app/Frame.tsx";
-import { closeMenus } from "./app/menus.ts";
+import { Frame } from "./app/Frame.tsx";
 import { followLinks } from "./app/router.ts";
-import "./app/style.css";
 import { goOnElsewhere } from "./data/elsewhere.ts";
 import { follow } from "./data/live.ts";
 import { findSession, session } from "./data/session.ts";
+import "./styles/index.css";
 
 /** Starts the console. */
 
@@ -21,8 +20,6 @@ async function start(): Promise<void> {
 }
 
 followLinks();
-closeMenus();
-pageAt(location.pathname)?.page.View.preload?.();
 render(<Frame />, document.body);
 // With a cookie the first picture need not wait for who it is; a code must be shown first.
 const hasCode = location.hash !== "";

@@ -43,7 +43,6 @@ test("the console of a cluster of machines", (context) =>
       await context.test("at the cluster's address, the page outlives the machine that served it", () =>
         outlives(seat),
       );
-      await context.test("picture and table show the same, with the same filter", () => twins(seat));
       await context.test("the lost machine is declared off and removed, and so is the witness", () => shrinks(seat));
       assert.deepEqual(root.complaints, []);
     }),
@@ -59,37 +58,35 @@ function shownLine({ page }: Visitor, start: string): Promise<string> {
 
 async function joins({ cluster, root }: Seat): Promise<void> {
   await root.errand(async () => {
-    await root.click("link", "Add");
-    await root.click("link", /^A node/);
-    await root.click("button", "Create token");
+    await root.navigate("Nodes");
+    await root.click("button", "Add node");
+    await root.confirm("Add node", "muster node token", { staysOpen: true });
   });
   const line = await shownLine(root, "muster node join");
   await root.accessible();
   const { code, stderr } = await cluster.host("n2").run(["sh", "-c", line], { timeoutMs: PATIENCE_MS });
   assert.equal(code, 0, stderr);
-  await root.reads("Joined: n2");
+  await root.click("button", "Close");
+  await root.page.getByRole("row", { name: /n2 Up/ }).waitFor();
 }
 
 async function witness({ cluster, root }: Seat): Promise<void> {
-  await root.click("link", "Votes");
-  await root.click("link", "Add a witness");
-  const daemon = cluster.lab.client.spawn([
-    "sh",
-    "-c",
-    `${await shownLine(root, "muster witness serve")} --directory /run/witness`,
-  ]);
+  await root.navigate("Quorum");
+  await root.click("button", "Add a witness");
+  await root.reads("muster witness serve");
+  const daemon = cluster.lab.client.spawn(["sh", "-c", "muster witness serve --directory /run/witness"]);
   const printed = String(await once(daemon.stdout!, "data"));
   await root.page.getByLabel("Address", { exact: true }).fill(`10.77.0.250:${/Address=\S+:(\d+)/.exec(printed)![1]}`);
   const fingerprint = root.page.getByLabel("Fingerprint", { exact: true });
   await fingerprint.fill("0".repeat(64));
-  await root.click("button", "Use this witness");
+  await root.confirm("Set witness", "muster witness set daemon");
   await root.reads("This witness is not working.");
   await root.accessible();
+  await root.choose("Set witness");
   await fingerprint.fill(/Fingerprint=(\S+)/.exec(printed)![1]!);
   await root.page.getByLabel("AdmissionCode", { exact: true }).fill(/AdmissionCode=(\S+)/.exec(printed)![1]!);
-  await root.click("button", "Use this witness");
+  await root.confirm("Set witness", "muster witness set daemon");
   await root.page.getByRole("alert").waitFor({ state: "hidden" });
-  await root.click("link", "Votes");
   await root.reads("3 of 3 votes present, 2 needed.");
   assert.equal((await cluster.api("n2").get<QuorumView>("/v1/quorum")).witness?.state, "Online");
 }
@@ -102,20 +99,19 @@ async function certificate({ cluster, visit }: Seat): Promise<void> {
   const { fingerprint256 } = new X509Certificate(both);
   await cluster.muster("n1", "user", "create", "ada", "--access", "read", "--certificate", fingerprint256);
   await ada.page.reload();
-  await ada.reads("ada · by certificate");
+  await ada.click("button", "User ada");
+  await ada.reads("Read access, by certificate");
   await ada.reads("Roles on this node");
   assert.equal(await ada.page.getByRole("button", { name: /^Drain|Log out/ }).count(), 0);
   await ada.page.context().close();
 }
 
 async function fromTemplate({ cluster, root }: Seat): Promise<void> {
-  await root.goto("/add/role");
-  await root.page.getByLabel("Name", { exact: true }).fill("web");
-  await root.page.getByLabel("Type").selectOption("service");
-  await root.page.getByLabel("Service", { exact: true }).fill("nginx");
-  await root.click("button", "Preview");
-  await root.click("button", "Create role");
-  await root.page.locator(".headline").getByText("online", { exact: true }).waitFor();
+  await root.goto("/roles");
+  await root.choose("Create role");
+  await root.enter({ Name: "web", Service: "nginx" });
+  await root.confirm("Create role", "muster role create web --unit nginx");
+  await root.seesState("Online");
   const { ownerNode } = await cluster.untilOnline("n1", "web");
   assert.equal((await cluster.host(ownerNode!).run(["systemctl", "is-active", "nginx"])).code, 0);
 }
@@ -135,23 +131,26 @@ async function cancelled({ cluster, root }: Seat): Promise<void> {
 async function balancing({ cluster, root }: Seat): Promise<void> {
   const shared = ["--address", "10.77.0.200/24", "--mode", "multicast", "--no-rules"];
   await cluster.muster("n1", "nlb", "create", "--adapter", "eth0", ...shared);
-  await root.click("link", "Balancing");
-  await root.click("button", "New port rule");
-  await root.page.getByLabel("First port").fill("8443");
-  await root.click("button", "Preview");
-  await root.click("button", "Create rule");
-  await root.reads("The rule is active");
-  await root.page.keyboard.press("Escape");
+  const onHost = async (label: string): Promise<void> => {
+    await root.choose(label, "table[aria-label=Hosts] .actions");
+    await root.confirm(label, `muster nlb host ${label.toLowerCase()} n1`);
+  };
+  await root.navigate("Load balancing");
+  await root.choose("Create port rule");
+  await root.enter({ Ports: "8443", Protocol: "tcp" });
+  await root.confirm("Create port rule", "muster nlb rule create --ports 8443 --protocol tcp");
   await root.page.getByRole("heading", { name: /8443/ }).waitFor();
   await root.accessible();
-  await root.click("button", "Drain n1");
-  await root.confirm("Drain", "muster nlb host drain n1");
-  await cluster.muster("n1", "nlb", "host", "suspend", "n1");
-  await root.click("button", "Resume n1");
-  await root.confirm("Resume", "muster nlb host resume n1");
-  await root.click("button", "Start n1");
-  await root.confirm("Start", "muster nlb host start n1");
-  await root.page.getByRole("button", { name: "Drain n1" }).waitFor();
+  await root.choose("Edit", ".rule .actions");
+  await root.enter({ Affinity: "none" });
+  await root.confirm("Save", "--affinity none");
+  await root.reads("by connection");
+  await root.choose("Add address");
+  await root.enter({ Address: "10.77.0.201" });
+  await root.confirm("Add address", "muster nlb address add 10.77.0.201");
+  await root.page.getByRole("cell", { name: "10.77.0.201", exact: true }).waitFor();
+  for (const label of ["Drain", "Suspend", "Resume", "Start"]) await onHost(label);
+  await root.reads("Serving (default host)");
 }
 
 async function outlives({ cluster, root }: Seat): Promise<void> {
@@ -166,44 +165,20 @@ async function outlives({ cluster, root }: Seat): Promise<void> {
   assert.equal(new URL(root.page.url()).hostname, OWN);
 }
 
-async function twins({ cluster, root }: Seat): Promise<void> {
-  const left = cluster.lab.hosts.find(({ isOn }) => isOn)!.name;
-  for (const name of ["spare", "other"]) await cluster.muster(left, "role", "create", name);
-  for (const [path, shown, hidden] of [
-    ["/?find=broken", "is Down", "At risk"],
-    ["/roles/web", "Generic Service", "slow"],
-    [`/nodes/${left}?find=web`, "web", "slow"],
-    ["/audit?find=spare", "root", "other"],
-  ] as const) {
-    await root.goto(path);
-    const picture = root.page.locator(".picture");
-    for (const twin of ["Picture", "Table"]) {
-      await root.click("link", twin);
-      await picture.getByRole("table").waitFor({ state: twin === "Table" ? "visible" : "hidden" });
-      await picture.getByText(shown).first().waitFor();
-      assert.equal(await picture.getByText(hidden).count(), 0, `${path} ${twin}`);
-      await root.accessible();
-    }
-  }
-  await root.reads("Changes made through a node that is down are missing here");
-}
-
 async function shrinks({ cluster, root }: Seat): Promise<void> {
   const named = (isOn: boolean): string => cluster.lab.hosts.find((host) => host.isOn === isOn)!.name;
   const [left, lost] = [named(true), named(false)];
   for (const verb of ["hold", "release"]) await cluster.muster(left, "cluster", verb);
   await root.goto(`/nodes/${lost}`);
   await root.act("node", lost, "Declare off", "declare-off");
-  const more = root.page.locator(".headline .more");
-  if ((await more.getAttribute("open")) === null) await more.locator("summary").click();
-  await root.click("button", "Remove");
-  await root.page.getByText("More options").click();
-  await root.page.getByLabel("Also when it is not drained").check();
+  await root.choose("Remove");
+  await root.field("Force").check();
   await root.confirm("Remove", `muster node remove ${lost} --force`);
   await root.goto("/");
   await root.reads("1 of 1 nodes up");
-  await root.goto("/add/witness");
-  await root.click("button", "Remove witness");
+  await root.goto("/quorum");
+  await root.choose("Remove witness");
+  await root.confirm("Remove witness", "muster witness remove");
   await cluster.until(
     "there is no witness",
     async () => (await cluster.api(left).get<QuorumView>("/v1/quorum")).witness === null,

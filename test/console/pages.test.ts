@@ -8,13 +8,15 @@ import { kill } from "../endtoend/support/processes.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
 import { until } from "../endtoend/support/until.ts";
 import { passOn } from "../lab/support/pass-on.ts";
+import { IS_SAMPLE } from "../support/sample.ts";
+import { onAllPages } from "./support/all-pages.ts";
 import { openBrowser, Visitor } from "./support/browser.ts";
 
 /** What an administrator does in a week, in a real browser at a real cluster: each errand in at most four clicks. */
 
 const ADDRESS = "127.0.71.1";
 /** Compressed. */
-const FIRST_PAGE_BYTES_MAX = 60_000;
+const FIRST_PAGE_BYTES_MAX = 150_000;
 const sandbox = new Sandbox(ADDRESS);
 let cluster: Launcher;
 let browser: Browser;
@@ -22,7 +24,10 @@ let root: Visitor;
 
 before(async () => {
   [cluster, browser] = await Promise.all([
-    Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", "18710"] }),
+    Launcher.start(sandbox, {
+      options: ["--address", ADDRESS, "--port", "18710"],
+      environment: { MUSTER_USAGE_STEP_MS: "1000" },
+    }),
     openBrowser(),
   ]);
   // Nobody has to type a token on the machine itself.
@@ -38,23 +43,30 @@ after(async () => {
 });
 
 test("every page can be read and used by everybody, dark and light", async () => {
-  const { ownerNode } = await cluster.group("web");
-  const paths = [
-    "/",
-    "/map",
-    "/map?as=table",
-    "/roles/web",
-    `/nodes/${ownerNode}`,
-    "/add",
-    "/add/role",
-    "/add/witness",
-  ];
-  for (const [position, path] of paths.entries()) {
-    await root.page.emulateMedia({ colorScheme: position % 2 === 0 ? "light" : "dark" });
-    await root.goto(path);
-    await root.accessible();
-  }
+  let count = 0;
+  await onAllPages(root, ["/roles/web"], async () => {
+    await root.page.emulateMedia({ colorScheme: count++ % 2 === 0 ? "light" : "dark" });
+    // The errands look at most of them again, with something in them.
+    if (!IS_SAMPLE || count % 5 === 1) await root.accessible();
+  });
+  assert.ok(count > 30, `${count} pages`);
   assert.deepEqual(root.complaints, []);
+});
+
+test("the search finds an object, a page and an action, by keyboard alone", async () => {
+  const find = async (text: string, first: RegExp): Promise<void> => {
+    await root.page.keyboard.press("Control+k");
+    await root.page.getByRole("combobox", { name: "Search objects and actions" }).fill(text);
+    await root.page.getByRole("option", { name: first, selected: true }).waitFor();
+    await root.page.keyboard.press("Enter");
+  };
+  await find("web", /^web/);
+  await root.page.waitForURL(/\/roles\/web$/);
+  await find("audit", /^Audit log/);
+  await root.page.waitForURL(/\/audit$/);
+  await find("drain n2", /^Drain n2/);
+  await root.page.locator("dialog[open]").getByText("muster node drain n2").waitFor();
+  await root.page.keyboard.press("Escape");
 });
 
 test("the first page is small, and nothing but its own node may be asked", async () => {
@@ -77,10 +89,10 @@ test("the first page is small, and nothing but its own node may be asked", async
 test("why is it there, and what would come of moving it: then it moves", async () => {
   const { ownerNode } = await cluster.group("web");
   await root.errand(async () => {
-    await root.click("link", "Map");
-    await root.click("link", /^web.*online/);
+    await root.navigate("Map");
+    await root.click("link", /^web.*Online/);
     await root.reads(`'web' is online on ${ownerNode}.`);
-    await root.click("button", /^Move here/);
+    await root.click("button", /^Move to/);
     await root.confirm("Move", `${ownerNode} → n`);
   });
   const moved = await until("it has moved", async () => {
@@ -93,7 +105,7 @@ test("why is it there, and what would come of moving it: then it moves", async (
 test("free a node for maintenance, and take it back", async () => {
   const { ownerNode: node } = await cluster.group("web");
   await root.errand(async () => {
-    await root.click("link", "Map");
+    await root.navigate("Map");
     await root.click("link", node!);
     await root.click("button", "Drain");
     await root.confirm("Drain", `${node} → n`);
@@ -104,8 +116,8 @@ test("free a node for maintenance, and take it back", async () => {
     await root.reads("In maintenance");
     await root.reads("Everything is healthy");
     await root.reads("3 of 3 nodes up");
-    await root.click("button", "Resume");
-    await root.confirm("Resume", "Preview");
+    await root.click("button", `Resume ${node}`);
+    await root.confirm("Resume", `muster node resume ${node}`);
   });
   await until("it is back", async () => (await cluster.node(node!)).state === "Up");
   await root.reads("Everything is healthy");
@@ -116,36 +128,94 @@ test("is it safe to take a node down? The page says what the cluster would say",
   const steps = [{ what: "nodesDown", nodes: [node] }];
   const plan = (await cluster.send("POST", "/v1/what-if", { body: { steps } })) as Plan;
   await root.errand(async () => {
-    await root.click("link", "Map");
-    await root.click("button", `Pull out ${node}`);
+    await root.navigate("Map");
+    await root.click("button", `Simulate failure of ${node}`);
     await root.reads("1 role moves. Everything keeps running.");
   });
   const there = root.page.getByRole("region", { name: plan.groups[0]!.ownerNode!, exact: true });
-  await there.getByRole("link", { name: /^web.*online.*would move here/ }).waitFor();
+  await there.getByRole("link", { name: /^web.*Online.*would move here/ }).waitFor();
   assert.equal((await cluster.group("web")).ownerNode, node, "nothing was done");
 });
 
-test("a role from the form runs; its name leads to it", async () => {
+test("a role from the form runs; its page has its command, its use of memory and its output", async () => {
+  const program = "sh -c 'while sleep 0.2; do echo tick $((n += 1)); done'";
   await root.errand(async () => {
-    await root.click("link", "Add");
-    await root.click("link", /^A role/);
-    await root.page.getByLabel("Name", { exact: true }).fill("night");
-    await root.page.getByLabel("Type").selectOption("program");
-    await root.page.getByLabel("Command line").fill("sleep 1000");
-    await root.reads("muster role create night -- sleep 1000");
-    await root.click("button", "Preview");
-    await root.reads(/online on n\d/);
-    await root.click("button", "Create role");
+    await root.click("button", "Create");
+    await root.click("button", "Role");
+    await root.enter({ Name: "night", Type: "program", "Command line": program });
+    await root.reads(`muster role create night -- ${program}`);
+    await root.confirm("Create role", /online on n\d/);
   });
   await root.page.waitForURL(/\/roles\/night$/);
-  await until("it runs", async () => (await cluster.group("night")).state === "Online");
   await root.reads(/'night' is online on/);
+  await root.page.locator("main").getByText(program).waitFor();
+  await root.page
+    .locator(".graph", { hasText: "Memory" })
+    .getByText(/^[\d.]+ [KM]iB$/)
+    .waitFor();
+  await root.tab("Logs");
+  const last = root.page
+    .getByRole("log")
+    .getByText(/^tick \d+$/)
+    .last();
+  const count = Number((await last.innerText()).split(" ")[1]);
+  await root.reads(`tick ${count + 3}`);
+  await root.page.getByRole("searchbox").fill("tick 2");
+  await root.page.getByRole("log").getByText("tick 1", { exact: true }).waitFor({ state: "hidden" });
+});
+
+test("a list is filtered, and an action on several rows leaves the hidden ones alone", async () => {
+  for (const name of ["spare1", "spare2"]) await cluster.json("role", "create", name);
+  await root.goto("/roles");
+  await root.field("Select web").check();
+  await root.page.getByRole("searchbox").fill("spare");
+  await root.reads("2 of 4 shown");
+  await root.field("Select spare1").check();
+  await root.field("Select spare2").check();
+  await root.choose("Delete", ".selection .actions");
+  await root.confirm("Delete", "muster role delete spare1 spare2");
+  await root.reads("Done for 2 of 2.");
+  await assert.rejects(cluster.group("spare2"));
+  assert.equal((await cluster.group("web")).state, "Online");
+});
+
+test("an open preview follows the cluster; unsaved settings are not dropped without a question", async () => {
+  const { ownerNode } = await cluster.group("web");
+  const other = cluster.nodeNames.find((name) => name !== ownerNode)!;
+  await root.goto(`/nodes/${other}`);
+  await root.choose("Drain");
+  const preview = root.page.locator("dialog .preview");
+  await root.page.locator("dialog button[type=submit]:enabled").waitFor();
+  await cluster.json("role", "move", "web", "--to", other);
+  await preview.getByText("web", { exact: true }).waitFor();
+  await root.goto("/roles/web/settings");
+  await root.enter({ Description: "the shop" });
+  await root.reads("muster role set web");
+  // Playwright answers every question with "cancel".
+  await root.tab("Logs");
+  await root.confirm("Save", "Description (none) → the shop");
+});
+
+test("a backup is downloaded, and brings back what was deleted", async () => {
+  await cluster.json("site", "create", "Berlin", "--type", "site");
+  await root.goto("/backup");
+  await root.choose("Download backup");
+  const download = root.page.waitForEvent("download");
+  await root.confirm("Download backup", "muster cluster backup muster-backup.json");
+  const file = await (await download).path();
+  await root.goto("/sites/Berlin");
+  await root.act("site", "Berlin", "Delete");
+  await root.goto("/backup");
+  await root.choose("Restore");
+  await root.field("Backup").setInputFiles(file);
+  await root.confirm("Restore", "muster site create Berlin");
+  await cluster.json("site", "show", "Berlin");
 });
 
 test("the actions on a role, its resource and a node each show their command, and are done", async () => {
   const becomes = async (state: string): Promise<void> => {
     await until(`it is ${state}`, async () => (await cluster.group("night")).state === state);
-    await root.page.locator(".headline").getByText(state.toLowerCase(), { exact: true }).waitFor();
+    await root.seesState(state);
   };
   const [program = ""] = (await cluster.group("night")).resources;
   await root.goto("/roles/night");
@@ -157,12 +227,13 @@ test("the actions on a role, its resource and a node each show their command, an
       await root.act(noun, name, label);
       await becomes(label === "Stop" ? "Offline" : "Online");
     }
-  await root.act("resource", program, "Fail");
+  await root.act("resource", program, "Simulate failure", "fail");
   await root.act("role", "night", "Stop");
   await becomes("Offline");
   await root.act("resource", program, "Delete");
   await root.reads("It has no resources yet.");
   await root.act("role", "night", "Delete");
+  await root.page.waitForURL(/\/roles$/);
   await assert.rejects(cluster.group("night"));
   await root.goto("/nodes/n2");
   await root.act("node", "n2", "Pause");
@@ -170,18 +241,13 @@ test("the actions on a role, its resource and a node each show their command, an
 });
 
 test("what the cluster would refuse is said first: an address in use, and further machines", async () => {
-  await root.goto("/add/role");
-  await root.page.getByLabel("Name", { exact: true }).fill("second");
-  await root.page.getByLabel("Type").selectOption("program");
-  await root.page.getByLabel("Command line").fill("sleep 1000");
-  await root.page.getByLabel("IP address").fill(ADDRESS);
-  await root.click("button", "Preview");
+  await root.goto("/roles");
+  await root.choose("Create role");
+  await root.enter({ Name: "second", Type: "program", "Command line": "sleep 1000", "IP address": ADDRESS });
   await root.reads(`${ADDRESS} is already in use`);
-  for (const path of ["/add", "/add/node", "/add/witness"]) {
-    await root.goto(path);
-    await root.reads("you cannot add a node or a witness");
-    assert.equal(await root.page.locator("main form, main .primary, a[href='/add/node']").count(), 0);
-  }
+  await root.goto("/nodes");
+  await root.reads("you cannot add a node or a witness");
+  assert.equal(await root.page.getByRole("button", { name: "Add node" }).count(), 0);
 });
 
 test("who may only look is offered nothing else", async () => {
@@ -201,6 +267,8 @@ test("who may only look is offered nothing else", async () => {
       .allTextContents(),
     [],
   );
+  await eve.tab("Settings");
+  assert.ok(await eve.field("Priority").isDisabled());
   await eve.page.context().close();
 });
 
@@ -246,7 +314,7 @@ test("the node that serves the page hangs: the page says so, is grey, and goes o
   await root.reads(`${own.name} is not responding.`);
   await root.page.locator("main.old").waitFor();
   await root.page.waitForURL((url) => url.port !== port);
-  await root.reads(/Node n\d is Down|Something is broken/);
+  await root.reads("Something is broken");
   kill(own.processId, "SIGKILL");
   assert.deepEqual(root.complaints, []);
 });

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
 import type { Failover } from "../../src/model/failovers.ts";
-import type { GroupView } from "../../src/model/views.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { kill } from "../endtoend/support/processes.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
@@ -34,7 +33,7 @@ before(async () => {
     return all.find(({ kind, onlineMs }) => kind === "failover" && onlineMs !== null) ?? null;
   });
   root = await Visitor.open(browser, url);
-  await root.page.getByRole("heading", { name: "Now" }).waitFor();
+  await root.page.getByRole("heading", { name: "Overview" }).waitFor();
 });
 
 after(async () => {
@@ -43,7 +42,7 @@ after(async () => {
 });
 
 test("every page can be read and used by everybody, dark and light", async () => {
-  const paths = ["/timeline", "/timeline?as=table", "/votes", "/networks", "/audit", "/balancing"];
+  const paths = ["/timeline", "/failovers", "/votes", "/events", "/audit"];
   for (const [position, path] of [...paths, `/failovers/${failover.id}/web`].entries()) {
     await root.page.emulateMedia({ colorScheme: position % 2 === 0 ? "light" : "dark" });
     await root.goto(path);
@@ -54,7 +53,7 @@ test("every page can be read and used by everybody, dark and light", async () =>
 
 test("what took so long last night? The answer has an address that can be sent", async () => {
   await root.errand(async () => {
-    await root.click("link", "Timeline");
+    await root.navigate("Timeline");
     await root.click("link", /^Failover of web/);
     await root.reads(failover.text);
   });
@@ -68,7 +67,7 @@ test("what took so long last night? The answer has an address that can be sent",
 
 test("how was it then, and why? At any moment of the past, everything says so", async () => {
   await root.errand(async () => {
-    await root.click("link", "Timeline");
+    await root.navigate("Timeline");
     await root.click("button", "Previous change");
     await root.reads(/^As it was at/);
     await root.click("link", /^[^/]*web n\d$/);
@@ -82,7 +81,7 @@ test("how was it then, and why? At any moment of the past, everything says so", 
 test("how much more can be lost? A seat for each vote, and the majority", async () => {
   await until("all are back", async () => (await cluster.healthy(), true));
   await root.errand(async () => {
-    await root.click("link", "Votes");
+    await root.navigate("Quorum");
     await root.reads("3 of 3 votes present, 2 needed.");
     await root.reads(/The cluster can survive 1 to 2 more failures/);
   });
@@ -91,7 +90,7 @@ test("how much more can be lost? A seat for each vote, and the majority", async 
 
 test("who does not hear whom? A grid for each network", async () => {
   await root.errand(async () => {
-    await root.click("link", "Networks");
+    await root.navigate("Networks");
     await root.reads("Each row shows which nodes that node can hear.");
   });
 });
@@ -107,19 +106,21 @@ test("who did that? By person and role, refusals too", async () => {
   });
   assert.equal(move.status, 403);
   await root.errand(async () => {
-    await root.click("link", "Who did what");
-    await root.page.getByLabel("Who").selectOption("ada");
+    await root.navigate("Audit log");
+    await root.page.getByLabel("User", { exact: true }).selectOption("ada");
     await root.reads(/^Refused: /);
   });
-  await root.page.getByLabel("Who").selectOption("root");
+  await root.page.getByLabel("User", { exact: true }).selectOption("root");
   await root.reads("muster user create ada --access read");
 });
 
-test("a filter holds for the picture and the table, and for whoever gets the address", async () => {
-  await cluster.json<GroupView>("role", "create", "night");
+test("the timeline shows no bar for a role after it was deleted; its filter is in the address", async () => {
+  await cluster.json("role", "create", "night");
+  await cluster.json("role", "delete", "night", "--force");
   await root.goto("/timeline");
   await root.page.getByRole("searchbox").fill("night");
-  await root.page.getByRole("link", { name: "Table" }).click();
-  assert.match(root.page.url(), /find=night/);
-  await root.reads("No failovers or moves in this period.");
+  await root.page.waitForURL(/find=night/);
+  const track = root.page.locator(".lane.role .track");
+  const [lane, bar] = await Promise.all([track.boundingBox(), track.locator(".bar").last().boundingBox()]);
+  assert.ok(bar!.x + bar!.width < lane!.x + lane!.width - 1, "its last bar ends before now");
 });

@@ -1,75 +1,64 @@
-import { writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import type { Failover } from "../../src/model/failovers.ts";
-import { LabCluster } from "../lab/support/cluster.ts";
-import { withLab } from "../lab/support/with-lab.ts";
+import { onAllPages } from "./support/all-pages.ts";
 import type { Visitor } from "./support/browser.ts";
-import { withDesk } from "./support/desk.ts";
+import { ERRANDS, withOffice } from "./support/errands.ts";
+import { breakDown, furnish, OBJECTS } from "./support/furnish.ts";
+import { runUpdate } from "./support/update-run.ts";
 
-/** Takes the pictures of docs/console at a lab cluster that has had a bad day: `npm run docs:console`, as root. */
+/**
+ * Takes the pictures in docs/console, at a lab cluster: `npm run docs:console`, as root. With a directory as its
+ * argument, it also saves every page there, on a desktop and a phone, in a healthy and in a broken cluster.
+ */
 
-const DIRECTORY = new URL("../../docs/console/", import.meta.url);
-const SIZES = [
-  { device: "desktop", ending: "", width: 1280, height: 720, colorScheme: "light" },
-  { device: "tablet", ending: "-tablet", width: 768, height: 900, colorScheme: "light" },
-  { device: "phone", ending: "-phone", width: 390, height: 800, colorScheme: "dark" },
-] as const;
+const DOCS = fileURLToPath(new URL("../../docs/console/", import.meta.url));
+const DESKTOP = { width: 1440, height: 900, colorScheme: "light" } as const;
+const PHONE = { width: 390, height: 800, colorScheme: "dark" } as const;
 /** For the answers that a page asks for after its first ones. */
-const REST_MS = 500;
-const gallery = [
-  "# The console on a desktop, a tablet and a phone",
-  "Made by `npm run docs:console`. [The guide](../console.md) explains the pages.",
-];
+const REST_MS = 600;
 
-async function take(root: Visitor, name: string, path: string): Promise<void> {
-  await root.goto(path);
+async function save({ page }: Visitor, path: string, screen: typeof DESKTOP | typeof PHONE = DESKTOP): Promise<void> {
+  const { width, height, colorScheme } = screen;
+  await page.setViewportSize({ width, height });
+  await page.emulateMedia({ colorScheme });
   await sleep(REST_MS);
-  const title = await root.page.locator("h1").innerText();
-  for (const { ending, width, height, colorScheme } of SIZES) {
-    await root.page.setViewportSize({ width, height });
-    await root.page.emulateMedia({ colorScheme });
-    await root.page.screenshot({ path: fileURLToPath(new URL(`${name}${ending}.png`, DIRECTORY)) });
-  }
-  const images = SIZES.map(
-    ({ device, ending }) => `<img src="${name}${ending}.png" alt="${title}, ${device}" height="260">`,
-  );
-  gallery.push(`## ${title}`, images.join("\n"));
+  await page.screenshot({ path });
 }
 
-await withLab({ hosts: 3 }, async (lab) => {
-  const cluster = await LabCluster.create(lab);
-  const type = (line: string, host = "n1"): Promise<string> => cluster.muster(host, ...line.split(" "));
-  for (const site of ["Berlin", "Hamburg"]) await type(`site create ${site} --type site`);
-  for (const words of ["n1 --site Berlin", "n2 --site Berlin", "n3 --site Hamburg"]) await type(`node set ${words}`);
-  await type("role create web --address 10.77.0.100 --preferred-owners n2 -- /bin/sleep 9999");
-  for (const role of ["mail", "dns", "files", "print", "wiki"]) await type(`role create ${role} -- /bin/sleep 9999`);
-  await lab.cut("n2");
-  await cluster.untilOnline("n1", "web", { notOn: "n2" });
-  await lab.heal();
-  await cluster.untilUp("n1", 3);
-  await type("nlb create --adapter eth0 --address 10.77.0.200/24 --mode multicast --no-rules");
-  for (const host of ["n2", "n3"]) {
-    const { token } = await cluster.json<{ readonly token: string }>("n1", "nlb", "token");
-    await type(`nlb join ${token} --adapter eth0`, host);
-  }
-  for (const port of [80, 443]) await type(`nlb rule create --ports ${port} --protocol tcp`);
-  const failovers = await cluster.api("n1").get<readonly Failover[]>("/v1/failovers", { query: { role: "web" } });
-  const { id, decidedMs } = failovers.find(({ kind }) => kind === "failover")!;
-  await withDesk(lab, async (visit) => {
-    const root = await visit(/https:\S+/.exec(await type("console"))![0]);
-    await root.reads("Recent events");
-    await take(root, "map", "/map?without=n1");
-    await take(root, "role", "/roles/web");
-    await take(root, "node", "/nodes/n1");
-    await take(root, "timeline", `/timeline?range=15min&at=${decidedMs}`);
-    await take(root, "failover", `/failovers/${id}/web`);
-    await lab.cut("n1", { from: "n3", network: "net1" });
-    await type("node drain n3");
-    await type("role create report --no-wait -- /bin/false");
-    for (const page of ["votes", "balancing", "audit", "add", "add/role", "add/node", "add/witness", "networks"])
-      await take(root, page.replace("/", "-"), `/${page}`);
-    await take(root, "now", "/");
+async function take(root: Visitor, name: string, path: string): Promise<void> {
+  await root.page.setViewportSize(DESKTOP);
+  await root.goto(path);
+  await save(root, join(DOCS, `${name}.png`));
+}
+
+async function takeAll(root: Visitor, directory: string, objects: readonly string[]): Promise<void> {
+  mkdirSync(directory, { recursive: true });
+  let number = 100;
+  await onAllPages(root, objects, async (path) => {
+    const name = join(directory, `${number++}${path.replace(/\W+/g, "-")}`);
+    await save(root, `${name}.png`);
+    await save(root, `${name}-phone.png`, PHONE);
+    await root.page.setViewportSize(DESKTOP);
   });
+}
+
+const [, , directory] = process.argv;
+await withOffice(async (desk) => {
+  const { root } = desk;
+  for (const [, run] of ERRANDS) await run(desk);
+  await furnish(desk);
+  if (directory !== undefined) await takeAll(root, join(directory, "healthy"), OBJECTS);
+  await take(root, "role", "/roles/db");
+  await take(root, "settings", "/roles/db/settings?of=db+database");
+  await take(root, "screen", "/machines/desktop/screen");
+  const failover = await breakDown(desk);
+  if (directory !== undefined) await takeAll(root, join(directory, "broken"), [...OBJECTS, failover, "/roles/report"]);
+  await take(root, "map", "/map");
+  await take(root, "timeline", "/timeline?range=15min");
+  await take(root, "failover", failover);
+  await take(root, "overview", "/");
+  await save(root, join(DOCS, "overview-phone.png"), PHONE);
 });
-writeFileSync(new URL("README.md", DIRECTORY), `${gallery.join("\n\n")}\n`);
+await runUpdate((root) => save(root, join(DOCS, "updates.png")));

@@ -1,21 +1,34 @@
-import { useEffect } from "preact/hooks";
+import { Menu as MenuIcon, Plus, Search as SearchIcon } from "lucide-preact";
+import { useEffect, useState } from "preact/hooks";
 import type { SessionView } from "../../model/session.ts";
-import { connection, overview } from "../data/live.ts";
-import { notice } from "../data/notices.ts";
-import { logOut, session } from "../data/session.ts";
-import { pages } from "../pages/index.ts";
-import { ActionDialog } from "./ActionDialog.tsx";
+import { connection } from "../data/live.ts";
+import { session } from "../data/session.ts";
+import { ActionDialog } from "../forms/ActionDialog.tsx";
+import { pageAt } from "../pages/index.ts";
+import { ActionButton } from "../parts/Actions.tsx";
+import { Menu } from "../parts/Menu.tsx";
+import { Tabs } from "../parts/Tabs.tsx";
 import { Banner } from "./Banner.tsx";
 import { Login } from "./Login.tsx";
-import type { Page } from "./page.ts";
-import { paramsOf, place } from "./router.ts";
-import type { Query } from "./router.ts";
-import { theme, themes } from "./theme.ts";
-import type { Theme } from "./theme.ts";
+import { place } from "./router.ts";
+import { Search } from "./Search.tsx";
+import { Sidebar } from "./Sidebar.tsx";
+import { Toast } from "./Toast.tsx";
+import { UserMenu } from "./UserMenu.tsx";
 
-const LEVELS = { broken: "bad", atRisk: "warn", checking: "busy", well: "good" } as const;
+/** What the Create button offers, by action. */
+const CREATED = {
+  "role create": "Role",
+  "vm create": "Virtual machine",
+  "share add": "Share",
+  "disk add": "Cluster disk",
+  "volume add": "Shared volume",
+  "node token": "Node",
+  "user create": "User",
+  "alert add": "Alert",
+};
 
-/** What stands around every page: where to go, who looks, and whether it can be believed. */
+/** What surrounds every page: the navigation, the user, and whether what is shown is current. */
 export function Frame() {
   const who = session.value;
   if (who === undefined) return <Banner />;
@@ -25,86 +38,79 @@ export function Frame() {
       <a class="skip" href="#page">
         Skip to content
       </a>
-      <header class="top">
-        <Brand cluster={who.cluster} />
-        <Menu access={who.access} />
-        <Settings user={who.user} isByCertificate={who.isByCertificate} />
-      </header>
-      <Banner />
-      <Shown />
+      <Navigation who={who} />
+      <div class="content">
+        <Banner />
+        <Shown />
+      </div>
       <ActionDialog />
-      <output class="notice">{notice.value}</output>
+      <Toast />
     </>
   );
 }
 
-/** Apart from the frame, which would otherwise be drawn again with every change. */
-function Brand({ cluster }: Pick<SessionView, "cluster">) {
+function Navigation({ who }: { readonly who: SessionView }) {
+  const [isOpen, setOpen] = useState(false);
+  const [isSearching, setSearching] = useState(false);
+  const here = place.value;
+  useEffect(() => setOpen(false), [here]);
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent): void => {
+      if (event.key === "Escape") setOpen(false);
+      if (event.key !== "k" || !(event.ctrlKey || event.metaKey) || document.querySelector("dialog") !== null) return;
+      event.preventDefault();
+      setSearching(true);
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, []);
+  const created = () =>
+    Object.entries(CREATED).map(([name, text]) => <ActionButton key={name} choice={{ name }} text={text} />);
   return (
-    <a href="/" class="brand">
-      <span class={`dot ${LEVELS[overview.value?.health.level ?? "checking"]}`} aria-hidden="true" />
-      {overview.value?.cluster.name ?? cluster}
-    </a>
-  );
-}
-
-function Menu({ access }: Pick<SessionView, "access">) {
-  const { path } = place.value;
-  return (
-    <nav class="menu" aria-label="Pages">
-      {pages
-        .filter(({ isInside, isForFull }) => isInside !== true && (isForFull !== true || access === "Full"))
-        .map((page) => (
-          <a key={page.path} href={page.path} aria-current={page.path === path ? "page" : undefined}>
-            {page.title}
-          </a>
-        ))}
-    </nav>
-  );
-}
-
-function Settings({ user, isByCertificate }: Pick<SessionView, "user" | "isByCertificate">) {
-  return (
-    <div class="settings">
-      <select
-        aria-label="Theme"
-        value={theme.value}
-        onChange={(event) => (theme.value = event.currentTarget.value as Theme)}
-      >
-        {themes.map((one) => (
-          <option key={one} value={one}>
-            {one}
-          </option>
-        ))}
-      </select>
-      {isByCertificate === true ? (
-        <span class="quiet">{user} · by certificate</span>
-      ) : (
-        <button type="button" class="quiet" onClick={() => void logOut()}>
-          {user ?? "root"} · Log out
+    <>
+      <header class="top">
+        <button
+          type="button"
+          class="plain icon-only opener"
+          aria-label="Sections"
+          aria-controls="sidebar"
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
+          <MenuIcon aria-hidden="true" />
         </button>
-      )}
-    </div>
+        <button type="button" class="search" aria-keyshortcuts="Control+K" onClick={() => setSearching(true)}>
+          <SearchIcon aria-hidden="true" />
+          <span>
+            Search<span class="minor"> objects and actions</span>
+          </span>
+          <kbd class="minor">Ctrl K</kbd>
+        </button>
+        {who.access === "Full" && (
+          <Menu
+            button={
+              <>
+                <Plus aria-hidden="true" /> Create
+              </>
+            }
+            items={created}
+          />
+        )}
+        <UserMenu who={who} />
+      </header>
+      <Sidebar who={who} current={pageAt(here.path)?.section} isOpen={isOpen} />
+      {isSearching && <Search onClose={() => setSearching(false)} />}
+    </>
   );
-}
-
-/** undefined = there is no such page. */
-export function pageAt(path: string): { readonly page: Page; readonly params: Query } | undefined {
-  for (const page of pages) {
-    const params = paramsOf(page.path, path);
-    if (params !== null) return { page, params };
-  }
-  return undefined;
 }
 
 function Shown() {
   const { path, query } = place.value;
   const found = pageAt(path);
-  const title = found?.page.title ?? "Page not found";
-  const about = Object.values(found?.params ?? {}).at(-1);
+  const title = found?.params["name"] ?? found?.page.title ?? "Page not found";
   useEffect(() => {
-    document.title = `${about ?? title} · ${session.value?.cluster ?? "Muster"}`;
-  }, [title, about]);
+    document.title = `${title} · ${session.value?.cluster ?? "Muster"}`;
+  }, [title]);
   if (found === undefined)
     return (
       <main id="page">
@@ -114,21 +120,16 @@ function Shown() {
         </p>
       </main>
     );
-  const { page, params } = found;
+  const { section, page, params } = found;
+  const isTab = section.pages.includes(page);
+  const tabs = section.pages.map((one) => ({ title: one.title, href: one.path, isCurrent: one === page }));
   return (
     <main id="page" tabIndex={-1} class={connection.value.kind === "lost" ? "old" : ""}>
-      <Title page={page.title} about={about} />
-      <p class="question">{page.question}</p>
-      <page.View key={path} params={params} query={query} />
+      {isTab && <h1>{section.title}</h1>}
+      {isTab && tabs.length > 1 && <Tabs name={section.title} tabs={tabs} />}
+      <div class="stack">
+        <page.View key={`${page.path} ${params["name"]}`} params={params} query={query} />
+      </div>
     </main>
-  );
-}
-
-function Title({ page, about }: { readonly page: string; readonly about: string | undefined }) {
-  if (about === undefined) return <h1>{page}</h1>;
-  return (
-    <h1>
-      <span class="kind">{page}</span> {about}
-    </h1>
   );
 }

@@ -2,8 +2,9 @@ import { useState } from "preact/hooks";
 import { Refusal } from "../data/api.ts";
 import { logIn } from "../data/session.ts";
 import { CommandLine } from "../parts/CommandLine.tsx";
+import { Brand } from "./Brand.tsx";
 
-/** With a user's token; who is root on a node gets a link instead. */
+/** With a user's token. Root on a node gets a link instead. */
 export function Login() {
   const [problem, setProblem] = useState<Refusal | null>(null);
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -16,8 +17,10 @@ export function Login() {
     }
   };
   return (
-    <main class="login">
-      <h1>Muster</h1>
+    <main class="login card">
+      <h1>
+        <Brand />
+      </h1>
       <form onSubmit={(event) => void submit(event)}>
         <label htmlFor="token">Your token</label>
         <input id="token" name="token" type="password" autocomplete="current-password" required />
@@ -30,7 +33,7 @@ export function Login() {
           </p>
         )}
       </form>
-      <p class="quiet">An administrator can create one with:</p>
+      <p class="quiet">An administrator can create one under Access, or with:</p>
       <CommandLine line="muster user token NAME" />
       <p class="quiet">Or run this on a node to get a login link:</p>
       <CommandLine line="muster console" />

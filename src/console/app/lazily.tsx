@@ -1,11 +1,12 @@
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { LazyView, PageProps } from "./page.ts";
 
-/** A view that is loaded when it is shown first: `View: lazily(() => import("./view.tsx"))`. */
-export function lazily(load: () => Promise<{ readonly View: ComponentType<PageProps> }>): LazyView {
-  let loaded: ComponentType<PageProps> | null = null;
-  function Lazy(props: PageProps) {
+/** A component with a large library, which is loaded when it is first shown. */
+export function lazily<Props extends object>(
+  load: () => Promise<{ readonly View: ComponentType<Props> }>,
+): ComponentType<Props> {
+  let loaded: ComponentType<Props> | null = null;
+  function Loading(props: Props) {
     const [, redraw] = useState(0);
     const [problem, setProblem] = useState<string | null>(null);
     useEffect(() => {
@@ -15,8 +16,8 @@ export function lazily(load: () => Promise<{ readonly View: ComponentType<PagePr
           loaded = View;
           redraw(1);
         },
-        // After an update of the node its files have other names.
-        () => setProblem("This page could not be loaded. Reload to try again."),
+        // After an update of the node, its files have other names.
+        () => setProblem("This could not be loaded. Reload the page to try again."),
       );
     }, []);
     if (loaded !== null) {
@@ -25,5 +26,5 @@ export function lazily(load: () => Promise<{ readonly View: ComponentType<PagePr
     }
     return <p class="quiet">{problem ?? "Loading…"}</p>;
   }
-  return Object.assign(Lazy, { preload: () => void load().catch(() => undefined) });
+  return Loading;
 }

@@ -1,22 +1,26 @@
+import type { LucideIcon } from "lucide-preact";
 import type { ComponentType } from "preact";
 import type { Query } from "./router.ts";
 
-/** A page of the console. What it needs beyond this is loaded when it is opened. */
-export interface Page {
-  /** `/roles/:role`: parts with a colon are params. */
-  readonly path: string;
+/** An entry of the sidebar. */
+export interface Section {
   readonly title: string;
-  /** What an administrator finds out here. */
-  readonly question: string;
-  readonly View: LazyView;
-  /** It is reached from others, not from the menu. */
-  readonly isInside?: true;
-  /** Only who may do everything is offered it. */
+  readonly icon: LucideIcon;
+  /** Its tabs. The entry leads to the first. */
+  readonly pages: readonly Page[];
+  /** Pages of single objects. They draw their own headings. */
+  readonly inside: readonly Page[];
+  /** Only users with full access may read it. */
   readonly isForFull?: true;
 }
 
-/** `preload` begins to load it before it is drawn. */
-export type LazyView = ComponentType<PageProps> & { readonly preload?: () => void };
+/** A page of the console. */
+export interface Page {
+  /** `/roles/:name/:tab?`: parts with a colon are params. */
+  readonly path: string;
+  readonly title: string;
+  readonly View: ComponentType<PageProps>;
+}
 
 export interface PageProps {
   readonly params: Query;

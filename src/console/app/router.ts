@@ -18,6 +18,7 @@ function read(): Place {
 /** @param isReplacing the step back leads past the place that is left */
 export function go(href: string, isReplacing = false): void {
   history[isReplacing ? "replaceState" : "pushState"](null, "", href);
+  if (!isReplacing && location.pathname !== place.peek().path) scrollTo(0, 0);
   place.value = read();
 }
 
@@ -35,6 +36,14 @@ export function hrefOf(path: string, query: Readonly<Record<string, string | und
   return `${path}${search === "" ? "" : `?${search}`}`;
 }
 
+let hasUnsaved = false;
+
+/** Until the returned function is called, a link is followed only after a question. */
+export function guardUnsaved(): () => void {
+  hasUnsaved = true;
+  return () => (hasUnsaved = false);
+}
+
 /** Ordinary links work: the browser loads nothing for those of the console. */
 export function followLinks(): void {
   addEventListener("popstate", () => (place.value = read()));
@@ -46,18 +55,18 @@ export function followLinks(): void {
     // To a part of the same page the browser goes by itself, and takes the keyboard there.
     if (link.hash !== "" && link.pathname === location.pathname) return;
     event.preventDefault();
-    go(link.pathname + link.search);
+    if (!hasUnsaved || confirm("Discard the changes that you have not saved?")) go(link.pathname + link.search);
   });
 }
 
-/** The names in a path such as `/roles/:role`; null = it is another one. */
+/** The names in a path such as `/roles/:name/:tab?`; null = it is another path. */
 export function paramsOf(pattern: string, path: string): Query | null {
-  const wanted = pattern.split("/");
   const given = path.split("/");
+  const wanted = pattern.split("/").filter((part, position) => position < given.length || !part.endsWith("?"));
   if (wanted.length !== given.length) return null;
   const params: Record<string, string> = {};
   for (const [position, part] of wanted.entries())
-    if (part.startsWith(":")) params[part.slice(1)] = decodeURIComponent(given[position]!);
+    if (part.startsWith(":")) params[part.replace(/[:?]/g, "")] = decodeURIComponent(given[position]!);
     else if (part !== given[position]) return null;
   return params;
 }

@@ -1,4 +1,4 @@
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
 
 /** Dark, light, or as the system is: kept in this browser. */
 
@@ -12,3 +12,10 @@ theme.subscribe((now) => {
   document.documentElement.dataset["theme"] = now;
   localStorage.setItem(KEY, now);
 });
+
+const query = matchMedia("(prefers-color-scheme: dark)");
+const isSystemDark = signal(query.matches);
+query.addEventListener("change", ({ matches }) => (isSystemDark.value = matches));
+
+/** For what is drawn on a canvas. */
+export const isDark = computed(() => (theme.value === "system" ? isSystemDark.value : theme.value === "dark"));

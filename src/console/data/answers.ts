@@ -1,5 +1,4 @@
 import { useSignal } from "@preact/signals";
-import type { ReadonlySignal, Signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { ChangeObject } from "../../model/changes.ts";
@@ -10,72 +9,76 @@ import { onChanges } from "./live.ts";
 export interface Answered<Answer> {
   /** null = there is none yet. */
   readonly value: Answer | null;
-  /** Why there is no newer one; null = it is as new as it can be. */
+  /** Why there is no newer one; null = it is current. */
   readonly refusal: Refusal | null;
-  /** When it came, by the browser's clock. */
-  readonly atMs: number;
 }
 
-export const NOTHING_YET = { value: null, refusal: null, atMs: 0 } as const;
+/** When to ask again, beside after an action. */
+export interface Following {
+  /** After a change of such an object. */
+  readonly on?: readonly ChangeObject[];
+  /** This often, for what changes without a change of the cluster, such as progress. */
+  readonly everyMs?: number;
+  /** The pause after an answer; longer for those that all nodes have to look for. */
+  readonly restMs?: number;
+}
 
-const TOGETHER_MS = 150;
+const NOTHING_YET = { value: null, refusal: null } as const;
+const REST_MS = 150;
 
 /**
- * Asks, and asks again when one of these objects has changed.
+ * Asks a declared question, and keeps the answer current while the component is shown.
  *
  * ```tsx
- * const quorum = useAnswer("quorum show", "", ["quorum", "node"]);
- * return quorum.value.value === null ? <Waiting of={quorum.value} /> : …;
+ * const quorum = useAnswer("quorum show", "", { on: ["quorum", "node"] });
+ * return quorum.value === null ? <Waiting of={quorum} /> : …;
  * ```
  */
 export function useAnswer<Name extends QueryName>(
   question: Name,
-  about = "",
-  objects: readonly ChangeObject[] = [],
-): ReadonlySignal<Answered<AnswerOf<Name>>> {
-  return useFresh(() => ask(question, about), `${question} ${about}`, objects);
+  about: string,
+  following: Following,
+): Answered<AnswerOf<Name>> {
+  return useFresh(() => ask(question, about), `${question} ${about}`, following);
 }
 
-/** Reads once, and shows what came of it unless nobody looks any more. */
-export async function renew<Answer>(
-  answer: Signal<Answered<Answer>>,
-  read: () => Promise<Answer>,
-  isOver: () => boolean,
-): Promise<void> {
-  try {
-    const value = await read();
-    if (!isOver()) answer.value = { value, refusal: null, atMs: Date.now() };
-  } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    // What is not there any more is not shown as if it were.
-    if (!isOver())
-      answer.value = { ...answer.peek(), ...(error.status === 404 ? { value: null } : {}), refusal: error };
-  }
-}
-
-/** The same for what is no declared question. @param key another one = another answer */
-export function useFresh<Answer>(
-  read: () => Promise<Answer>,
-  key: string,
-  objects: readonly ChangeObject[],
-): ReadonlySignal<Answered<Answer>> {
+/** The same for any request. One is sent at a time. @param key another key = another answer */
+export function useFresh<Answer>(read: () => Promise<Answer>, key: string, following: Following): Answered<Answer> {
+  const { on = [], everyMs, restMs = REST_MS } = following;
   const answer = useSignal<Answered<Answer>>(NOTHING_YET);
   useEffect(() => {
-    let isOver = false;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const refresh = (): Promise<void> => renew(answer, read, () => isOver);
+    let [isOver, isBusy, isDue] = [false, false, false];
+    const refresh = async (): Promise<void> => {
+      isDue = true;
+      if (isBusy) return;
+      for (isBusy = true; isDue && !isOver; await new Promise((resolve) => setTimeout(resolve, restMs))) {
+        isDue = false;
+        const next = await read().then(
+          (value) => ({ value, refusal: null }),
+          (error: unknown) => refused(answer.peek(), error),
+        );
+        if (!isOver) answer.value = next;
+      }
+      isBusy = false;
+    };
     answer.value = NOTHING_YET;
     void refresh();
     const stop = onChanges((change) => {
-      if (change !== null && !change.changes.some(({ object }) => objects.includes(object))) return;
-      clearTimeout(timer);
-      timer = setTimeout(() => void refresh(), TOGETHER_MS);
+      if (change === null || change.changes.some(({ object }) => on.includes(object))) void refresh();
     });
+    const poll = (): void => void (document.visibilityState === "visible" && refresh());
+    const timer = everyMs === undefined ? undefined : setInterval(poll, everyMs);
     return () => {
       isOver = true;
-      clearTimeout(timer);
+      clearInterval(timer);
       stop();
     };
   }, [key]);
-  return answer;
+  return answer.value;
+}
+
+/** The last answer stays, unless the object no longer exists. */
+function refused<Answer>({ value }: Answered<Answer>, error: unknown): Answered<Answer> {
+  if (!(error instanceof Refusal)) throw error;
+  return { value: error.status === 404 ? null : value, refusal: error };
 }

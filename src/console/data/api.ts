@@ -2,38 +2,31 @@ import { queries } from "../../client/queries.ts";
 import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { requestOf } from "../../model/commands/request.ts";
+import { ErrorCatalogue, MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
+import type { Api, CallOptions, Method } from "../actions/action.ts";
 
 /** The cluster's API, as a page asks it: the session's cookie goes along by itself. */
 
-type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-type Query = Readonly<Record<string, string | undefined>>;
-
-interface Options {
-  readonly query?: Query;
-  readonly body?: unknown;
+interface Options extends CallOptions {
   /** Instead of the cookie, for a login. */
   readonly token?: string;
-  readonly timeoutMs?: number;
 }
 
 const TIMEOUT_MS = 20_000;
+/** The nodes examine a new resource before it is created. */
+const COMMAND_MS = 90_000;
 
-/** The cluster said no, or nobody answered; the message is for people. */
-export class Refusal extends Error {
-  /** 0 = nobody answered. */
+/** The cluster refused, or did not answer. Its words are kept, because a node may be of a later release. */
+export class Refusal extends MusterError {
+  /** 0 = no answer. */
   readonly status: number;
-  /** What to do next. */
-  readonly next: string;
-  /** The input that is wrong; null = none is. */
-  readonly field: string | null;
 
-  constructor(status: number, { message, next, field }: Pick<ErrorBody, "message" | "next" | "field">) {
-    super(message);
+  constructor(status: number, { code, message, next, field }: Omit<ErrorBody, "details">) {
+    super(code in ErrorCatalogue ? code : "MUSTER_INTERNAL", { next, ...(field !== null && { field }) });
     this.status = status;
-    this.next = next;
-    this.field = field;
+    this.message = message;
   }
 }
 
@@ -67,6 +60,7 @@ async function open(method: Method, path: string, options: Options): Promise<Res
     });
   } catch {
     throw new Refusal(0, {
+      code: "MUSTER_NOT_REACHABLE",
       message: `${location.host} is not responding.`,
       next: "Wait, or try another node.",
       field: null,
@@ -74,10 +68,9 @@ async function open(method: Method, path: string, options: Options): Promise<Res
   }
   if (response.ok) return response;
   const answer = (await response.json().catch(() => null)) as { readonly error?: ErrorBody } | null;
-  throw new Refusal(
-    response.status,
-    answer?.error ?? { message: `The request failed with status ${response.status}.`, next: "Try again.", field: null },
-  );
+  const message = `The request failed with status ${response.status}.`;
+  const unknown = { code: "MUSTER_INTERNAL", message, next: "Try again.", field: null } as const;
+  throw new Refusal(response.status, answer?.error ?? unknown);
 }
 
 /** @param about the name of what the question is about; none for a list. @throws Refusal */
@@ -89,7 +82,18 @@ export function ask<Name extends QueryName>(question: Name, about = ""): Promise
 }
 
 /** Runs a command, or only plans it. @throws Refusal nothing was changed then, unless nobody answered */
-export function command(one: Command, isDryRun = false): Promise<Done> {
+function command(one: Command, isDryRun = false): Promise<Done> {
   const { method, path, query, body } = requestOf(one);
-  return call(method, path, { query: { ...query, dryRun: isDryRun ? "true" : undefined }, body });
+  return call(method, path, {
+    query: { ...query, dryRun: isDryRun ? "true" : undefined },
+    body,
+    timeoutMs: COMMAND_MS,
+  });
 }
+
+export const api: Api = {
+  ask,
+  call,
+  command,
+  whatIf: (steps) => call("POST", "/what-if", { body: { steps }, timeoutMs: COMMAND_MS }),
+};

@@ -34,6 +34,11 @@ export function onChanges(listener: Listener): () => void {
   return () => listeners.delete(listener);
 }
 
+/** Has every page ask again, after an action: not every change is announced by the cluster. */
+export function askAgain(): void {
+  for (const listener of listeners) listener(null);
+}
+
 /** With the time to draw it, a silence is said within a second. */
 const SILENCE_MS = 950;
 const GIVE_UP_MS = 3_000;

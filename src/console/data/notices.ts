@@ -1,13 +1,14 @@
 import { signal } from "@preact/signals";
 
-/** What was just done, for a moment. */
-export const notice = signal<string | null>(null);
+/** What came of the last action. */
+export const notice = signal<{ readonly text: string; readonly isFailure: boolean } | null>(null);
 
 const SHOWN_MS = 6_000;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-export function say(text: string): void {
-  notice.value = text;
+/** @param isFailure it stays until it is dismissed, or the next one comes */
+export function say(text: string, isFailure = false): void {
+  notice.value = { text, isFailure };
   clearTimeout(timer);
-  timer = setTimeout(() => (notice.value = null), SHOWN_MS);
+  if (!isFailure) timer = setTimeout(() => (notice.value = null), SHOWN_MS);
 }

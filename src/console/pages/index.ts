@@ -1,19 +1,178 @@
-import type { Page } from "../app/page.ts";
-import { addNode, addRole, chooseWitness, page as add } from "./add/index.tsx";
-import { page as audit } from "./audit/index.tsx";
-import { page as balancing } from "./balancing/index.tsx";
-import { page as failover } from "./failover/index.tsx";
-import { page as map } from "./map/index.tsx";
-import { page as networks } from "./networks/index.tsx";
-import { page as node } from "./node/index.tsx";
-import { page as now } from "./now/index.tsx";
-import { page as role } from "./role/index.tsx";
-import { page as timeline } from "./timeline/index.tsx";
-import { page as votes } from "./votes/index.tsx";
+import {
+  Activity,
+  Boxes,
+  ChartNoAxesGantt,
+  ClipboardCheck,
+  FolderOpen,
+  HardDrive,
+  KeyRound,
+  LayoutDashboard,
+  LayoutGrid,
+  ListChecks,
+  Monitor,
+  Network,
+  RefreshCw,
+  ScrollText,
+  Server,
+  Settings,
+  Split,
+  Vote,
+} from "lucide-preact";
+import type { LucideIcon } from "lucide-preact";
+import { kinds } from "../actions/kinds.ts";
+import type { Kind } from "../actions/kinds.ts";
+import type { Page, Section } from "../app/page.ts";
+import { paramsOf } from "../app/router.ts";
+import type { Query } from "../app/router.ts";
+import * as users from "./access/users.tsx";
+import * as audit from "./audit/view.tsx";
+import * as balancing from "./balancing/view.tsx";
+import * as backup from "./cluster/backup.tsx";
+import * as database from "./cluster/database.tsx";
+import * as domain from "./cluster/domain.tsx";
+import * as cluster from "./cluster/settings.tsx";
+import * as alerts from "./events/alerts.tsx";
+import * as events from "./events/view.tsx";
+import * as failover from "./failover/view.tsx";
+import * as machines from "./machines/list.tsx";
+import * as machine from "./machines/machine.tsx";
+import * as map from "./map/view.tsx";
+import * as networks from "./networks/view.tsx";
+import * as nodes from "./nodes/list.tsx";
+import * as node from "./nodes/node.tsx";
+import * as sites from "./nodes/sites.tsx";
+import * as operations from "./operations/list.tsx";
+import * as overview from "./overview/view.tsx";
+import * as quorum from "./quorum/view.tsx";
+import * as roles from "./roles/list.tsx";
+import * as orders from "./roles/orders.tsx";
+import * as resources from "./roles/resources.tsx";
+import * as role from "./roles/role.tsx";
+import * as rules from "./roles/rules.tsx";
+import * as types from "./roles/types.tsx";
+import * as openFiles from "./shares/open-files.tsx";
+import * as shares from "./shares/shares.tsx";
+import * as shareUsers from "./shares/users.tsx";
+import * as disks from "./storage/disks.tsx";
+import * as iscsi from "./storage/iscsi.tsx";
+import * as volumes from "./storage/volumes.tsx";
+import * as failovers from "./timeline/failovers.tsx";
+import * as timeline from "./timeline/view.tsx";
+import * as updateSettings from "./updates/settings.tsx";
+import * as updates from "./updates/view.tsx";
+import * as validation from "./validation/view.tsx";
 
-/** In their order. Each view is loaded when it is opened. */
-const menu: readonly Page[] = [now, map, timeline, votes, networks, balancing, audit, add];
-/** Reached from others. */
-const inside: readonly Page[] = [role, node, failover, addRole, addNode, chooseWitness];
+/** The navigation: every section with its pages. */
 
-export const pages: readonly Page[] = [...menu, ...inside];
+const page = (path: string, title: string, View: Page["View"]): Page => ({ path, title, View });
+const list = (kind: Kind, title: string, View: Page["View"]): Page => page(kinds[kind].list, title, View);
+const one = (kind: Kind, View: Page["View"]): Page => page(`${kinds[kind].list}/:name/:tab?`, kinds[kind].title, View);
+
+function section(title: string, icon: LucideIcon, pages: Page[], inside: Page[] = []): Section {
+  return { title, icon, pages, inside };
+}
+
+/** By their headings in the sidebar. */
+export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
+  "": [
+    section("Overview", LayoutDashboard, [page("/", "Overview", overview.View)]),
+    section("Map", LayoutGrid, [page("/map", "Map", map.View)]),
+  ],
+  Workloads: [
+    section(
+      "Roles",
+      Boxes,
+      [
+        list("role", "Roles", roles.List),
+        list("resource", "Resources", resources.List),
+        list("rule", "Affinity rules", rules.List),
+        list("order", "Start orders", orders.List),
+        list("type", "Resource types", types.List),
+      ],
+      [one("role", role.One), one("resource", resources.One), one("rule", rules.One), one("order", orders.One)],
+    ),
+    section("Virtual machines", Monitor, [list("vm", "Virtual machines", machines.List)], [one("vm", machine.One)]),
+    section(
+      "Shares",
+      FolderOpen,
+      [
+        list("share", "Shares", shares.List),
+        page("/open-files", "Open files", openFiles.View),
+        list("share user", "Share users", shareUsers.List),
+      ],
+      [one("share", shares.One)],
+    ),
+    section("Load balancing", Split, [list("nlb", "Load balancing", balancing.View)]),
+  ],
+  Infrastructure: [
+    section(
+      "Nodes",
+      Server,
+      [list("node", "Nodes", nodes.List), list("site", "Sites", sites.List)],
+      [one("node", node.One), one("site", sites.One)],
+    ),
+    section(
+      "Storage",
+      HardDrive,
+      [
+        list("disk", "Disks", disks.List),
+        list("volume", "Shared volumes", volumes.List),
+        list("iscsi target", "iSCSI targets", iscsi.List),
+      ],
+      [one("disk", disks.One), one("volume", volumes.One)],
+    ),
+    section("Networks", Network, [list("network", "Networks", networks.List)], [one("network", networks.One)]),
+    section("Quorum", Vote, [list("witness", "Quorum", quorum.View)]),
+  ],
+  Activity: [
+    section(
+      "Events",
+      Activity,
+      [page("/events", "Events", events.View), list("alert", "Alerts", alerts.List)],
+      [one("alert", alerts.One)],
+    ),
+    section(
+      "Timeline",
+      ChartNoAxesGantt,
+      [page("/timeline", "Timeline", timeline.View), page("/failovers", "Failovers", failovers.View)],
+      [page("/failovers/:id/:name", "Failover", failover.View)],
+    ),
+    section("Operations", ListChecks, [list("operation", "Operations", operations.List)]),
+    section("Audit log", ScrollText, [page("/audit", "Audit log", audit.View)]),
+  ],
+  Administration: [
+    { ...section("Validation", ClipboardCheck, [list("validation", "Validation", validation.List)]), isForFull: true },
+    section("Updates", RefreshCw, [
+      list("update", "Update runs", updates.List),
+      page("/update-settings", "Options and schedule", updateSettings.View),
+    ]),
+    section("Access", KeyRound, [list("user", "Users", users.List)], [one("user", users.One)]),
+    section("Cluster settings", Settings, [
+      list("cluster", "Properties", cluster.List),
+      list("backup", "Backup", backup.List),
+      list("domain", "Active Directory", domain.List),
+      list("database", "Database", database.List),
+    ]),
+  ],
+};
+
+export const sections: readonly Section[] = Object.values(sectionGroups).flat();
+
+/** Addresses of release 0.3 that may be in bookmarks. */
+const FORMER: Readonly<Record<string, string>> = {
+  "/votes": "/quorum",
+  "/add": "/roles",
+  "/add/role": "/roles",
+  "/add/node": "/nodes",
+  "/add/witness": "/quorum",
+};
+
+/** undefined = there is no such page. */
+export function pageAt(path: string): { section: Section; page: Page; params: Query } | undefined {
+  for (const owner of sections)
+    for (const found of [...owner.pages, ...owner.inside]) {
+      const params = paramsOf(found.path, FORMER[path] ?? path);
+      if (params !== null) return { section: owner, page: found, params };
+    }
+  return undefined;
+}

@@ -1,37 +1,119 @@
-import { actionsOn, chosen, labelOf } from "../data/actions.ts";
-import type { Noun, Subject } from "../data/actions.ts";
+import { ChevronDown, Ellipsis } from "lucide-preact";
+import { isSettings } from "../actions/action.ts";
+import type { Action, Choice, Values } from "../actions/action.ts";
+import { actions } from "../actions/index.ts";
+import { hasPage } from "../actions/kinds.ts";
+import type { Kind } from "../actions/kinds.ts";
+import { actionsOf, actionsOn, labelOn, mayRun } from "../actions/offered.ts";
+import type { Condition } from "../actions/offered.ts";
+import { choose } from "../data/choice.ts";
+import { session } from "../data/session.ts";
+import { Menu } from "./Menu.tsx";
 
-interface Props {
-  readonly noun: Noun;
+/** The buttons for actions. Which there are follows from the kind of the object, its state and the user's access. */
+
+/** An object that something can be done to. */
+export interface Subject extends Condition {
   readonly name: string;
-  /** Who may operate some roles only is offered what is about these. */
-  readonly within: string | null;
-  readonly of: Subject;
-  /** So many buttons; the others are behind one. */
-  readonly most?: number;
+  /** What else identifies it, such as its file server. */
+  readonly values?: Values;
 }
 
-const MOST = 4;
+const BUTTONS_MAX = 4;
 
-/** Buttons for what can be done with a role, a node or a resource now. */
-export function Actions({ noun, name, within, of, most = MOST }: Props) {
-  const { often, rarely } = actionsOn(noun, of, within);
-  const more = [...often.slice(most), ...rarely];
-  if (often.length + more.length === 0) return null;
-  const button = (action: string) => (
-    <button key={action} type="button" onClick={() => (chosen.value = { name: action, subject: name })}>
-      {labelOf(action)}
+interface ButtonProps {
+  readonly choice: Choice;
+  readonly look?: string;
+  /** On the button, instead of the label of the action. */
+  readonly text?: string;
+  /** The role that it concerns. */
+  readonly role?: string | undefined;
+}
+
+/** Nothing, if the user may not do it. */
+export function ActionButton({ choice, look = "", text, role }: ButtonProps) {
+  const action = actions.get(choice.name)!;
+  if (!mayRun(session.value!, action, role)) return null;
+  return (
+    <button type="button" class={look} onClick={() => choose(choice)}>
+      {text ?? choice.label ?? action.label}
     </button>
   );
+}
+
+interface GroupProps {
+  readonly all: readonly Action[];
+  readonly choiceOf: (action: Action) => Choice;
+  /** Of the menu, for screen readers. */
+  readonly name: string;
+  /** So many get a button. */
+  readonly most?: number;
+  readonly isCompact?: boolean;
+  readonly hasPrimary?: boolean;
+}
+
+function Group({ all, choiceOf, name, most = BUTTONS_MAX, isCompact = false, hasPrimary = false }: GroupProps) {
+  if (all.length === 0) return null;
+  const isFew = all.length <= 2 && !isCompact;
+  const first = all
+    .filter(({ isFrequent, isDestructive }) => isFrequent === true || (isFew && (!isDestructive || all.length === 1)))
+    .slice(0, most);
+  const rest = all.filter((one) => !first.includes(one));
+  const items = () =>
+    rest
+      .toSorted((left, right) => Number(left.isDestructive === true) - Number(right.isDestructive === true))
+      .map((one) => (
+        <ActionButton key={one.name} choice={choiceOf(one)} look={one.isDestructive ? "destructive" : ""} />
+      ));
+  const more = isCompact ? (
+    <Ellipsis aria-hidden="true" />
+  ) : (
+    <>
+      {first.length === 0 ? "Actions" : "More"} <ChevronDown aria-hidden="true" />
+    </>
+  );
+  const lookOf = (one: Action): string =>
+    isCompact ? "small" : hasPrimary && one === first[0] && one.isFrequent === true ? "primary" : "";
   return (
     <div class="actions">
-      {often.slice(0, most).map(button)}
-      {more.length > 0 && (
-        <details class="more">
-          <summary aria-label={`More actions for ${name}`}>More</summary>
-          <div>{more.map(button)}</div>
-        </details>
-      )}
+      {first.map((one) => (
+        <ActionButton key={one.name} choice={choiceOf(one)} look={lookOf(one)} />
+      ))}
+      {rest.length > 0 && <Menu name={name} button={more} look={isCompact ? "plain icon-only" : ""} items={items} />}
+    </div>
+  );
+}
+
+interface Props {
+  readonly kind: Kind;
+  readonly subjects: readonly Subject[];
+  /** For a row of a table: so many small buttons, and a menu. */
+  readonly inRow?: number;
+}
+
+/** What can be done with one object, or with several at once. */
+export function Actions({ kind, subjects, inRow }: Props) {
+  // Where there is a page, its settings are a tab of it.
+  const all = actionsOn(session.value!, kind, subjects).filter(({ name }) => !hasPage(kind) || !isSettings(name));
+  const names = subjects.map(({ name }) => name);
+  return (
+    <Group
+      all={all}
+      choiceOf={(one) => ({ name: one.name, subjects: names, values: subjects[0]?.values, label: labelOn(kind, one) })}
+      name={`More actions for ${names.length === 1 ? names[0] : "the selection"}`}
+      most={inRow}
+      isCompact={inRow !== undefined}
+    />
+  );
+}
+
+/** The actions of a page that lists these kinds. They stand beside its title. */
+export function Toolbar({ kinds, of }: { readonly kinds: readonly Kind[]; readonly of?: Condition }) {
+  const isShownAsForm = (name: string): boolean => name === "cluster set" || name === "update set";
+  const all = actionsOf(session.value!, kinds, of).filter(({ name }) => !isShownAsForm(name));
+  return (
+    <div class="toolbar">
+      <Group all={all} choiceOf={({ name }) => ({ name })} name="More actions" hasPrimary />
     </div>
   );
 }

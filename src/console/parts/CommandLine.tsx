@@ -1,3 +1,4 @@
+import { Check, Copy } from "lucide-preact";
 import { useState } from "preact/hooks";
 
 const COPIED_MS = 1_500;
@@ -10,11 +11,17 @@ export function CommandLine({ line }: { readonly line: string }) {
     setCopied(true);
     setTimeout(() => setCopied(false), COPIED_MS);
   };
+  const Icon = isCopied ? Check : Copy;
   return (
     <span class="command">
       <code>{line}</code>
-      <button type="button" class="quiet" aria-label={`Copy: ${line}`} onClick={() => void copy()}>
-        {isCopied ? "Copied" : "Copy"}
+      <button
+        type="button"
+        class="plain icon-only"
+        aria-label={isCopied ? "Copied" : "Copy"}
+        onClick={() => void copy()}
+      >
+        <Icon aria-hidden="true" />
       </button>
     </span>
   );

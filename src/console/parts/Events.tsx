@@ -1,38 +1,131 @@
+import { Info } from "lucide-preact";
 import type { ClusterEvent } from "../../model/events.ts";
+import { hrefOf, place, setQuery } from "../app/router.ts";
 import { useFresh } from "../data/answers.ts";
+import type { Answered } from "../data/answers.ts";
 import { call } from "../data/api.ts";
 import { fromWall } from "../data/clock.ts";
 import { Age } from "./Age.tsx";
+import { Link } from "./links.tsx";
+import { momentText } from "./moments.ts";
+import { markOf, StateIcon, StateMark } from "./StateMark.tsx";
+import { Table } from "./Table.tsx";
+import type { Column } from "./Table.tsx";
 import { Waiting } from "./Waiting.tsx";
 
-interface Props {
-  /** Of this role, or this node; neither = of all. */
+/** Whose events; none = those of the whole cluster. */
+export interface EventScope {
   readonly group?: string;
   readonly node?: string;
-  readonly most: number;
+  readonly resource?: string;
+  /** For objects that events name only in their text. */
+  readonly mentions?: string;
 }
 
-/** By the level of an event. */
-export const eventLooks = { critical: "bad", error: "bad", warning: "warn", information: "", audit: "" } as const;
+const PAGE = 200;
+/** Of one answer. */
+const EVENTS_MAX = 1_000;
 
-/** What happened last, newest first. */
-export function Events({ group, node, most }: Props) {
-  const query = { group, node, limit: String(most) };
-  const answer = useFresh(
-    () => call<readonly ClusterEvent[]>("GET", "/events", { query }),
-    `events ${group ?? ""} ${node ?? ""}`,
-    ["role", "node", "cluster", "quorum", "network"],
-  );
-  const { value } = answer.value;
-  if (value === null) return <Waiting of={answer.value} />;
-  if (value.length === 0) return <p class="quiet">Nothing has happened yet.</p>;
+/** Newest first. */
+function useEvents(query: Readonly<Record<string, string | undefined>>): Answered<readonly ClusterEvent[]> {
+  const read = async () => (await call<readonly ClusterEvent[]>("GET", "/events", { query })).toReversed();
+  const on = ["role", "resource", "node", "cluster", "quorum", "network"] as const;
+  return useFresh(read, JSON.stringify(query), { on, restMs: 500, everyMs: 15_000 });
+}
+
+const isRoutine = ({ level }: Pick<ClusterEvent, "level">): boolean => level === "information" || level === "audit";
+
+export function LevelIcon({ level }: Pick<ClusterEvent, "level">) {
+  return isRoutine({ level }) ? <Info class="icon off" aria-hidden="true" /> : <StateMark state={level} isBare />;
+}
+
+/** The last few, beside other things. */
+export function RecentEvents({ scope = {}, most }: { scope?: EventScope; most: number }) {
+  const answer = useEvents({ ...scope, limit: String(most), level: "information" });
+  if (answer.value === null) return <Waiting of={answer} />;
+  if (answer.value.length === 0) return <p class="quiet">Nothing has happened yet.</p>;
   return (
     <ul class="events">
-      {[...value].reverse().map(({ id, level, text, wallTimeMs }) => (
-        <li key={id} class={eventLooks[level]}>
-          <Age atMs={fromWall(wallTimeMs)} /> <span>{text}</span>
+      {answer.value.map(({ id, level, text, wallTimeMs }) => (
+        <li key={id}>
+          <LevelIcon level={level} />
+          <span>{text}</span>
+          <Age atMs={fromWall(wallTimeMs)} />
         </li>
       ))}
     </ul>
   );
+}
+
+/** A moment, as a link to the timeline around it. */
+export function MomentLink({ atMs }: { readonly atMs: number }) {
+  const around = { range: "15min", until: String(atMs + 300_000), at: String(atMs) };
+  return (
+    <a class="moment" href={hrefOf("/timeline", around)}>
+      {momentText(atMs)}
+    </a>
+  );
+}
+
+const columns: readonly Column<ClusterEvent>[] = [
+  { name: "Time", value: ({ wallTimeMs }) => wallTimeMs, cell: ({ wallTimeMs }) => <MomentLink atMs={wallTimeMs} /> },
+  {
+    name: "Level",
+    value: ({ level }) => level,
+    cell: (event) => (
+      <span class="level">
+        {isRoutine(event) ? <LevelIcon level={event.level} /> : <StateIcon look={markOf(event.level).look} />}
+        <span class="minor">{isRoutine(event) ? "Information" : markOf(event.level).word}</span>
+        <span class="unseen phone">{event.level}</span>
+      </span>
+    ),
+  },
+  { name: "Event", value: ({ text }) => text, isWide: true },
+  {
+    name: "Role",
+    value: ({ group }) => group ?? "",
+    cell: ({ group }) => group !== null && <Link kind="role" name={group} />,
+    isMinor: true,
+  },
+  { name: "Node", value: ({ node }) => node ?? "", isMinor: true },
+  { name: "ID", value: ({ code }) => code, isMinor: true },
+];
+
+const LEVELS = { information: "All levels", warning: "Warnings and errors", error: "Errors only" };
+
+/** Events with a filter, page by page. Both are in the address. */
+export function EventTable({ scope: { mentions, ...scope } = {} }: { readonly scope?: EventScope }) {
+  const { level = "information", before } = place.value.query;
+  const limit = mentions === undefined ? PAGE : EVENTS_MAX;
+  const answer = useEvents({ ...scope, level, before, limit: String(limit) });
+  const all = answer.value;
+  if (all === null) return <Waiting of={answer} />;
+  const rows = mentions === undefined ? all : all.filter(({ text }) => names(text, mentions));
+  const tools = (
+    <>
+      <select aria-label="Level" value={level} onChange={(event) => setQuery({ level: event.currentTarget.value })}>
+        {Object.entries(LEVELS).map(([value, label]) => (
+          <option key={value} value={value}>
+            {label}
+          </option>
+        ))}
+      </select>
+      {before !== undefined && (
+        <button type="button" onClick={() => setQuery({ before: undefined })}>
+          Newest
+        </button>
+      )}
+      {all.length === limit && (
+        <button type="button" onClick={() => setQuery({ before: all.at(-1)!.id })}>
+          Older
+        </button>
+      )}
+    </>
+  );
+  return <Table name="Events" rows={rows} keyOf={({ id }) => id} columns={columns} tools={tools} empty="No events." />;
+}
+
+/** Whether a text has the name as a word of its own. */
+export function names(text: string, name: string): boolean {
+  return new RegExp(`(?<![\\w-])${name.replace(/[^\w]/g, "\\$&")}(?![\\w-])`, "i").test(text);
 }

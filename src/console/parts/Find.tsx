@@ -1,3 +1,4 @@
+import { Search } from "lucide-preact";
 import { place, setQuery } from "../app/router.ts";
 
 /** The filter of a page: `?find=web n3`. It is always to be seen, because a forgotten one looks like lost data. */
@@ -5,6 +6,7 @@ export function Find({ label, shown, all }: { readonly label: string; readonly s
   const text = place.value.query["find"] ?? "";
   return (
     <div class="find">
+      <Search aria-hidden="true" />
       <input
         type="search"
         aria-label={label}
@@ -12,7 +14,7 @@ export function Find({ label, shown, all }: { readonly label: string; readonly s
         value={text}
         onInput={(event) => setQuery({ find: event.currentTarget.value || undefined })}
       />
-      <output class={shown === all ? "quiet" : "warn"}>{shown === all ? `${all}` : `${shown} of ${all}`}</output>
+      <output>{text !== "" && `${shown} of ${all} shown`}</output>
     </div>
   );
 }

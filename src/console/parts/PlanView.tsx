@@ -16,7 +16,7 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
   return (
     <>
       {stopped && <p class="refusal">The cluster would stop: no set of nodes would have a majority.</p>}
-      {groups.length === 0 && !stopped && <p>This would not move, start or stop any role.</p>}
+      {groups.length === 0 && !stopped && <p>No role would be moved, started or stopped.</p>}
       <ul class="plan">
         {shown.map(({ group, before, after, ownerNode }) => {
           const move = plan.moves.findLast((one) => one.group === group);

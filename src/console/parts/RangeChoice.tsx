@@ -18,7 +18,7 @@ export function RangeChoice({ range }: { readonly range: Range }) {
   const half = (range.untilMs - range.fromMs) / 2;
   const moved = (byMs: number): string => to({ until: String(Math.round(range.untilMs + byMs)), at: undefined });
   return (
-    <nav class="twins range" aria-label="Time shown">
+    <nav class="segments" aria-label="Time shown">
       <a href={moved(-half)} aria-label="Earlier">
         ←
       </a>

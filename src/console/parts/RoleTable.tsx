@@ -1,58 +1,62 @@
+import type { ComponentChildren } from "preact";
 import type { OverviewRole } from "../../model/overview.ts";
 import { fromCluster } from "../data/clock.ts";
+import type { Subject } from "./Actions.tsx";
 import { Age } from "./Age.tsx";
-import { NodeLink, RoleLink } from "./links.tsx";
-import { StateMark } from "./StateMark.tsx";
+import { nameColumn, reasonColumn, stateColumn } from "./columns.tsx";
+import { Links } from "./links.tsx";
 import { Table } from "./Table.tsx";
+import type { Column } from "./Table.tsx";
 
 interface Props {
   readonly roles: readonly OverviewRole[];
-  readonly empty: string;
-  /** Absent = when there are many. */
-  readonly hasFind?: boolean;
+  readonly empty: ComponentChildren;
+  /** Further columns. */
+  readonly more?: readonly Column<OverviewRole>[];
+  readonly isPart?: boolean;
 }
 
+export function roleSubject({ name, state, node, movingTo, isOnHold }: OverviewRole): Subject {
+  return { name, state, node, movingTo, isOnHold, role: name };
+}
+
+/** Where a role runs. */
+export function nodesOf({ node, instances }: OverviewRole): string[] {
+  return instances.length > 0 ? instances.flatMap((one) => one.node ?? []) : node === null ? [] : [node];
+}
+
+const nodeColumn: Column<OverviewRole> = {
+  name: "Node",
+  value: (role) => nodesOf(role).join(" "),
+  cell: (role) => (
+    <>
+      <Links kind="node" names={nodesOf(role)} none="–" />
+      {role.movingTo !== null && ` → ${role.movingTo}`}
+    </>
+  ),
+};
+
+const sinceColumn: Column<OverviewRole> = {
+  name: "Since",
+  value: ({ sinceMs }) => sinceMs,
+  cell: ({ sinceMs }) => <Age atMs={fromCluster(sinceMs)} />,
+  isMinor: true,
+};
+
 /** Roles, with where they are and why. */
-export function RoleTable({ roles, empty, hasFind }: Props) {
+export function RoleTable({ roles, empty, more = [], isPart = false }: Props) {
+  const rest = isPart
+    ? [sinceColumn]
+    : [nodeColumn, ...more, sinceColumn, reasonColumn<OverviewRole>((one) => one.reason)];
   return (
-    <Table
+    <Table<OverviewRole>
       name="Roles"
       rows={roles}
       keyOf={({ id }) => id}
       empty={empty}
-      hasFind={hasFind}
-      columns={[
-        { name: "Role", value: ({ name }) => name, cell: ({ name }) => <RoleLink name={name} /> },
-        { name: "State", value: ({ state }) => state, cell: ({ state }) => <StateMark state={state} /> },
-        { name: "Node", value: nodesOf, cell: (role) => <Nodes role={role} /> },
-        {
-          name: "Since",
-          value: ({ sinceMs }) => sinceMs,
-          cell: ({ sinceMs }) => <Age atMs={fromCluster(sinceMs)} />,
-        },
-        { name: "Why", value: ({ reason }) => reason, isMinor: true },
-      ]}
+      isPart={isPart}
+      objects={{ kind: "role", subjectOf: roleSubject }}
+      columns={[nameColumn("role"), stateColumn(({ state }) => state), ...rest]}
     />
-  );
-}
-
-function nodesOf({ node, instances }: OverviewRole): string {
-  const several = instances.flatMap((one) => one.node ?? []);
-  return several.length > 0 ? several.join(" ") : (node ?? "");
-}
-
-function Nodes({ role }: { readonly role: OverviewRole }) {
-  const several = role.instances.flatMap((one) => one.node ?? []);
-  const names = several.length > 0 ? several : [role.node];
-  return (
-    <>
-      {names.map((name, place) => (
-        <span key={name}>
-          {place === 0 ? "" : ", "}
-          <NodeLink name={name} />
-        </span>
-      ))}
-      {role.movingTo !== null && <> → {role.movingTo}</>}
-    </>
   );
 }

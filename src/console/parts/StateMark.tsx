@@ -1,52 +1,107 @@
-/** States as shape, colour and letter: each alone says enough, for whoever cannot see one of them. */
+import { CircleCheck, CircleHelp, CircleMinus, LoaderCircle, OctagonX, TriangleAlert } from "lucide-preact";
+
+/** States as icon, colour and word: each alone says enough, for those who cannot see one of them. */
 
 export type Look = "good" | "busy" | "warn" | "bad" | "off" | "unknown";
 
+const ICONS = {
+  good: CircleCheck,
+  busy: LoaderCircle,
+  warn: TriangleAlert,
+  bad: OctagonX,
+  off: CircleMinus,
+  unknown: CircleHelp,
+} as const;
+
+const WORDS: Readonly<Record<Look, Readonly<Record<string, string>>>> = {
+  good: {
+    Online: "Online",
+    Up: "Up",
+    Active: "Active",
+    succeeded: "Succeeded",
+    Succeeded: "Updated",
+    UpToDate: "Up to date",
+    passed: "Passed",
+    converged: "Serving",
+    default: "Serving (default host)",
+  },
+  busy: {
+    Pending: "In progress",
+    OnlinePending: "Starting",
+    OfflinePending: "Stopping",
+    Initializing: "Starting",
+    Joining: "Joining",
+    running: "Running",
+    converging: "Converging",
+  },
+  warn: {
+    PartialOnline: "Partly online",
+    Paused: "Paused",
+    Partitioned: "Partitioned",
+    Unavailable: "Unavailable",
+    Maintenance: "Maintenance",
+    Scanned: "Updates available",
+    Skipped: "Skipped",
+    warning: "Warning",
+    draining: "Draining",
+    suspended: "Suspended",
+  },
+  bad: {
+    Failed: "Failed",
+    failed: "Failed",
+    Down: "Down",
+    Unreachable: "Unreachable",
+    critical: "Critical",
+    error: "Error",
+    mediaDisconnected: "No link",
+    notHeard: "Not responding",
+  },
+  off: { Offline: "Offline", cancelled: "Cancelled", notApplicable: "Not applicable", stopped: "Stopped" },
+  unknown: { notChecked: "Not checked" },
+};
+
 interface Mark {
   readonly look: Look;
-  readonly letter: string;
-  /** For people. */
   readonly word: string;
 }
 
-const marks: Readonly<Record<string, Mark>> = {
-  Online: { look: "good", letter: "O", word: "online" },
-  Up: { look: "good", letter: "U", word: "up" },
-  Active: { look: "good", letter: "A", word: "active" },
-  Pending: { look: "busy", letter: "…", word: "in progress" },
-  OnlinePending: { look: "busy", letter: "…", word: "starting" },
-  OfflinePending: { look: "busy", letter: "…", word: "stopping" },
-  Initializing: { look: "busy", letter: "…", word: "starting" },
-  Joining: { look: "busy", letter: "J", word: "joining" },
-  PartialOnline: { look: "warn", letter: "P", word: "partly online" },
-  Paused: { look: "warn", letter: "P", word: "paused" },
-  Partitioned: { look: "warn", letter: "P", word: "partitioned" },
-  Unavailable: { look: "warn", letter: "N", word: "unavailable" },
-  Failed: { look: "bad", letter: "F", word: "failed" },
-  Down: { look: "bad", letter: "D", word: "down" },
-  Unreachable: { look: "bad", letter: "N", word: "not reached" },
-  Offline: { look: "off", letter: "–", word: "offline" },
-};
-const UNKNOWN: Mark = { look: "unknown", letter: "?", word: "not known" };
+const marks = new Map(
+  Object.entries(WORDS).flatMap(([look, words]) =>
+    Object.entries(words).map(([state, word]) => [state, { look: look as Look, word }] as const),
+  ),
+);
 
 export function markOf(state: string): Mark {
-  return marks[state] ?? UNKNOWN;
+  return marks.get(state) ?? { look: "unknown", word: "Unknown" };
+}
+
+export function StateIcon({ look }: { readonly look: Look }) {
+  const Icon = ICONS[look];
+  return <Icon class={`icon ${look}`} aria-hidden="true" />;
+}
+
+export function Badge({ look, word }: Mark) {
+  return (
+    <span class={`state ${look}`}>
+      <StateIcon look={look} />
+      {word}
+    </span>
+  );
 }
 
 interface Props {
   readonly state: string;
-  /** Without its word, where that stands beside it. */
+  /** The word is for screen readers only, where the text beside it says the same. */
   readonly isBare?: boolean;
 }
 
 export function StateMark({ state, isBare = false }: Props) {
-  const { look, letter, word } = markOf(state);
+  const { look, word } = markOf(state);
+  if (!isBare) return <Badge look={look} word={word} />;
   return (
-    <span class="state">
-      <span class={`mark ${look}`} aria-hidden="true">
-        {letter}
-      </span>
-      <span class={isBare ? "unseen" : ""}>{word}</span>
+    <span class="bare-state" title={word}>
+      <StateIcon look={look} />
+      <span class="unseen">{word}</span>
     </span>
   );
 }

@@ -1,11 +1,17 @@
-import type { Answered } from "../data/answers.ts";
+import { Notice } from "./Notice.tsx";
 
-/** What stands where an answer will be: that it is on its way, or why there is none. */
-export function Waiting({ of: { refusal } }: { readonly of: Pick<Answered<unknown>, "refusal"> }) {
+interface Props {
+  readonly of: { readonly refusal: { readonly message: string; readonly next: string } | null };
+}
+
+/** What stands where an answer will be: that it is being loaded, or why there is none. */
+export function Waiting({ of: { refusal } }: Props) {
   if (refusal === null) return <p class="quiet">Loading…</p>;
   return (
-    <p class="refusal" role="alert">
-      {refusal.message} <span class="quiet">{refusal.next}</span>
-    </p>
+    <div role="alert">
+      <Notice look="bad">
+        {refusal.message} <span class="quiet">{refusal.next}</span>
+      </Notice>
+    </div>
   );
 }

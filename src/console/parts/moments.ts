@@ -12,6 +12,11 @@ export function clockText(ms: number): string {
   return clock.format(ms);
 }
 
+/** "03:12" */
+export function minuteText(ms: number): string {
+  return clock.format(ms).slice(0, 5);
+}
+
 /** "03:12:04.113" */
 export function exactText(ms: number): string {
   return `${clock.format(ms)}.${String(Math.floor(ms) % 1_000).padStart(3, "0")}`;

@@ -29,3 +29,9 @@ export function chosenRange(nowMs: number, otherwise: RangeName): Range {
   const untilMs = given ?? nowMs;
   return { name, fromMs: untilMs - RANGES[name], untilMs, isLive: given === null };
 }
+
+/** The chosen range as the API takes it. One that ends now has no end. */
+export function rangeQuery(nowMs: number, otherwise: RangeName): { sinceMs: string; untilMs: string | undefined } {
+  const { fromMs, untilMs, isLive } = chosenRange(nowMs, otherwise);
+  return { sinceMs: String(Math.round(fromMs)), untilMs: isLive ? undefined : String(untilMs) };
+}

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { chromium } from "playwright-core";
-import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 
 /** A real browser that looks at a real cluster, and counts what an administrator has to click. */
 
@@ -52,23 +52,67 @@ export class Visitor {
       .click();
   }
 
-  /** Reads what an action would do, and does it. @param plan what must stand there */
-  async confirm(name: string, plan: string | RegExp): Promise<void> {
+  /** Opens an entry of the sidebar, and then one of its tabs. */
+  async navigate(section: string, tab?: string): Promise<void> {
     this.clicks += 1;
-    const dialog = this.page.locator("dialog[open]");
-    await dialog.getByText(plan).first().waitFor();
-    await dialog.getByRole("button", { name, exact: true }).click();
-    await dialog.waitFor({ state: "hidden" });
+    const sidebar = this.page.getByRole("navigation", { name: "Sections" });
+    await sidebar.getByRole("link", { name: new RegExp(`^${section}`) }).click();
+    if (tab !== undefined) await this.tab(tab);
   }
 
-  /** Does something to what the page is about, by keyboard, after its command was shown. @param verb of the command */
-  async act(noun: string, name: string, label: string, verb = label.toLowerCase()): Promise<void> {
-    const actions = this.page.locator(noun === "resource" ? ".leaf .actions" : ".headline .actions");
-    const button = actions.getByText(label, { exact: true });
-    await button.waitFor({ state: "attached" });
-    if (!(await button.isVisible())) await actions.locator("summary").press("Enter");
+  async tab(name: string): Promise<void> {
+    this.clicks += 1;
+    await this.page.locator(".tabs, .segments").getByRole("link", { name, exact: true }).click();
+  }
+
+  /** The field with this label: in the dialog, if one is open. */
+  field(label: string): Locator {
+    return this.page.locator("dialog[open], body:not(:has(dialog[open]))").getByLabel(label, { exact: true });
+  }
+
+  /** Types or selects, by the labels of the fields. */
+  async enter(values: Readonly<Record<string, string>>): Promise<void> {
+    for (const [label, value] of Object.entries(values)) {
+      const field = this.field(label);
+      const isSelect = await field.evaluate((element) => element.tagName === "SELECT");
+      await (isSelect ? field.selectOption(value) : field.fill(value));
+    }
+  }
+
+  /** Asks for the preview if it does not come by itself, reads it, and runs the action. @param preview its text */
+  async confirm(name: string, preview: string | RegExp, { staysOpen = false } = {}): Promise<void> {
+    this.clicks += 1;
+    const form = this.page.locator("dialog[open], body:not(:has(dialog[open])) .save-bar");
+    const submit = form.locator("button[type=submit]:enabled");
+    if ((await submit.innerText()) === "Preview") await submit.click();
+    await form.getByText(preview).first().waitFor();
+    await form.getByRole("button", { name, exact: true }).click();
+    await (staysOpen ? submit : form).waitFor({ state: "hidden" });
+  }
+
+  /** Opens an action by keyboard, from its button or from the menu beside it. @param within a selector */
+  async choose(label: string, within = ".headline .actions, .toolbar .actions"): Promise<void> {
+    const actions = this.page.locator(within);
+    const button = actions.getByRole("button", { name: label, exact: true });
+    const menu = actions.locator("button[popovertarget]");
+    // The buttons change with the state of the object.
+    await button.or(menu).first().waitFor();
+    for (const untilMs = Date.now() + LIMIT_MS; !(await button.isVisible()) && Date.now() < untilMs;) {
+      if ((await actions.locator(":popover-open").count()) === 0) await menu.press("Enter");
+      await this.page.waitForTimeout(50);
+    }
     await button.press("Enter");
+  }
+
+  /** Does something to what the page is about, after its command was shown. @param verb of the command */
+  async act(noun: string, name: string, label: string, verb = label.toLowerCase()): Promise<void> {
+    await this.choose(label, noun === "resource" ? ".leaf .actions" : undefined);
     await this.confirm(label, new RegExp(`muster ${noun} ${verb} .?${name}`));
+  }
+
+  /** Waits until the heading of an object's page has this state. */
+  async seesState(word: string): Promise<void> {
+    await this.page.locator(".headline").getByText(word, { exact: true }).waitFor();
   }
 
   /** Waits until this stands on the page. */
@@ -81,6 +125,7 @@ export class Visitor {
     await this.page.goto(new URL(path, this.page.url()).href);
     await this.page.getByRole("heading", { level: 1 }).waitFor();
     await this.page.getByText("Loading…").first().waitFor({ state: "hidden" });
+    await this.page.locator(".graphs:empty").waitFor({ state: "hidden" });
   }
 
   /** What an administrator does in a week begins at the first page, and is done after at most four clicks. */
@@ -92,11 +137,14 @@ export class Visitor {
   }
 
   /** What a screen reader or the keyboard could not do, by axe-core. */
-  async accessible(): Promise<void> {
+  async violations(): Promise<string[]> {
     const violations = (await this.page.evaluate(
       `${AXE}; axe.run(document, { resultTypes: ["violations"] }).then((result) => result.violations)`,
     )) as readonly Violation[];
-    const told = violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary ?? ""}`);
-    assert.deepEqual(told, [], this.page.url());
+    return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary ?? ""}`);
+  }
+
+  async accessible(): Promise<void> {
+    assert.deepEqual(await this.violations(), [], this.page.url());
   }
 }

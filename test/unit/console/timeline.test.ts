@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hearingOf } from "../../../src/console/pages/networks/hearing.ts";
 import { lanesOf } from "../../../src/console/pages/timeline/lanes.ts";
-import { momentAt, placeOf, squeezed } from "../../../src/console/pages/timeline/scale.ts";
+import { momentAt, placeOf, roundMoments, squeezed } from "../../../src/console/pages/timeline/scale.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent, EventName } from "../../../src/model/events.ts";
 import type { NetworkInterfaceView } from "../../../src/model/views.ts";
 import { array, assert as holds, integer, property } from "../../support/fast-check.ts";
+import { FacadeOfCore } from "../api/facade.ts";
 
 const HOUR = 3_600_000;
 
@@ -82,4 +83,29 @@ test("each direction is told apart, and who says nothing is not known to hear no
   assert.equal(hearingOf(all, "n2", "n1"), "silent");
   assert.equal(hearingOf(all, "n3", "n1"), "unknown");
   assert.equal(hearingOf(all, "n1", "n4"), "apart");
+});
+
+test("a role has a bar only while it exists, and keeps its state when it is renamed", async () => {
+  const facade = new FacadeOfCore();
+  const steps = [
+    { verb: "group.create", name: "old" },
+    { verb: "group.set", group: "old", name: "new" },
+    { verb: "group.delete", group: "new" },
+  ] as const;
+  // The texts are those of the real core, because the lanes depend on them.
+  const { events } = await facade.whatIf(steps.map((command) => ({ what: "command", command })));
+  const changes = events.filter(({ code }) => code === EventCatalogue.ConfigurationChanged.code);
+  const timed = changes.map((one, at) => ({ ...one, wallTimeMs: 10 * (at + 1) }));
+  const lanes = lanesOf(timed, null, { fromMs: 0, untilMs: 100 });
+  assert.deepEqual(
+    lanes.map(({ name, stretches }) => [name, ...stretches.map(({ fromMs, state }) => `${fromMs} ${state}`)]),
+    [
+      ["old", "0 absent", "10 Offline", "20 absent"],
+      ["new", "0 absent", "20 Offline", "30 absent"],
+    ],
+  );
+});
+
+test("the scale is labelled at whole minutes", () => {
+  assert.deepEqual(roundMoments(26_000, 386_000, 4), [120_000, 240_000, 360_000]);
 });

@@ -1,32 +1,31 @@
 import type { NlbEvent } from "../../../nlb/core/views.ts";
+import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
-import { useOften } from "../../data/often.ts";
+import { Card } from "../../parts/Card.tsx";
+import { LevelIcon } from "../../parts/Events.tsx";
 import { momentText } from "../../parts/moments.ts";
 
 const EVERY_MS = 3_000;
-const SHOWN = "12";
-const looks = { critical: "refusal", error: "refusal", warning: "warn", information: "", audit: "" } as const;
+const SHOWN = "8";
 
-/** What happened to this host lately, the newest first: health, convergences, changes. */
+/** What happened to this host recently, the newest first: health, convergences, changes. */
 export function Events() {
-  const answer = useOften(
-    () => call<readonly NlbEvent[]>("GET", "/nlb/events", { query: { limit: SHOWN } }),
-    EVERY_MS,
-  ).value;
-  if (answer.value === null || answer.value.length === 0) return null;
+  const read = () => call<readonly NlbEvent[]>("GET", "/nlb/events", { query: { limit: SHOWN } });
+  const events = useFresh(read, "events", { everyMs: EVERY_MS }).value;
+  if (events === null || events.length === 0) return null;
   return (
-    <section>
-      <h2>Recent events on this host</h2>
-      <ul class="plain">
-        {[...answer.value].reverse().map(({ id, wallTimeMs, level, text }) => (
+    <Card title="Recent events on this host">
+      <ul class="events">
+        {events.toReversed().map(({ id, wallTimeMs, level, text }) => (
           <li key={id}>
-            <time dateTime={new Date(wallTimeMs).toISOString()} class="quiet">
+            <LevelIcon level={level} />
+            <span>{text}</span>
+            <time dateTime={new Date(wallTimeMs).toISOString()} class="age">
               {momentText(wallTimeMs)}
-            </time>{" "}
-            <span class={looks[level]}>{text}</span>
+            </time>
           </li>
         ))}
       </ul>
-    </section>
+    </Card>
   );
 }

@@ -1,4 +1,5 @@
 import type { RuleView } from "../../../nlb/core/views.ts";
+import { Actions } from "../../parts/Actions.tsx";
 
 interface Props {
   readonly rule: RuleView;
@@ -14,7 +15,7 @@ function trouble({ isHealthy, state, capacity }: Share): string {
   return capacity < 100 ? `at ${capacity} % capacity` : "";
 }
 
-export function percent({ parts, of }: Pick<Share, "parts" | "of">): string {
+function percent({ parts, of }: Pick<Share, "parts" | "of">): string {
   return `${Math.round((100 * parts) / of)} %`;
 }
 
@@ -22,14 +23,21 @@ export function percent({ parts, of }: Pick<Share, "parts" | "of">): string {
 export function RuleShares({ rule: { key, rule, shares, openConnections, health }, nameOf }: Props) {
   const without = shares.filter(({ parts }) => parts === 0);
   return (
-    <section class="rule">
-      <h3>
-        <code>{key}</code>
-        <span class="quiet">
-          {rule.mode === "single" ? "single host" : rule.mode === "disabled" ? "blocked" : `by ${words[rule.affinity]}`}
-          , {openConnections} open on this host
-        </span>
-      </h3>
+    <div class="rule">
+      <div class="card-head">
+        <h3>
+          <code>{key}</code>
+          <span class="quiet">
+            {rule.mode === "single"
+              ? "single host"
+              : rule.mode === "disabled"
+                ? "blocked"
+                : `by ${words[rule.affinity]}`}
+            , {openConnections} open on this host
+          </span>
+        </h3>
+        <Actions kind="nlb rule" subjects={[{ name: key }]} inRow={1} />
+      </div>
       <ul class="shares">
         {shares
           .filter(({ parts }) => parts > 0)
@@ -50,7 +58,7 @@ export function RuleShares({ rule: { key, rule, shares, openConnections, health 
         </p>
       )}
       {health.reason !== null && <p class="refusal">{health.reason}</p>}
-    </section>
+    </div>
   );
 }
 

@@ -1,31 +1,31 @@
-import { useState } from "preact/hooks";
-import type { BalancingView, HostView, RuleView } from "../../../nlb/core/views.ts";
+import { Split } from "lucide-preact";
+import type { BalancingView, HostView } from "../../../nlb/core/views.ts";
+import { hostName } from "../../actions/balancing.ts";
+import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
-import { useOften } from "../../data/often.ts";
 import { session } from "../../data/session.ts";
+import { Toolbar } from "../../parts/Actions.tsx";
 import { lengthText } from "../../parts/Age.tsx";
+import { Card } from "../../parts/Card.tsx";
+import { stateColumn } from "../../parts/columns.tsx";
 import { CommandLine } from "../../parts/CommandLine.tsx";
-import { Find, isFound } from "../../parts/Find.tsx";
-import { Picture } from "../../parts/Picture.tsx";
+import { Empty } from "../../parts/Empty.tsx";
+import { Fix } from "../../parts/Fix.tsx";
+import { Notice } from "../../parts/Notice.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 import { Events } from "./Events.tsx";
-import { HostAction } from "./HostAction.tsx";
-import { HostMark } from "./HostMark.tsx";
-import { NewRule } from "./NewRule.tsx";
-import { percent, RuleShares } from "./RuleShares.tsx";
+import { RuleShares } from "./RuleShares.tsx";
 
 const EVERY_MS = 1_000;
 /** Heartbeats come more often. */
 const HEARD_NOW_MS = 2_000;
 
-const hostName = ({ id, name }: Pick<HostView, "id" | "name">): string => name ?? `host ${id}`;
-
-/** @param nameOf also of hosts that are known by their number alone */
-const hostColumns = (nameOf: (host: number) => string): readonly Column<HostView>[] => [
-  { name: "Host", value: hostName },
-  { name: "State", value: ({ state }) => state, cell: (host) => <HostMark host={host} /> },
+const hostColumns: readonly Column<HostView>[] = [
+  { name: "Host", value: hostName, cell: (host) => <strong>{hostName(host)}</strong> },
+  stateColumn(({ state }) => state),
+  { name: "Address", value: ({ address }) => address ?? "", isMinor: true },
   {
     name: "Last heard",
     value: ({ heardAgoMs }) => heardAgoMs ?? -1,
@@ -33,94 +33,89 @@ const hostColumns = (nameOf: (host: number) => string): readonly Column<HostView
       heardAgoMs === null ? "" : heardAgoMs < HEARD_NOW_MS ? "now" : `${lengthText(heardAgoMs)} ago`,
     isMinor: true,
   },
-  { name: "Address", value: ({ address }) => address ?? "", isMinor: true },
-  ...(session.value?.access === "Full"
-    ? [{ name: "Action", value: () => "", cell: (host: HostView) => <HostAction host={host} nameOf={nameOf} /> }]
-    : []),
 ];
 
-interface Part {
-  readonly rule: RuleView;
-  readonly host: string;
-  readonly share: RuleView["shares"][number];
-}
-
-const partColumns: readonly Column<Part>[] = [
-  { name: "Rule", value: ({ rule }) => rule.key },
-  { name: "Host", value: ({ host }) => host },
-  { name: "Share", value: ({ share }) => share.parts / share.of, cell: ({ share }) => percent(share) },
-  { name: "Weight", value: ({ share }) => share.weight ?? "equal", isMinor: true },
-  { name: "State", value: ({ share }) => share.state },
-  { name: "Health", value: ({ share }) => (share.isHealthy ? "healthy" : "unhealthy") },
-];
-
-/** Hosts that share addresses: who takes how much of what, and why one takes nothing. */
+/** Hosts that share addresses: which takes how much of what, and why one takes nothing. */
 export function View() {
-  const answer = useOften(() => call<BalancingView>("GET", "/nlb/status"), EVERY_MS).value;
-  const [isMaking, setMaking] = useState(false);
+  const answer = useFresh(() => call<BalancingView>("GET", "/nlb/status"), "status", { everyMs: EVERY_MS });
   if (answer.value === null) return answer.refusal?.status === 409 ? <NoHost /> : <Waiting of={answer} />;
-  const status = answer.value;
-  const { hosts, rules, cluster, isConverged } = status;
+  const { hosts, rules, cluster, isConverged } = answer.value;
   const nameOf = (id: number): string => hostName(hosts.find((host) => host.id === id) ?? { id, name: null });
   const serving = hosts.filter(({ isMember }) => isMember).length;
-  const isWell = isConverged && serving === hosts.length;
-  const found = rules.filter(({ key, shares }) => isFound([key, ...shares.map(({ host }) => nameOf(host))]));
-  const parts = found.flatMap((rule) => rule.shares.map((share) => ({ rule, share, host: nameOf(share.host) })));
   return (
     <>
-      <p class={`verdict ${isWell ? "good" : "warn"}`}>
-        {serving} of {hosts.length} hosts are serving {cluster.name}
+      <Toolbar kinds={["nlb rule", "nlb address", "nlb"]} />
+      <Notice look={isConverged && serving === hosts.length ? "good" : "warn"}>
+        {serving} of {hosts.length} hosts are serving {cluster.name || cluster.primaryAddress}
         {isConverged ? "." : " (converging)."}
-      </p>
-      <p class="quiet">Addresses: {[cluster.primaryAddress, ...cluster.additionalAddresses].join(", ")}</p>
+      </Notice>
       {answer.refusal !== null && <Waiting of={answer} />}
-      <Table name="Hosts" rows={hosts} keyOf={({ id }) => String(id)} columns={hostColumns(nameOf)} empty="No hosts." />
-      <Problems hosts={hosts} />
-      <h2>Port rules</h2>
-      <Picture
-        label="Load shares"
-        find={<Find label="Find a rule or host" shown={found.length} all={rules.length} />}
-        table={
-          <Table
-            name="Shares"
-            hasFind={false}
-            rows={parts}
-            keyOf={({ rule, share }) => `${rule.key} ${share.host}`}
-            columns={partColumns}
-            empty="No port rules: the default host handles all traffic."
-          />
-        }
-      >
-        {rules.length === 0 && <p>No port rules: the default host handles all traffic.</p>}
-        {found.map((rule) => (
-          <RuleShares key={rule.key} rule={rule} nameOf={nameOf} />
-        ))}
-      </Picture>
-      {session.value?.access === "Full" && (
-        <p>
-          <button type="button" onClick={() => setMaking(true)}>
-            New port rule
-          </button>
-        </p>
-      )}
-      <Events />
-      {isMaking && <NewRule cluster={cluster} onClose={() => setMaking(false)} />}
+      {hosts.map((host) => (
+        <Problem key={host.id} host={host} />
+      ))}
+      <div class="columns">
+        <div class="stack">
+          <Card title="Hosts">
+            <Table
+              name="Hosts"
+              rows={hosts}
+              keyOf={({ id }) => String(id)}
+              columns={hostColumns}
+              objects={{
+                kind: "nlb host",
+                subjectOf: (host) => ({ name: hostName(host), state: host.state }),
+                buttons: 1,
+              }}
+              isPart
+              empty="No hosts."
+            />
+          </Card>
+          <Card title="Port rules">
+            {rules.length === 0 && <p class="quiet">No port rules: the default host handles all traffic.</p>}
+            {rules.map((rule) => (
+              <RuleShares key={rule.key} rule={rule} nameOf={nameOf} />
+            ))}
+          </Card>
+        </div>
+        <div class="stack">
+          <Addresses cluster={cluster} />
+          <Events />
+        </div>
+      </div>
     </>
   );
 }
 
-function Problems({ hosts }: { readonly hosts: readonly HostView[] }) {
-  const helped = hosts.flatMap((host) => (host.why === null ? [] : [{ host, why: host.why }]));
-  if (helped.length === 0) return null;
+function Addresses({
+  cluster: { primaryAddress, additionalAddresses, operationMode },
+}: Pick<BalancingView, "cluster">) {
   return (
-    <ul class="problems">
-      {helped.map(({ host, why: { text, next } }) => (
-        <li key={host.id}>
-          {hostName(host)}: {text}
-          {next !== null && <CommandLine line={next} />}
-        </li>
-      ))}
-    </ul>
+    <Card title="Addresses">
+      <p>
+        <code>{primaryAddress}</code> <span class="quiet">primary, {operationMode} mode</span>
+      </p>
+      <Table
+        name="Addresses"
+        rows={additionalAddresses}
+        keyOf={(address) => address}
+        columns={[{ name: "Additional address", value: (address) => address, isWide: true }]}
+        objects={{ kind: "nlb address", subjectOf: (name) => ({ name }) }}
+        isPart
+        empty={null}
+      />
+    </Card>
+  );
+}
+
+function Problem({ host }: { readonly host: HostView }) {
+  if (host.why === null) return null;
+  return (
+    <Notice look="warn">
+      <span>
+        <strong>{hostName(host)}:</strong> {host.why.text}
+      </span>
+      <Fix command={host.why.next} look="" />
+    </Notice>
   );
 }
 
@@ -129,21 +124,15 @@ function NoHost() {
   const { node = "", addresses = [] } = session.value ?? {};
   const others = addresses.filter((one) => one.node !== null && one.node !== node);
   return (
-    <>
-      <p>{node} is not a member of a load balancing cluster.</p>
-      {others.length > 0 && (
-        <p>
-          Try another node:{" "}
-          {others.map(({ node: other, url }) => (
-            <a key={url} class="other" href={`${url}/balancing`}>
-              {other}
-            </a>
-          ))}
-        </p>
-      )}
-      <p>
-        To create one: <CommandLine line="muster nlb create --adapter NAME --address ADDRESS/LENGTH" />
-      </p>
-    </>
+    <Empty icon={Split} title={`${node} does not balance load`}>
+      Load balancing spreads the clients of one address across several machines. Run this on the first one:{" "}
+      <CommandLine line="muster nlb create --adapter NAME --address ADDRESS/LENGTH" />
+      {others.length > 0 && " Or look on another node: "}
+      {others.map(({ node: other, url }) => (
+        <a key={url} class="other" href={`${url}/balancing`}>
+          {other}
+        </a>
+      ))}
+    </Empty>
   );
 }

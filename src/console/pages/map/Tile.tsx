@@ -1,9 +1,12 @@
 import type { OverviewNode } from "../../../model/overview.ts";
+import type { NodeUsage } from "../../../model/usage.ts";
+import { pathOf } from "../../actions/kinds.ts";
 import { fromCluster } from "../../data/clock.ts";
 import { Age } from "../../parts/Age.tsx";
 import { isFound } from "../../parts/Find.tsx";
-import { markOf, StateMark } from "../../parts/StateMark.tsx";
+import { Badge, markOf, StateIcon, StateMark } from "../../parts/StateMark.tsx";
 import { unlessUnchanged } from "../../parts/unchanged.tsx";
+import { NodeMeters } from "../../parts/Usage.tsx";
 import { crowdsOf, isAlike } from "./crowds.ts";
 import type { Placed } from "./places.ts";
 
@@ -11,39 +14,41 @@ interface Props {
   /** null = what is on no node. */
   readonly node: OverviewNode | null;
   readonly roles: readonly Placed[];
+  readonly usage?: NodeUsage | undefined;
   readonly find: string;
   /** Few roles are shown with their names. */
   readonly hasNames: boolean;
+  /** Its failure is simulated. */
   readonly isOut: boolean;
-  readonly onPull: (node: string) => void;
+  readonly onSimulate: (node: string) => void;
 }
 
-/** A node with a square for each of its roles. */
-export const Tile = unlessUnchanged(({ node, roles, find, hasNames, isOut, onPull }: Props) => {
+/** A node with its roles. */
+export const Tile = unlessUnchanged(({ node, roles, usage, find, hasNames, isOut, onSimulate }: Props) => {
   const found =
     find === "" ? roles : roles.filter(({ role }) => isFound([role.name, role.state, role.node, role.reason], find));
   const crowds = hasNames ? [] : crowdsOf(found);
   const shown = found.filter((one) => !crowds.some((crowd) => isAlike(crowd, one)));
-  const count = `${roles.length} ${roles.length === 1 ? "role" : "roles"}`;
+  const isDown = node?.state === "Down";
   return (
-    <section class={isOut ? "tile out" : "tile"} aria-label={node?.name ?? "No owner"}>
-      <header>
-        {node === null ? (
-          <strong>No owner</strong>
-        ) : (
-          <>
-            <StateMark state={isOut ? "Down" : node.state} isBare />
-            <a href={`/nodes/${encodeURIComponent(node.name)}`}>{node.name}</a>
-          </>
-        )}
-        <span class="quiet">{count}</span>
-        {node !== null && node.state !== "Down" && (
-          <button type="button" class="small" aria-pressed={isOut} onClick={() => onPull(node.name)}>
-            {isOut ? "Put back" : "Pull out"}
-            <span class="unseen"> {node.name}</span>
-          </button>
-        )}
-      </header>
+    <section
+      class={`tile ${isDown ? "down" : isOut ? "out" : (node?.state.toLowerCase() ?? "")}`}
+      aria-label={node?.name ?? "No owner"}
+    >
+      <div class="tile-head">
+        {node === null ? <strong>No owner</strong> : <a href={pathOf("node", node.name)}>{node.name}</a>}
+        {node !== null && (isOut ? <Badge look="warn" word="Simulated failure" /> : <StateMark state={node.state} />)}
+        <span class="quiet">{roles.length === 1 ? "1 role" : `${roles.length} roles`}</span>
+      </div>
+      {isDown && (
+        <div class="outage">
+          <StateIcon look="bad" />
+          <strong>
+            Down for <Age atMs={fromCluster(node.sinceMs)} isLength />
+          </strong>
+          {hasNames && <p>{node.reason}</p>}
+        </div>
+      )}
       <ul class={hasNames ? "squares named" : "squares"}>
         {crowds.map(({ state, isMoved, size }) => (
           <li key={`${state} ${isMoved}`} class="crowd">
@@ -55,39 +60,38 @@ export const Tile = unlessUnchanged(({ node, roles, find, hasNames, isOut, onPul
           <Square key={one.role.id} {...one} hasNames={hasNames} />
         ))}
       </ul>
+      {!isDown && !isOut && <NodeMeters usage={usage} />}
+      {node !== null && !isDown && (
+        <button type="button" class="small" onClick={() => onSimulate(node.name)}>
+          {isOut ? "Stop simulating failure" : "Simulate failure"}
+          <span class="unseen"> of {node.name}</span>
+        </button>
+      )}
     </section>
   );
 });
 
 const Square = unlessUnchanged(({ role, state, isMoved, hasNames }: Placed & Pick<Props, "hasNames">) => {
-  const { look, letter, word } = markOf(state);
-  const href = `/roles/${encodeURIComponent(role.name)}`;
+  const { look, word } = markOf(state);
+  const href = pathOf("role", role.name);
+  const moved = isMoved ? " moved" : "";
   return (
     <li>
       {hasNames ? (
-        <a href={href} class={isMoved ? "moved" : ""} title={`${role.name}: ${word}`}>
-          <span class={`mark ${look}`} aria-hidden="true">
-            {letter}
-          </span>
+        <a href={href} class={look + moved}>
           <span>{role.name}</span>
-          <span class="unseen">
-            , {word}
-            {isMoved && ", would move here"}
-          </span>
-          <Age atMs={fromCluster(role.sinceMs)} isLength />
+          <StateMark state={state} />
+          {isMoved && <span class="unseen">, would move here</span>}
         </a>
       ) : (
-        // One element for each: of thousands, the browser draws nothing else. Nobody steps through them with the
-        // keyboard, because the table has the same links, and a filter.
+        // One element for each, because there are thousands. The keyboard skips them: the list has the same links.
         <a
           href={href}
-          class={`mark ${look}${isMoved ? " moved" : ""}`}
+          class={`mark ${look}${moved}`}
           title={`${role.name}: ${word}`}
           aria-label={`${role.name}, ${word}${isMoved ? ", would move here" : ""}`}
           tabIndex={-1}
-        >
-          {letter}
-        </a>
+        />
       )}
     </li>
   );

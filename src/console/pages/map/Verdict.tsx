@@ -1,7 +1,7 @@
 import type { Plan } from "../../../model/explanations.ts";
 import { setQuery } from "../../app/router.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
-import { RoleLink } from "../../parts/links.tsx";
+import { Link } from "../../parts/links.tsx";
 
 interface Props {
   readonly out: readonly string[];
@@ -23,10 +23,10 @@ export function Verdict({ out, plan, problem }: Props) {
         {sentence(plan, problem)}
       </p>
       {plan !== null && <Stranded plan={plan} />}
-      <p>
+      <p class="actions">
         <CommandLine line={`muster what-if node ${out.join(",")} down`} />{" "}
         <button type="button" onClick={() => setQuery({ without: undefined })}>
-          Put all back
+          Stop simulation
         </button>
       </p>
     </section>
@@ -56,7 +56,7 @@ function Stranded({ plan }: { readonly plan: Plan }) {
       {names.slice(0, NAMED_MAX).map((name, place) => (
         <span key={name}>
           {place === 0 ? "" : ", "}
-          <RoleLink name={name} />
+          <Link kind="role" name={name} />
         </span>
       ))}
       {names.length > NAMED_MAX && ` and ${names.length - NAMED_MAX} more`}

@@ -1,98 +1,123 @@
 import type { NetworkInterfaceView, NetworkView } from "../../../model/views.ts";
+import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { nodes } from "../../data/live.ts";
-import { Find, isFound } from "../../parts/Find.tsx";
-import { Picture } from "../../parts/Picture.tsx";
-import { StateMark } from "../../parts/StateMark.tsx";
+import type { Subject } from "../../parts/Actions.tsx";
+import { Card } from "../../parts/Card.tsx";
+import { linkColumn, nameColumn, reasonColumn, stateColumn } from "../../parts/columns.tsx";
+import { Missing, ObjectPage } from "../../parts/ObjectPage.tsx";
+import { StateIcon } from "../../parts/StateMark.tsx";
+import type { Look } from "../../parts/StateMark.tsx";
+import { Summary } from "../../parts/Summary.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 import { hearingOf } from "./hearing.ts";
 import type { Hearing } from "./hearing.ts";
 
-const cells: Readonly<Record<Hearing, { readonly look: string; readonly sign: string; readonly words: string }>> = {
-  hears: { look: "good", sign: "●", words: "hears" },
-  silent: { look: "bad", sign: "×", words: "does not hear" },
-  unknown: { look: "unknown", sign: "?", words: "may or may not hear" },
-  apart: { look: "off", sign: "", words: "shares no network with" },
+const cells: Readonly<Record<Hearing, { readonly look: Look; readonly words: string }>> = {
+  hears: { look: "good", words: "hears" },
+  silent: { look: "bad", words: "does not hear" },
+  unknown: { look: "unknown", words: "may or may not hear" },
+  apart: { look: "off", words: "shares no network with" },
 };
 
 /** From so many nodes on, names stand upright and cells are small. */
 const MANY = 12;
 
-const columns: readonly Column<NetworkInterfaceView>[] = [
-  { name: "Node", value: ({ node }) => node },
+const FOLLOWING = { on: ["network", "interface", "node"] } as const;
+
+const adapterColumns: readonly Column<NetworkInterfaceView>[] = [
+  linkColumn("Node", "node", ({ node }) => node),
   { name: "Adapter", value: ({ adapter }) => adapter },
-  { name: "Network", value: ({ network }) => network },
-  { name: "State", value: ({ state }) => state, cell: ({ state }) => <StateMark state={state} /> },
-  { name: "Hears", value: ({ hears }) => (hears === null ? "unknown" : hears.join(", ") || "no node") },
+  stateColumn(({ state }) => state),
   { name: "Addresses", value: ({ addresses }) => addresses.join(", "), isMinor: true },
-  { name: "Why", value: ({ reason }) => reason.text, isMinor: true },
+  reasonColumn(({ reason }) => reason.text),
 ];
 
-/** For each network, which node hears which: a cable that works in one direction only is seen at once. */
-export function View() {
-  const networks = useAnswer("network list", "", ["network", "interface", "node"]).value;
-  const interfaces = useAnswer("interface list", "", ["network", "interface", "node"]).value;
+const subjectOf = ({ name, state, isLink }: NetworkView): Subject => ({ name, state, isLink });
+
+export function List() {
+  const networks = useAnswer("network list", "", FOLLOWING);
+  const interfaces = useAnswer("interface list", "", FOLLOWING);
   if (networks.value === null) return <Waiting of={networks} />;
   if (interfaces.value === null) return <Waiting of={interfaces} />;
-  if (networks.value.length === 0) return <p>There are no networks: all nodes run on one machine.</p>;
-  const all = interfaces.value;
-  const found = networks.value.filter(({ name, prefixes }) => isFound([name, ...prefixes, ...nodesOn(all, name)]));
   return (
-    <Picture
-      label="Who hears whom"
-      find={<Find label="Find a network or node" shown={found.length} all={networks.value.length} />}
-      table={
+    <>
+      <Table<NetworkView>
+        name="Networks"
+        rows={networks.value}
+        keyOf={({ id }) => id}
+        objects={{ kind: "network", subjectOf }}
+        columns={[
+          nameColumn("network"),
+          stateColumn(({ state }) => state),
+          { name: "Subnets", value: ({ prefixes }) => prefixes.join(", "), isMinor: true },
+          { name: "Cluster traffic", value: ({ isLink }) => (isLink ? "Yes" : "No"), isMinor: true },
+          reasonColumn(({ reason }) => reason.text),
+        ]}
+        empty="There are no networks: all nodes run on one machine."
+      />
+      {networks.value.length > 0 && <Connectivity networks={networks.value} interfaces={interfaces.value} />}
+    </>
+  );
+}
+
+export function One({ params: { name = "", tab } }: PageProps) {
+  const answer = useAnswer("network show", name, FOLLOWING);
+  const all = useAnswer("interface list", "", FOLLOWING).value ?? [];
+  const network = answer.value;
+  if (network === null) return <Missing kind="network" name={name} of={answer} />;
+  const own = all.filter((one) => one.network === network.name);
+  return (
+    <ObjectPage kind="network" subject={subjectOf(network)} tab={tab} where={network.prefixes.join(", ")}>
+      <Summary state={network.state} text={network.reason.text} command={network.reason.command} />
+      <Card title="Adapters">
         <Table
           name="Adapters"
-          rows={all.filter(({ network }) => found.some(({ name }) => name === network))}
-          hasFind={false}
+          rows={own}
           keyOf={({ id }) => id}
-          columns={columns}
-          empty="The nodes have reported no adapters yet."
+          columns={adapterColumns}
+          isPart
+          empty="None reported."
         />
-      }
-    >
+      </Card>
+      <Connectivity networks={[network]} interfaces={own} />
+    </ObjectPage>
+  );
+}
+
+interface ConnectivityProps {
+  readonly networks: readonly NetworkView[];
+  readonly interfaces: readonly NetworkInterfaceView[];
+}
+
+/** For each network, which node hears which: a cable that works in one direction only is seen at once. */
+function Connectivity({ networks, interfaces }: ConnectivityProps) {
+  return (
+    <Card title="Connectivity">
       <p class="legend">
         Each row shows which nodes that node can hear.{" "}
         {(["hears", "silent", "unknown"] as const).map((one) => (
           <span key={one}>
-            <span class={`hearing ${cells[one].look}`}>{cells[one].sign}</span> {cells[one].words}
+            <StateIcon look={cells[one].look} /> {cells[one].words}
           </span>
         ))}
       </p>
       <div class="grids">
-        {found.map((network) => (
-          <Grid key={network.id} network={network} interfaces={all.filter((one) => one.network === network.name)} />
+        {networks.map(({ id, name }) => (
+          <Grid key={id} name={name} interfaces={interfaces.filter((one) => one.network === name)} />
         ))}
       </div>
-    </Picture>
+    </Card>
   );
 }
 
-function nodesOn(interfaces: readonly NetworkInterfaceView[], network: string): string[] {
-  return interfaces.filter((one) => one.network === network).map(({ node }) => node);
-}
-
-function Grid({
-  network: { name, state, prefixes, isLink, reason },
-  interfaces,
-}: {
-  readonly network: NetworkView;
-  readonly interfaces: readonly NetworkInterfaceView[];
-}) {
+function Grid({ name, interfaces }: { readonly name: string; readonly interfaces: readonly NetworkInterfaceView[] }) {
   const on = nodes.value.map((node) => node.name).filter((node) => interfaces.some((one) => one.node === node));
   return (
-    <section class={`grid ${on.length > MANY ? "many" : ""}`}>
-      <h2>
-        <StateMark state={state} isBare /> {name}
-      </h2>
-      <p class="quiet">
-        {prefixes.join(", ")}
-        {isLink && ". Carries cluster traffic."}
-      </p>
-      {state !== "Up" && <p>{reason.text}</p>}
+    <div class={`grid ${on.length > MANY ? "many" : ""}`}>
+      <h3>{name}</h3>
       <div class="rows">
         <table aria-label={`Who hears whom on ${name}`}>
           <thead>
@@ -117,7 +142,7 @@ function Grid({
           </tbody>
         </table>
       </div>
-    </section>
+    </div>
   );
 }
 
@@ -129,13 +154,11 @@ interface CellProps {
 
 function Cell({ interfaces, node, other }: CellProps) {
   if (node === other) return <td class="self">–</td>;
-  const { look, sign, words } = cells[hearingOf(interfaces, node, other)];
+  const { look, words } = cells[hearingOf(interfaces, node, other)];
   const text = `${node} ${words} ${other}`;
   return (
     <td title={text}>
-      <span class={`hearing ${look}`} aria-hidden="true">
-        {sign}
-      </span>
+      <StateIcon look={look} />
       <span class="unseen">{text}</span>
     </td>
   );

@@ -1,11 +1,13 @@
+import { signal } from "@preact/signals";
 import type { Failover } from "../../../model/failovers.ts";
 import { setQuery } from "../../app/router.ts";
 import { lengthText } from "../../parts/Age.tsx";
 import { clockText, dayText, momentText } from "../../parts/moments.ts";
 import { markOf } from "../../parts/StateMark.tsx";
 import { failoverHref, totalText } from "../../parts/Waterfall.tsx";
+import { ABSENT } from "./lanes.ts";
 import type { Lane, Stretch } from "./lanes.ts";
-import { momentAt, placeOf } from "./scale.ts";
+import { momentAt, placeOf, roundMoments } from "./scale.ts";
 import type { Piece } from "./scale.ts";
 
 interface Props {
@@ -25,29 +27,58 @@ const STEPS = 2_000;
 /** One line for each node and role, below one scale; each failover is a link to what took its time. */
 export function Lanes({ lanes, pieces, failovers, atMs, moments }: Props) {
   return (
-    <div class="lanes">
-      <div class="ruler">
-        <Cursor pieces={pieces} atMs={atMs} moments={moments} />
-        <Scale pieces={pieces} />
-      </div>
-      {lanes.map((lane) => (
-        <div class={`lane ${lane.kind}`} key={`${lane.kind} ${lane.name}`}>
-          <a class="name" href={`/${lane.kind}s/${encodeURIComponent(lane.name)}`}>
-            {lane.name}
-          </a>
-          <div class="track">
-            {lane.stretches.map((stretch) => (
-              <Bar key={stretch.fromMs} stretch={stretch} pieces={pieces} />
-            ))}
-            {lane.kind === "role" &&
-              failovers
-                .filter(({ role }) => role === lane.name)
-                .map((one) => <Mark key={one.id} failover={one} pieces={pieces} />)}
-            {atMs !== null && <span class="cursor" style={{ left: percent(placeOf(atMs, pieces)) }} />}
-          </div>
+    <>
+      <div class="lanes">
+        <div class="ruler">
+          <Cursor pieces={pieces} atMs={atMs} moments={moments} />
+          <Scale pieces={pieces} />
         </div>
+        {lanes.map((lane) => (
+          <div class={`lane ${lane.kind}`} key={`${lane.kind} ${lane.name}`}>
+            <a class="name" href={`/${lane.kind}s/${encodeURIComponent(lane.name)}`}>
+              {lane.name}
+            </a>
+            <div class="track">
+              {lane.stretches.map((stretch) => (
+                <Bar key={stretch.fromMs} stretch={stretch} pieces={pieces} />
+              ))}
+              {lane.kind === "role" &&
+                failovers
+                  .filter(({ role }) => role === lane.name)
+                  .map((one) => <Mark key={one.id} failover={one} pieces={pieces} />)}
+              {atMs !== null && <span class="cursor" style={{ left: percent(placeOf(atMs, pieces)) }} />}
+            </div>
+          </div>
+        ))}
+      </div>
+      <Legend />
+    </>
+  );
+}
+
+const LEGEND = [
+  ["bar good", "Up or online"],
+  ["bar busy", "In progress"],
+  ["bar warn", "Paused"],
+  ["bar bad", "Down or failed"],
+  ["bar off", "Offline"],
+  ["bar unknown", "Unknown, or time without changes"],
+  ["event failover", "Failover"],
+  ["event", "Move"],
+] as const;
+
+function Legend() {
+  return (
+    <p class="legend">
+      {LEGEND.map(([look, words]) => (
+        <span key={look}>
+          <span class="track sample">
+            <span class={look} />
+          </span>
+          {words}
+        </span>
       ))}
-    </div>
+    </p>
   );
 }
 
@@ -55,10 +86,11 @@ function Bar({ stretch, pieces }: { readonly stretch: Stretch; readonly pieces: 
   const { fromMs, untilMs, state, node, text } = stretch;
   const [from, until] = [placeOf(fromMs, pieces), placeOf(untilMs, pieces)];
   const { look, word } = markOf(state);
+  if (state === ABSENT) return null;
   const title = `${word}${node === null ? "" : ` on ${node}`} from ${momentText(fromMs)}. ${text}`;
   return (
     <span class={`bar ${look}`} title={title} style={{ left: percent(from), width: percent(until - from) }}>
-      {node ?? word}
+      {(until - from) * spaceOfScale() >= (node ?? word).length * LETTER && (node ?? word)}
     </span>
   );
 }
@@ -81,9 +113,14 @@ function Mark({ failover, pieces }: { readonly failover: Failover; readonly piec
 /** Points that a label needs, and that stand beside the scale. */
 const LABEL = 66;
 const LABEL_WITH_DAY = 112;
-const BESIDE = { phone: 140, screen: 220 } as const;
-const PAGE_MAX = 1_500;
-const PHONE_MAX = 700;
+const LETTER = 9;
+const BESIDE = { phone: 140, screen: 480 } as const;
+const PHONE_MAX = 900;
+
+const windowWidth = signal(innerWidth);
+addEventListener("resize", () => (windowWidth.value = innerWidth));
+
+const spaceOfScale = (): number => windowWidth.value - (windowWidth.value < PHONE_MAX ? BESIDE.phone : BESIDE.screen);
 
 interface Label {
   readonly ms: number;
@@ -93,15 +130,14 @@ interface Label {
 
 /** As many moments as there is space for, the day with the first of each. */
 function labelsOf(pieces: readonly Piece[]): Label[] {
-  const space = Math.min(innerWidth, PAGE_MAX) - (innerWidth < PHONE_MAX ? BESIDE.phone : BESIDE.screen);
+  const space = spaceOfScale();
   const labels: Label[] = [];
   let lastDay = "";
   let free = 0;
   for (const { fromMs, untilMs, from, until, isIdle } of pieces) {
-    const count = isIdle ? 0 : Math.max(1, Math.floor(((until - from) * space) / LABEL_WITH_DAY));
-    for (let number = 0; number < count; number++) {
-      const at = from + ((until - from) * number) / count;
-      const ms = fromMs + ((untilMs - fromMs) * number) / count;
+    const most = Math.max(1, Math.floor(((until - from) * space) / LABEL));
+    for (const ms of isIdle ? [] : roundMoments(fromMs, untilMs, most)) {
+      const at = placeOf(ms, pieces);
       const day = dayText(ms);
       const width = (day === lastDay ? LABEL : LABEL_WITH_DAY) / space;
       if (at < free || at + width > 1) continue;

@@ -4,7 +4,7 @@ import { hrefOf, place } from "../../app/router.ts";
 import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
 import { CommandLine } from "../../parts/CommandLine.tsx";
-import { eventLooks } from "../../parts/Events.tsx";
+import { LevelIcon } from "../../parts/Events.tsx";
 import { exactText, momentText } from "../../parts/moments.ts";
 import { StateMark } from "../../parts/StateMark.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
@@ -20,11 +20,11 @@ export function Past({ atMs, events }: { readonly atMs: number; readonly events:
   const { path, query } = place.value;
   const about = query["why"];
   const read = (): Promise<PastView> => call("GET", "/history/at", { query: { atMs: String(atMs), about } });
-  const answer = useFresh(read, `${atMs} ${about ?? ""}`, []).value;
+  const answer = useFresh(read, `${atMs} ${about ?? ""}`, {});
   const past = answer.value;
   const to = (why: string): string => hrefOf(path, { ...query, why });
   return (
-    <section class="past" aria-live="polite">
+    <section class="past card" aria-live="polite">
       <h2>As it was at {momentText(atMs)}</h2>
       {past === null ? (
         <Waiting of={answer} />
@@ -65,11 +65,12 @@ function Around({ atMs, events }: { readonly atMs: number; readonly events: read
   return (
     <ul class="events">
       {shown.map(({ id, wallTimeMs, level, text }) => (
-        <li key={id} class={eventLooks[level]}>
+        <li key={id}>
+          <LevelIcon level={level} />
+          <span>{text}</span>
           <time dateTime={new Date(wallTimeMs).toISOString()} class="age">
             {exactText(wallTimeMs)}
-          </time>{" "}
-          <span>{text}</span>
+          </time>
         </li>
       ))}
     </ul>

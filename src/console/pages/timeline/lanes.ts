@@ -23,6 +23,9 @@ export interface Lane {
   readonly isBusy: boolean;
 }
 
+/** The state of what does not exist yet, or no longer. */
+export const ABSENT = "absent";
+
 type Start = Pick<PastView, "nodes" | "groups">;
 type Next = Pick<Stretch, "state" | "node">;
 
@@ -31,7 +34,8 @@ const nodeStates: Partial<Record<EventName, string>> = {
   NodeResumed: "Up",
   NodeDown: "Down",
   NodeLeft: "Down",
-  NodeEvicted: "Down",
+  NodeAdded: "Joining",
+  NodeEvicted: ABSENT,
   NodePaused: "Paused",
   DrainStarted: "Paused",
 };
@@ -54,6 +58,10 @@ function byCode(states: Partial<Record<EventName, string>>): ReadonlyMap<number,
 const nodeCodes = byCode(nodeStates);
 const roleCodes = byCode(roleStates);
 
+/** All changes of the configuration are one kind of event, so only their text says what became of a role. */
+const CHANGED = EventCatalogue.ConfigurationChanged.code;
+const ROLE_CHANGE = /^Role '(.+?)' was (created|changed|deleted)\./;
+
 /**
  * @param events of this time, oldest first
  * @param start as it was at its beginning; null = not known
@@ -74,13 +82,26 @@ export function lanesOf(
   for (const { name, state, ownerNode } of start?.groups ?? []) laneOf("role", name, { state, node: ownerNode });
   for (const event of events) {
     const { code, node, group } = event;
-    const [nodeState, roleState] = [nodeCodes.get(code), roleCodes.get(code)];
+    const [, former = "", change] = (code === CHANGED && ROLE_CHANGE.exec(event.text)) || [];
+    if (change === "changed" && group !== null && former !== group) {
+      // A renamed role continues in the lane of its new name.
+      const before = laneOf("role", former, { state: "", node: null });
+      laneOf("role", group, { state: ABSENT, node: null }).becomes(before.now, event);
+      before.becomes({ state: ABSENT, node: null }, event);
+    }
+    const isNew = change === "created" || code === EventCatalogue.NodeAdded.code;
+    const first = { state: isNew ? ABSENT : "", node: null };
+    const nodeState = nodeCodes.get(code);
+    const roleState = change === "created" ? "Offline" : change === "deleted" ? ABSENT : roleCodes.get(code);
     if (nodeState !== undefined && node !== null)
-      laneOf("node", node, { state: "", node: null }).becomes({ state: nodeState, node: null }, event);
+      laneOf("node", node, first).becomes({ state: nodeState, node: null }, event);
     if (roleState === undefined || group === null) continue;
-    const lane = laneOf("role", group, { state: "", node: null });
+    const lane = laneOf("role", group, first);
+    // The resources of a deleted role stop after it is gone.
+    if (lane.now.state === ABSENT && !isNew) continue;
     // A role that is stopped on purpose can move, and stays stopped.
-    const isStopped = lane.state === "Offline" && roleState === "Pending" && code === EventCatalogue.GroupMoving.code;
+    const isStopped =
+      lane.now.state === "Offline" && roleState === "Pending" && code === EventCatalogue.GroupMoving.code;
     lane.becomes({ state: isStopped ? "Offline" : roleState, node }, event);
   }
   return [...lanes.values()].map((lane) => lane.done(untilMs));
@@ -98,8 +119,8 @@ class Building {
     this.#last = first;
   }
 
-  get state(): string {
-    return this.#last.state;
+  get now(): Next {
+    return this.#last;
   }
 
   becomes({ state, node }: Next, { wallTimeMs, text }: ClusterEvent): void {

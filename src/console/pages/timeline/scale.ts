@@ -81,3 +81,13 @@ export function momentAt(place: number, pieces: readonly Piece[]): number {
   const part = (place - piece.from) / Math.max(Number.EPSILON, piece.until - piece.from);
   return Math.round(piece.fromMs + Math.min(1, Math.max(0, part)) * (piece.untilMs - piece.fromMs));
 }
+
+const STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200, 86_400, 604_800];
+
+/** Whole seconds, minutes or hours within a time, about so many at most. */
+export function roundMoments(fromMs: number, untilMs: number, most: number): number[] {
+  const stepMs = 1_000 * (STEPS_S.find((step) => step * 1_000 * most >= untilMs - fromMs) ?? STEPS_S.at(-1)!);
+  const moments: number[] = [];
+  for (let ms = Math.ceil(fromMs / stepMs) * stepMs; ms < untilMs; ms += stepMs) moments.push(ms);
+  return moments;
+}

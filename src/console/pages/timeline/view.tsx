@@ -3,17 +3,15 @@ import type { ClusterEvent } from "../../../model/events.ts";
 import type { Failover } from "../../../model/failovers.ts";
 import type { PastView } from "../../../model/history.ts";
 import { place } from "../../app/router.ts";
+import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
-import { useCalmly } from "../../data/calmly.ts";
 import { nowOfCluster } from "../../data/clock.ts";
 import { Find, isFound } from "../../parts/Find.tsx";
 import { momentText } from "../../parts/moments.ts";
-import { Picture } from "../../parts/Picture.tsx";
 import { chosenRange } from "../../parts/range.ts";
 import type { Range } from "../../parts/range.ts";
 import { RangeChoice } from "../../parts/RangeChoice.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
-import { FailoverTable } from "./FailoverTable.tsx";
 import { lanesOf } from "./lanes.ts";
 import type { Lane } from "./lanes.ts";
 import { Lanes } from "./Lanes.tsx";
@@ -24,7 +22,7 @@ import { squeezed } from "./scale.ts";
 const EVENTS_MAX = 1_000;
 const LANES_MAX = 150;
 /** All nodes look into their files for it. */
-const LEAST_MS = 3_000;
+const REST_MS = 3_000;
 
 interface Story {
   readonly events: readonly ClusterEvent[];
@@ -64,7 +62,7 @@ export function View() {
   const range = chosenRange(nowOfCluster(), "1d");
   const key = `${range.name} ${range.isLive ? "" : range.untilMs}`;
   const read = useMemo(reader, [key]);
-  const answer = useCalmly(read, key, ["node", "role"], LEAST_MS).value;
+  const answer = useFresh(read, key, { on: ["node", "role"], restMs: REST_MS });
   const { at, find = "" } = place.value.query;
   // Another moment of the same days is looked up while the page stays where it is.
   const last = useRef<Story | null>(null);
@@ -100,22 +98,15 @@ function Told({ story, range, find, atMs }: ToldProps) {
   const pieces = squeezed(moments, sinceMs, untilMs);
   return (
     <>
-      <Picture
-        label="Nodes and roles over time"
-        find={
-          <>
-            <RangeChoice range={range} />
-            <Find label="Find a role or node" shown={found.length} all={all.length} />
-          </>
-        }
-        table={<FailoverTable failovers={failovers.filter(({ role, from, to }) => isFound([role, from, to], find))} />}
-      >
-        <Lanes lanes={shown} pieces={pieces} failovers={failovers} atMs={atMs} moments={moments} />
-        <Rest all={found} shown={shown} />
-        {events.length === EVENTS_MAX && (
-          <p class="quiet">Too many events: only those after {momentText(sinceMs)} are shown.</p>
-        )}
-      </Picture>
+      <div class="tools">
+        <Find label="Find a role or node" shown={found.length} all={all.length} />
+        <RangeChoice range={range} />
+      </div>
+      <Lanes lanes={shown} pieces={pieces} failovers={failovers} atMs={atMs} moments={moments} />
+      <Rest all={found} shown={shown} />
+      {events.length === EVENTS_MAX && (
+        <p class="quiet">Too many events: only those after {momentText(sinceMs)} are shown.</p>
+      )}
       {atMs !== null && <Past atMs={atMs} events={events} />}
     </>
   );

@@ -1,0 +1,147 @@
+import type { Asker } from "../../client/queries.ts";
+import type { Command } from "../../model/commands/index.ts";
+import type { Done, Hypothesis, Plan } from "../../model/explanations.ts";
+import type { PropertyDefinition } from "../../model/property-definition.ts";
+import type { Kind } from "./kinds.ts";
+
+/**
+ * Everything that can be done in the console is an action: a form, a preview, a command line and the requests that
+ * carry it out. This folder has no browser code, so tests can run it directly.
+ */
+export interface Action {
+  /** That of the command line: "role move". */
+  readonly name: string;
+  /** On its button: "Move", "Create role". */
+  readonly label: string;
+  /** What it does, without a full stop. */
+  readonly about: string;
+  readonly kind: Kind;
+  /** How many existing objects of its kind it is done to. With "none", it is offered on the page of the list. */
+  readonly subjects: "none" | "one" | "many";
+  /** An operator may do it to the roles that the user has; otherwise it needs full access. */
+  readonly isOperation?: boolean;
+  /** It gets a button of its own instead of a place in the menu. */
+  readonly isFrequent?: boolean;
+  /** It stops or deletes something. */
+  readonly isDestructive?: boolean;
+  /** Its preview takes long or tries a password, so it is made on request instead of while the user types. */
+  readonly isSlow?: boolean;
+  /** The fields of its form. They may depend on what has been entered. @throws MusterError */
+  inputs?(request: Request): Promise<readonly Input[]> | readonly Input[];
+  /** Carries it out, or previews it. @throws MusterError, whose field is shown at that input */
+  perform(request: Filled): Promise<Outcome>;
+}
+
+/** Texts as on a command line, by {@link keyOf}. A flag is "yes" or "". */
+export type Values = Readonly<Record<string, string>>;
+
+/** An action that the user has chosen. */
+export interface Choice {
+  readonly name: string;
+  readonly subjects?: readonly string[];
+  /** Filled in already. */
+  readonly values?: Values;
+  /** Instead of that of the action. */
+  readonly label?: string;
+}
+
+export interface CallOptions {
+  readonly query?: Readonly<Record<string, string | undefined>>;
+  readonly body?: unknown;
+  readonly timeoutMs?: number;
+}
+
+export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+
+/** The cluster's API. Every method throws MusterError. */
+export interface Api extends Asker {
+  /** @param path below /v1 */
+  call<Answer>(method: Method, path: string, options?: CallOptions): Promise<Answer>;
+  command(one: Command, isDryRun?: boolean): Promise<Done>;
+  whatIf(steps: readonly Hypothesis[]): Promise<Plan>;
+}
+
+export interface Request {
+  /** For `inputs`, it repeats its first answer to each question. */
+  readonly api: Api;
+  readonly subjects: readonly string[];
+  /** The first of them; "" = there is none. */
+  readonly subject: string;
+  /** What has been entered. */
+  readonly values: Values;
+}
+
+export interface Filled extends Request {
+  /** The options that differ from how things are, by name. */
+  readonly given: Readonly<Record<string, string | undefined>>;
+  /** The properties that differ, as NAME=VALUE. */
+  readonly pairs: readonly string[];
+  readonly isDryRun: boolean;
+  /** Shows how far it is. */
+  report(text: string): void;
+}
+
+export interface Outcome {
+  /** What was done, or would be. */
+  readonly text?: string | undefined;
+  readonly plan?: Plan | null;
+  /** Steps or results, one by one. */
+  readonly lines?: readonly string[];
+  readonly warnings?: readonly string[];
+  /** The page to go to afterwards. */
+  readonly href?: string;
+  /** Its subjects no longer exist, so their pages are left. */
+  readonly isGone?: boolean;
+  /** A token or a command that is shown only this once. */
+  readonly toCopy?: string;
+  readonly download?: { readonly name: string; readonly text: string };
+}
+
+export interface Option {
+  readonly value: string;
+  readonly label: string;
+}
+
+/** One field of a form. */
+export interface Input {
+  /** The option without its dashes, or the name of the property. */
+  readonly name: string;
+  readonly label: string;
+  readonly hint?: string | undefined;
+  /** Default: text. "names" is a list with commas, "lines" a list or a text of several lines. */
+  readonly control?: "text" | "password" | "flag" | "select" | "names" | "lines" | "file" | "hidden";
+  /** How it appears in the command line; default: as an option. "repeated" is one option for each of its names. */
+  readonly written?: "option" | "repeated" | "argument" | "property" | "program" | "none";
+  /** How things are now. Only another value is sent. */
+  readonly current?: string | undefined;
+  /** What another user has changed it to, after this one began to edit it. */
+  readonly changedTo?: string | undefined;
+  /** Filled in at first, and sent. */
+  readonly preset?: string | undefined;
+  /** All that can be selected, or suggestions. */
+  readonly options?: readonly Option[] | undefined;
+  readonly isRequired?: boolean;
+  /** It is folded away under this heading. */
+  readonly group?: string | undefined;
+  /** What the API calls it in errors, if not by its name. */
+  readonly field?: string;
+  /** The option that turns a flag off. */
+  readonly opposite?: string | undefined;
+  /** The word for an emptied value: "none". */
+  readonly empty?: string | undefined;
+  /** Stands in the command line for a value that is secret or the content of a file. */
+  readonly shownAs?: string | undefined;
+  readonly property?: PropertyDefinition;
+  /** The value that is in force until the next restart. */
+  readonly runningWith?: string | undefined;
+}
+
+/** A parameter of an agent can have the name of an option, so properties have keys of their own. */
+export function keyOf({ name, written }: Pick<Input, "name" | "written">): string {
+  return written === "property" ? `${name}=` : name;
+}
+
+/** Whether the action with this name edits present values. Where its object has a page, it is the Settings tab. */
+export function isSettings(name: string): boolean {
+  return name.endsWith(" set");
+}

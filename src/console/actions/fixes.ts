@@ -1,0 +1,69 @@
+import { parseCommandLine } from "../../model/command-line.ts";
+import { isPair } from "../../model/commands/words.ts";
+import { isSettings } from "./action.ts";
+import type { Choice } from "./action.ts";
+import { actions } from "./index.ts";
+import { hasPage, kinds, pathOf } from "./kinds.ts";
+import type { Kind } from "./kinds.ts";
+
+/** The cluster answers a problem with a command. In the console, that becomes a button or a link. */
+
+export type Fix = { readonly choice: Choice } | { readonly href: string; readonly label: string };
+
+/** Advice has capitals where only the administrator knows the value. */
+const isPlaceholder = (word: string): boolean => /^(NAME|ROLE|NODE|DISK|ADDRESS|PATH|DEVICE|FILE)\b/.test(word);
+
+function choiceOf(name: string, words: readonly string[]): Choice | null {
+  const subjects: string[] = [];
+  const values: Record<string, string> = {};
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at]!;
+    const split = word.indexOf("=") + 1;
+    if (word.startsWith("--")) values[word.slice(2)] = words[at + 1]?.startsWith("--") === false ? words[++at]! : "yes";
+    else if (isPair(word)) values[word.slice(0, split)] = word.slice(split);
+    else subjects.push(word);
+  }
+  for (const [key, value] of Object.entries(values)) if (isPlaceholder(value)) values[key] = "";
+  if (actions.get(name)!.subjects === "none") return { name, values };
+  return subjects.length === 0 || subjects.some(isPlaceholder) ? null : { name, subjects, values };
+}
+
+/** Advice to change a setting that names none leads to all of them. */
+function settingsOf({ name, subjects: [subject] = [], values = {} }: Choice): Fix | null {
+  const { kind } = actions.get(name)!;
+  if (!isSettings(name) || !hasPage(kind) || subject === undefined || Object.keys(values).length > 0) return null;
+  return { href: pathOf(kind, subject, "settings"), label: `Open the settings of ${subject}` };
+}
+
+const LISTS: Readonly<Record<string, Kind>> = { interface: "network", quorum: "witness" };
+
+/**
+ * @param kindOf what has this name, for `muster why`
+ * @returns null for a command that must be run on a machine
+ */
+export function fixOf(line: string, kindOf: (name: string) => Kind): Fix | null {
+  let words: string[];
+  try {
+    words = parseCommandLine(line);
+  } catch {
+    return null;
+  }
+  if (words.shift() !== "muster") return null;
+  // Every form has its help and its preview.
+  words = words.filter((word) => word !== "--help" && word !== "--dry-run");
+  for (const length of [3, 2, 1]) {
+    const name = words.slice(0, length).join(" ");
+    const choice = actions.has(name) ? choiceOf(name, words.slice(length)) : null;
+    if (choice !== null) return settingsOf(choice) ?? { choice };
+  }
+  const [noun = "", verb = "", name] = words;
+  if (noun === "events") return { href: "/events", label: "Show events" };
+  if (noun === "why")
+    return { href: verb === "quorum" ? kinds.witness.list : pathOf(kindOf(verb), verb), label: "Show details" };
+  const kind = LISTS[noun] ?? (noun in kinds ? (noun as Kind) : undefined);
+  if (kind === undefined || !["show", "list", "log", "status", "report", "events", "domain"].includes(verb))
+    return null;
+  if (verb === "log" && name !== undefined) return { href: pathOf(kind, name, "logs"), label: "Show log" };
+  const href = verb === "domain" ? kinds.domain.list : name === undefined ? kinds[kind].list : pathOf(kind, name);
+  return { href, label: "Show details" };
+}

@@ -1,0 +1,56 @@
+import { namedCommands } from "../../model/commands/words.ts";
+import type { Action, Input, Request } from "./action.ts";
+import { balancingActions } from "./balancing.ts";
+import { clusterActions } from "./cluster.ts";
+import { declaredAction } from "./declared.ts";
+import type { Adaptation } from "./declared.ts";
+import { domainActions } from "./domain.ts";
+import { machineActions } from "./machines.ts";
+import { createRoleAction } from "./new-role.ts";
+import { serverActions } from "./servers.ts";
+import { storageActions } from "./storage.ts";
+
+/** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
+const composed: readonly Action[] = [
+  createRoleAction,
+  ...storageActions,
+  ...serverActions,
+  ...machineActions,
+  ...clusterActions,
+  ...domainActions,
+  ...balancingActions,
+];
+
+/** These options of roles mean something for virtual machines only. */
+const OF_MACHINES = ["migration", "mode"];
+
+async function withoutForeignOptions(inputs: readonly Input[], { api, subjects }: Request): Promise<readonly Input[]> {
+  if (!inputs.some(({ name }) => OF_MACHINES.includes(name))) return inputs;
+  const hasMachine = (await api.ask("vm list")).some(({ name }) => subjects.includes(name));
+  return hasMachine ? inputs : inputs.filter(({ name }) => !OF_MACHINES.includes(name));
+}
+
+const ADAPTATIONS: Readonly<Record<string, Adaptation>> = {
+  "role move": { inputs: withoutForeignOptions },
+  "role stop": { inputs: withoutForeignOptions },
+  "node declare-off": {
+    warnings: [
+      "Check first that the machine is powered off. If it still runs, the file systems of its disks may be destroyed.",
+    ],
+  },
+  "disk format": { warnings: ["Formatting destroys whatever is on the disk."] },
+  "update scan": { isFrequent: true },
+  "update run": { isFrequent: true },
+  "update stop": { isFrequent: true },
+  "operation cancel": { isFrequent: true },
+  "cluster release": { isFrequent: true },
+  "cluster start": { isFrequent: true },
+  "disk resume": { isFrequent: true },
+};
+
+const declared = [...namedCommands.values()]
+  .filter(({ named }) => named.isHidden !== true)
+  .map((found) => declaredAction(found, ADAPTATIONS[found.named.name]));
+
+/** Every action, by its name on the command line. */
+export const actions: ReadonlyMap<string, Action> = new Map([...declared, ...composed].map((one) => [one.name, one]));

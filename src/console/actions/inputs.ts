@@ -1,0 +1,200 @@
+import type { Field } from "../../model/commands/field.ts";
+import { optionOf } from "../../model/commands/option-words.ts";
+import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { writeDuration } from "../../model/durations.ts";
+import { invalid } from "../../model/errors.ts";
+import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
+import { writeList } from "../../model/property-lists.ts";
+import { isFlag, writeValue } from "../../model/property-text.ts";
+import type { PendingChange } from "../../model/restart-pending.ts";
+import { readSize } from "../../model/sizes.ts";
+import type { Api, Input, Option } from "./action.ts";
+
+/** The fields of forms, made from the declarations of commands and properties. */
+
+export const MORE = "More options";
+export const PROPERTIES = "Properties";
+
+export const optionsOf = (values: readonly string[]): Option[] => values.map((value) => ({ value, label: value }));
+export const namesIn = (all: readonly { readonly name: string }[]): Option[] => optionsOf(all.map(({ name }) => name));
+
+/** "preferred-owners" is "Preferred owners". */
+export function sentenceCase(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+const spaced = (word: string): string => sentenceCase(word.replaceAll("-", " "));
+
+/** Where the name of an option, which is made to be read in a command line, is no label. By the name of the field. */
+const LABELS: Readonly<Record<string, string>> = {
+  node: "Node",
+  target: "Target node",
+  name: "Name",
+  group: "Role",
+  role: "File server",
+  dependency: "Depends on",
+  lastsMs: "Duration",
+  why: "Reason",
+  parent: "Part of",
+  version: "Version",
+  enabled: "Enabled",
+  to: "Destination",
+  bestPossible: "Best possible node",
+  write: "Write access",
+  read: "Read access",
+  cephfs: "CephFS",
+  cephConf: "Ceph configuration",
+  iqn: "IQN",
+  lun: "LUN",
+  chapUser: "CHAP user",
+  chapSecret: "CHAP secret",
+};
+
+export async function availableDisks(api: Api): Promise<Option[]> {
+  return namesIn((await api.ask("disk list")).filter(({ role }) => role === AVAILABLE_STORAGE));
+}
+
+export const nodeNames = async (api: Api): Promise<Option[]> => namesIn(await api.ask("node list"));
+const roleNames = async (api: Api): Promise<Option[]> => namesIn(await api.ask("role list"));
+const siteNames = async (api: Api): Promise<Option[]> => namesIn(await api.ask("site list"));
+
+/** The objects that a field can name, by the name of the field. */
+const NAMED: Readonly<Record<string, (api: Api) => Promise<Option[]>>> = {
+  node: nodeNames,
+  target: nodeNames,
+  preferredOwners: nodeNames,
+  possibleOwners: nodeNames,
+  group: roleNames,
+  groups: roleNames,
+  roles: roleNames,
+  startsAfter: roleNames,
+  faultDomain: siteNames,
+  parent: siteNames,
+  disk: availableDisks,
+};
+
+/** The words of a declaration, without what they say about typing it in a terminal. */
+function hintOf(words: string): string {
+  const plain = words.replace(/; (?:(?:none|all) = |see: )[^;]*/g, "");
+  return `${sentenceCase(plain.replace("; without it, ", ". Default: "))}.`;
+}
+
+/** A value as {@link readField} reads it back. */
+function textOfField(value: unknown, { written }: Field): string {
+  if (value === undefined || value === null || value === false) return "";
+  if (written === "flag") return "yes";
+  if (Array.isArray(value)) return writeList(value.map(String));
+  if (written === "length") return writeDuration(value as number);
+  const words = typeof written === "object" && "words" in written ? Object.entries(written.words) : [];
+  return words.find(([, one]) => one === value)?.[0] ?? String(value);
+}
+
+/** @param current its present value; undefined = it has none */
+export async function fieldInput(api: Api, name: string, field: Field, current?: unknown): Promise<Input> {
+  const { written, schema, isOptional, isSecret, opposite } = field;
+  const option = optionOf(name, field);
+  const words = typeof written === "object" && "words" in written ? Object.keys(written.words) : null;
+  const options = words?.map((value) => ({ value, label: spaced(value) })) ?? (await NAMED[name]?.(api));
+  const mayBeNone = "anyOf" in schema;
+  // Such a list without a value means all. That is spelled out, so that an emptied list never widens a right.
+  const isAll = written === "list" && mayBeNone && (current ?? null) === null;
+  const text = isAll ? "all" : current === undefined ? undefined : textOfField(current, field);
+  return {
+    name: option,
+    field: name,
+    label: LABELS[name] ?? spaced(option),
+    hint: option === "rename" ? undefined : hintOf(field.words),
+    control: written === "flag" ? "flag" : written === "list" ? "names" : options === undefined ? "text" : "select",
+    options: written === "list" && mayBeNone ? [{ value: "all", label: "All" }, ...(options ?? [])] : options,
+    isRequired: !isOptional && written !== "dependency",
+    current: text,
+    opposite,
+    empty: written === "list" || mayBeNone ? "none" : undefined,
+    shownAs: isSecret === true ? option.toUpperCase() : undefined,
+    group: written === "flag" && opposite === undefined && name !== "force" ? MORE : undefined,
+  };
+}
+
+/** A value as its field shows it: with its unit, and a list with one item on each line. */
+export function propertyText(value: PropertyValue, definition: PropertyDefinition): string {
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  return Array.isArray(value) ? value.join("\n") : writeValue(value, definition);
+}
+
+interface PropertyOptions {
+  /** The values in force. */
+  readonly values?: PropertyBag | undefined;
+  readonly pending?: readonly PendingChange[] | undefined;
+  /** The heading of those that are not required. */
+  readonly group?: string;
+}
+
+/** An input for each property that can be written. */
+export function propertyInputs(table: PropertyTable, options: PropertyOptions = {}): Input[] {
+  const { values = {}, pending = [], group = PROPERTIES } = options;
+  return table
+    .filter(({ readOnly }) => readOnly !== true)
+    .map((property) => {
+      const { name, required, secret } = property;
+      const value = values[name] ?? (required === true ? undefined : property.default);
+      return {
+        name,
+        label: name,
+        hint: propertyHint(property),
+        written: "property",
+        ...controlOf(property),
+        current: value === undefined ? undefined : propertyText(value, property),
+        isRequired: required === true,
+        group: required === true ? undefined : group,
+        shownAs: secret === true ? "SECRET" : undefined,
+        property,
+        runningWith: pending.find((change) => change.name === name)?.from,
+      };
+    });
+}
+
+/** A flag is stored as 1 or 0, and shown as yes or no. */
+function propertyHint(property: PropertyDefinition): string {
+  const text = property.description.replace(/^Muster's own: /, "");
+  return sentenceCase(isFlag(property) ? text.replace(/\b1 = /, "yes = ").replace(/\b0 = /, "no = ") : text);
+}
+
+function controlOf(property: PropertyDefinition): Pick<Input, "control" | "options"> {
+  const { type, oneOf, words, secret, default: standard } = property;
+  if (type === "stringList") return { control: "lines" };
+  if (oneOf !== undefined) return { control: "select", options: optionsOf([...new Set([String(standard), ...oneOf])]) };
+  if (words !== undefined) {
+    // A number without a word, as of a priority, has to be typed.
+    const { minimum = 0, maximum = Infinity } = property;
+    const isComplete = new Set(Object.values(words)).size >= maximum - minimum;
+    return { control: isComplete ? "select" : "text", options: optionsOf(Object.keys(words)) };
+  }
+  if (type === "boolean" || isFlag(property)) return { control: "select", options: optionsOf(["yes", "no"]) };
+  return { control: secret === true ? "password" : "text" };
+}
+
+/** An input that is written as an option of its name, and labelled after it. */
+export function input(name: string, hint: string, more: Partial<Input> = {}): Input {
+  return { name, label: spaced(name), hint: hint || undefined, ...more };
+}
+
+export function flag(name: string, hint: string, more: Partial<Input> = {}): Input {
+  return input(name, hint, { control: "flag", ...more });
+}
+
+/** A required choice, with the first option chosen. */
+export function select(name: string, hint: string, options: readonly Option[], more: Partial<Input> = {}): Input {
+  return input(name, hint, { control: "select", options, preset: options[0]?.value, isRequired: true, ...more });
+}
+
+/** The name of what is created. */
+export function nameInput(hint = ""): Input {
+  return input("name", hint, { written: "argument", isRequired: true });
+}
+
+/** @throws MusterError naming the option */
+export function bytesOf(option: string, text: string | undefined): number | undefined {
+  const bytes = text === undefined ? undefined : readSize(text);
+  if (bytes === null) throw invalid(option, `'${text}' is not a size such as 512M or 20G`);
+  return bytes;
+}

@@ -1,0 +1,126 @@
+import type { SessionView } from "../../model/session.ts";
+import type { Action } from "./action.ts";
+import { actions } from "./index.ts";
+import type { Kind } from "./kinds.ts";
+
+/** Which actions are offered where. Whether one is possible, the cluster says in its preview. */
+
+/** What is known of an object, or of the cluster. What is absent rules nothing out. */
+export interface Condition {
+  readonly state?: string;
+  /** The role that it is or belongs to, for operators who may operate some roles only. */
+  readonly role?: string;
+  /** Its owner. */
+  readonly node?: string | null;
+  readonly movingTo?: string | null;
+  readonly isOnHold?: boolean;
+  readonly stopping?: boolean;
+  /** Of a disk: it has copies. Of a role: it is a file server. Of a network: it carries cluster traffic. */
+  readonly isReplicated?: boolean;
+  readonly isFileServer?: boolean;
+  readonly isLink?: boolean;
+  readonly hasCheckpoints?: boolean;
+  /** Of the witness or the domain: there is one. Of an update run: one is in progress. */
+  readonly exists?: boolean;
+}
+
+type Rule = (of: Condition) => boolean;
+
+const isIn =
+  (...states: readonly string[]): Rule =>
+  ({ state }) =>
+    state === undefined || states.includes(state);
+const isNotIn =
+  (...states: readonly string[]): Rule =>
+  ({ state = "" }) =>
+    !states.includes(state);
+
+/** By the name of the action, or by its verb for all kinds. */
+const RULES: Readonly<Record<string, Rule>> = {
+  start: isNotIn("Online"),
+  stop: isNotIn("Offline"),
+  restart: isNotIn("Offline"),
+  hold: ({ isOnHold }) => isOnHold !== true,
+  release: ({ isOnHold }) => isOnHold !== false,
+  maintenance: ({ isOnHold }) => isOnHold !== true,
+  resume: ({ isOnHold }) => isOnHold !== false,
+  "role move": ({ node }) => node !== null,
+  "role cancel": ({ movingTo }) => movingTo !== null,
+  "role join-domain": ({ isFileServer }) => isFileServer === true,
+  "role leave-domain": ({ isFileServer }) => isFileServer === true,
+  "resource rollback": ({ hasCheckpoints }) => hasCheckpoints === true,
+  "node drain": isIn("Up"),
+  "node pause": isIn("Up"),
+  "node check": isNotIn("Down"),
+  "node resume": (of) => isIn("Paused")(of) || of.stopping === true,
+  "node declare-off": isIn("Down"),
+  "node replace": isIn("Down"),
+  "disk verify": ({ isReplicated }) => isReplicated !== false,
+  "disk use-copy": ({ isReplicated }) => isReplicated !== false,
+  "disk replace": ({ isReplicated }) => isReplicated !== false,
+  "network link": ({ isLink }) => isLink !== true,
+  "network unlink": ({ isLink }) => isLink !== false,
+  "operation cancel": isIn("running"),
+  "witness remove": ({ exists }) => exists !== false,
+  "cluster leave-domain": ({ exists }) => exists !== false,
+  "cluster change-domain-password": ({ exists }) => exists !== false,
+  "update stop": ({ exists }) => exists !== false,
+  "update run": ({ exists }) => exists !== true,
+  "update scan": ({ exists }) => exists !== true,
+  "nlb host start": isIn("stopped", "draining"),
+  "nlb host drain": isIn("converged", "default", "converging"),
+  "nlb host stop": isIn("converged", "default", "converging", "draining"),
+  "nlb host suspend": isNotIn("suspended", "notHeard"),
+  "nlb host resume": isIn("suspended"),
+};
+
+/** A cluster on one machine can have neither. */
+const NEED_MACHINES = ["node token", "witness set"];
+
+/** A virtual machine is a role, with other words for some of its actions. */
+export const MACHINE_LABELS: Readonly<Record<string, string>> = {
+  "role start": "Start",
+  "role stop": "Stop",
+  "role move": "Migrate",
+  "role restart": "Restart",
+  "role cancel": "Cancel migration",
+  "role hold": "Hold",
+  "role release": "Release",
+};
+
+type Who = Pick<SessionView, "access" | "roles" | "isOnOneMachine">;
+
+/** Whether the cluster would let the user do it. @param role the one that it concerns */
+export function mayRun(who: Who, { name, isOperation }: Action, role?: string): boolean {
+  if (who.isOnOneMachine === true && NEED_MACHINES.includes(name)) return false;
+  if (who.access === "Full") return true;
+  const isOwn = who.roles === null || role === undefined || who.roles.includes(role);
+  return who.access === "Operate" && isOperation === true && isOwn;
+}
+
+function makesSense({ name }: Action, of: Condition): boolean {
+  return (RULES[name] ?? RULES[name.slice(name.lastIndexOf(" ") + 1)])?.(of) !== false;
+}
+
+/** The actions for objects of a kind: those that make sense for at least one of them. */
+export function actionsOn(who: Who, kind: Kind, all: readonly Condition[]): Action[] {
+  return [...actions.values()].filter(
+    (action) =>
+      (action.kind === kind || (kind === "vm" && action.name in MACHINE_LABELS)) &&
+      (action.subjects === "many" || (action.subjects === "one" && all.length === 1)) &&
+      all.every(({ role }) => mayRun(who, action, role)) &&
+      all.some((of) => makesSense(action, of)),
+  );
+}
+
+/** The actions that create something of these kinds, or concern all of it. */
+export function actionsOf(who: Who, kinds: readonly Kind[], of: Condition = {}): Action[] {
+  return [...actions.values()].filter(
+    (action) =>
+      kinds.includes(action.kind) && action.subjects === "none" && mayRun(who, action) && makesSense(action, of),
+  );
+}
+
+export function labelOn(kind: Kind, { name, label }: Action): string {
+  return (kind === "vm" ? MACHINE_LABELS[name] : undefined) ?? label;
+}

@@ -1,0 +1,36 @@
+import type { ErrorBody } from "../../model/errors.ts";
+import type { Input } from "./action.ts";
+import { sentenceCase } from "./inputs.ts";
+
+/** An error as a form shows it. */
+export interface Problem {
+  /** Whole sentences. */
+  readonly text: string;
+  /** The field that it is about; undefined = none of this form. */
+  readonly input: Input | undefined;
+  /** The flag that it advises to set. */
+  readonly advised: Input | undefined;
+}
+
+/** The cluster words its errors for a command line: they begin with a field, and name options. */
+export function problemOf({ code, message, next, field }: ErrorBody, inputs: readonly Input[]): Problem {
+  const own = message.startsWith(`${field}: `) ? sentenceCase(message.slice(`${field}: `.length)) : message;
+  // That advice only says to correct the field.
+  const advice = code === "MUSTER_INVALID_ARGUMENT" && next.startsWith("Correct ") ? "" : next;
+  let advised: Input | undefined;
+  const text = `${/[.!?]$/.test(own) ? own : `${own}.`} ${advice}`
+    .trim()
+    .replace(/\b(add|Add) --([a-z-]+)/g, (whole, verb, name) => {
+      advised = inputs.find((one) => one.name === name && one.control === "flag");
+      return advised === undefined ? whole : `${verb === "add" ? "select" : "Select"} “${advised.label}”`;
+    });
+  return { text, input: inputNamed(inputs, field), advised };
+}
+
+/** The input that an error names: "--to", "node", "properties.Priority". */
+function inputNamed(inputs: readonly Input[], field: string | null): Input | undefined {
+  const plain = (word: string): string => word.replace(/^.*[./](?=\D)|[./]\d+$|\[\d+\]|[-+]/g, "").toLowerCase();
+  if (field === null) return undefined;
+  const isMeant = (input: Input): boolean => [input.name, input.field ?? ""].map(plain).includes(plain(field));
+  return inputs.find((input) => input.name === field || input.field === field) ?? inputs.find(isMeant);
+}

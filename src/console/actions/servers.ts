@@ -1,0 +1,156 @@
+import { invalid } from "../../model/errors.ts";
+import type { FileServerView, ShareSession } from "../../model/file-servers.ts";
+import { same } from "../../model/identifiers.ts";
+import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
+import type { IscsiTargetView } from "../../model/iscsi.ts";
+import { SHARE_PROTOCOLS } from "../../model/share-limits.ts";
+import type { Action, Filled, Input, Option, Request } from "./action.ts";
+import type { Current } from "./current.ts";
+import { unnamed } from "./declared.ts";
+import type { Adaptation } from "./declared.ts";
+import { input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
+import { encoded } from "./steps.ts";
+
+/** What file servers and iSCSI target servers serve. Each such thing is named by its role and its own name. */
+
+const NO_SERVER = "There is none yet. Create a role of that type first.";
+
+/** Replaces the inputs with these names; null removes one. */
+function changed(inputs: readonly Input[], changes: Readonly<Record<string, Partial<Input> | null>>): Input[] {
+  return inputs.flatMap((one) => (changes[one.name] === null ? [] : [{ ...one, ...changes[one.name] }]));
+}
+
+/** What exists already has its server. */
+function roleChoice(options: readonly Option[], { subject, values }: Request): Partial<Input> {
+  const control = subject !== "" && "role" in values ? "hidden" : "select";
+  return { control, options, preset: options[0]?.value, hint: options.length === 0 ? NO_SERVER : undefined };
+}
+
+async function serverOf({ api, values }: Request): Promise<FileServerView | undefined> {
+  const all = await api.ask("share list");
+  return all.find(({ role }) => same(role, values["role"] ?? role));
+}
+
+async function fileServers({ api }: Request): Promise<Option[]> {
+  return optionsOf((await api.ask("share list")).map(({ role }) => role));
+}
+
+async function shareInputs(inputs: readonly Input[], request: Request): Promise<Input[]> {
+  const server = await serverOf(request);
+  const own = server?.shares.find(({ name }) => name === request.subject);
+  const isNfs = (own?.protocol ?? request.values["protocol"]) === "nfs";
+  const users = server?.users ?? [];
+  const groups = new Set(users.flatMap((user) => user.groups.map((group) => `@${group}`)));
+  const options = isNfs ? undefined : [...optionsOf(["everyone", ...groups]), ...namesIn(users)];
+  const who = isNfs ? "Addresses or subnets of clients." : "Users, @groups, or everyone who can log in.";
+  return changed(inputs, {
+    role: roleChoice(await fileServers(request), request),
+    protocol: { options: SHARE_PROTOCOLS.map((value) => ({ value, label: value.toUpperCase() })), current: "smb" },
+    write: { options, hint: who },
+    read: { options, hint: who },
+    "root-access": isNfs ? { group: undefined, opposite: "no-root-access" } : null,
+  });
+}
+
+const share: Adaptation = {
+  subject: "share",
+  inputs: shareInputs,
+  current: async (request) =>
+    ({ ...(await serverOf(request))?.shares.find(({ name }) => name === request.subject) }) as Current,
+};
+
+/** As on the command line, only the hash of the password leaves this machine. */
+async function passwordHash({ given: { password } }: Filled): Promise<object> {
+  if (password === undefined) return {};
+  const { md4 } = await import("js-md4");
+  const units = Array.from({ length: password.length }, (_, at) => password.charCodeAt(at));
+  return { passwordHash: md4(units.flatMap((unit) => [unit & 0xff, unit >> 8])) };
+}
+
+const shareUser: Adaptation = {
+  subject: "user",
+  fields: passwordHash,
+  current: async (request) => ({
+    groups: (await serverOf(request))?.users.find(({ name }) => name === request.subject)?.groups,
+  }),
+  inputs: async (inputs, request) =>
+    changed(inputs, {
+      role: roleChoice(await fileServers(request), request),
+      groups: { options: undefined },
+      "password-hash": {
+        name: "password",
+        label: request.subject === "" ? "Password" : "New password",
+        hint: undefined,
+        control: "password",
+        written: "none",
+      },
+    }),
+};
+
+const SESSION_FILTER = ["client", "user", "share", "file"] as const;
+
+const closeSessions: Action = {
+  name: "share close",
+  label: "Close sessions",
+  about: "Disconnect SMB clients. That closes all their files in the share; unsaved changes are lost",
+  kind: "share",
+  subjects: "none",
+  isDestructive: true,
+  isSlow: true,
+  inputs: async (request) => [
+    select("role", "", await fileServers(request), { label: "File server" }),
+    ...SESSION_FILTER.map((name) => input(name, `Only sessions with this ${name}.`)),
+  ],
+  async perform({ api, given: { role = "", ...filter }, isDryRun }) {
+    if (Object.keys(filter).length === 0) throw invalid("client", "give a client, a user, a share or a file");
+    const path = `/file-servers/${encoded(role)}/sessions`;
+    const sessions = await (isDryRun
+      ? api.call<readonly ShareSession[]>("GET", path, { query: filter })
+      : api.call<readonly ShareSession[]>("POST", `${path}/close`, { body: filter }));
+    return {
+      text: `Sessions ${isDryRun ? "that would be" : "that were"} closed: ${sessions.length}.`,
+      lines: sessions.map((one) => `${one.user} at ${one.client} on ${one.share}, open files: ${one.files.length}`),
+    };
+  },
+};
+
+async function targetsOf({ api, values }: Request, roles: readonly Option[]): Promise<IscsiTargetView[]> {
+  return (await api.ask("iscsi list")).filter(({ role }) => role === (values["role"] ?? roles[0]?.value));
+}
+
+async function iscsiInputs(inputs: readonly Input[], request: Request): Promise<Input[]> {
+  const servers = (await request.api.ask("resource list")).filter(({ type }) => type === ISCSI_TARGET_SERVER);
+  const roles = optionsOf(servers.map(({ group }) => group));
+  const targets = await targetsOf(request, roles);
+  const own = targets.find(({ name }) => name === request.subject);
+  const isArgument = inputs.some(({ name, written }) => name === "target" && written === "argument");
+  const secret = { control: "password", written: "none" } as const;
+  return changed(inputs, {
+    role: roleChoice(roles, request),
+    target: isArgument ? {} : { label: "Target", hint: undefined, options: namesIn(targets), preset: targets[0]?.name },
+    "remove-initiators": { options: optionsOf(own?.initiators ?? []) },
+    "chap-user": { current: own?.chapUser ?? undefined },
+    "chap-secret": secret,
+    "mutual-user": { current: own?.mutualUser ?? undefined, group: MORE },
+    "mutual-secret": { ...secret, group: MORE },
+  });
+}
+
+const target: Adaptation = { subject: "target", inputs: iscsiInputs };
+const disk: Adaptation = { subject: "disk", inputs: iscsiInputs };
+
+export const serverActions: readonly Action[] = [
+  unnamed("share.add", "share add", share),
+  unnamed("share.set", "share set", share),
+  unnamed("share.remove", "share remove", share),
+  closeSessions,
+  unnamed("share.user-add", "share user add", shareUser),
+  unnamed("share.user-set", "share user set", shareUser),
+  unnamed("share.user-remove", "share user remove", shareUser),
+  unnamed("iscsi.target-add", "iscsi target add", target),
+  unnamed("iscsi.target-set", "iscsi target set", target),
+  unnamed("iscsi.target-remove", "iscsi target remove", target),
+  unnamed("iscsi.disk-add", "iscsi disk add", disk),
+  unnamed("iscsi.disk-grow", "iscsi disk grow", disk),
+  unnamed("iscsi.disk-remove", "iscsi disk remove", disk),
+];

@@ -1,0 +1,70 @@
+import { computed } from "@preact/signals";
+import type { SessionView } from "../../model/session.ts";
+import { connection, nodes, overview, roles } from "../data/live.ts";
+import { sectionGroups } from "../pages/index.ts";
+import { StateIcon } from "../parts/StateMark.tsx";
+import { Brand } from "./Brand.tsx";
+import type { Section } from "./page.ts";
+
+const HEALTH = {
+  broken: ["bad", "Needs attention"],
+  atRisk: ["warn", "At risk"],
+  checking: ["busy", "Checking"],
+  well: ["good", "Healthy"],
+  unknown: ["unknown", "Unknown"],
+} as const;
+
+/** These change rarely, so the sidebar is not drawn again with every change of a role. */
+const level = computed(() => (connection.value.kind === "live" && overview.value?.health.level) || "unknown");
+const clusterName = computed(() => overview.value?.cluster.name);
+const failures: Readonly<Record<string, { readonly value: number }>> = {
+  Roles: computed(() => roles.value.filter(({ state }) => state === "Failed").length),
+  Nodes: computed(() => nodes.value.filter(({ state }) => state === "Down").length),
+};
+
+interface Props {
+  readonly who: SessionView;
+  readonly current: Section | undefined;
+  /** On a phone, it is hidden until it is opened. */
+  readonly isOpen: boolean;
+}
+
+export function Sidebar({ who, current, isOpen }: Props) {
+  const [look, word] = HEALTH[level.value];
+  const isOffered = ({ isForFull }: Section): boolean => isForFull !== true || who.access === "Full";
+  return (
+    <nav id="sidebar" class={isOpen ? "sidebar open" : "sidebar"} aria-label="Sections">
+      <Brand />
+      <div class="cluster">
+        <strong>{clusterName.value ?? who.cluster}</strong>
+        <span>
+          <StateIcon look={look} /> {word}
+        </span>
+      </div>
+      {Object.entries(sectionGroups).map(([group, own]) => (
+        <div key={group}>
+          {group !== "" && <p class="group">{group}</p>}
+          {own.filter(isOffered).map((section) => (
+            <Entry key={section.title} section={section} isCurrent={section === current} />
+          ))}
+        </div>
+      ))}
+    </nav>
+  );
+}
+
+function Entry({ section: { title, icon: Icon, pages }, isCurrent }: { section: Section; isCurrent: boolean }) {
+  const count = failures[title]?.value ?? 0;
+  return (
+    <a href={pages[0]!.path} aria-current={isCurrent ? "page" : undefined}>
+      <Icon aria-hidden="true" />
+      {title}
+      {count > 0 && (
+        <span class="count">
+          {count}
+          <span class="unseen"> failed</span>
+        </span>
+      )}
+    </a>
+  );
+}

@@ -1,0 +1,38 @@
+import { CircleUser, LogOut, Monitor, Moon, Sun } from "lucide-preact";
+import type { SessionView } from "../../model/session.ts";
+import { logOut } from "../data/session.ts";
+import { Menu } from "../parts/Menu.tsx";
+import { theme } from "./theme.ts";
+
+const THEMES = [
+  ["system", "System theme", Monitor],
+  ["light", "Light theme", Sun],
+  ["dark", "Dark theme", Moon],
+] as const;
+
+export function UserMenu({ who: { user, access, isByCertificate } }: { readonly who: SessionView }) {
+  const items = () => (
+    <>
+      <p class="quiet">
+        {access} access{isByCertificate === true && ", by certificate"}
+      </p>
+      {THEMES.map(([name, label, Icon]) => (
+        <button key={name} type="button" aria-pressed={theme.value === name} onClick={() => (theme.value = name)}>
+          <Icon aria-hidden="true" /> {label}
+        </button>
+      ))}
+      {isByCertificate !== true && (
+        <button type="button" onClick={() => void logOut()}>
+          <LogOut aria-hidden="true" /> Log out
+        </button>
+      )}
+    </>
+  );
+  const name = user ?? "root";
+  const button = (
+    <>
+      <CircleUser aria-hidden="true" /> <span class="minor">{name}</span>
+    </>
+  );
+  return <Menu name={`User ${name}`} button={button} look="plain" items={items} />;
+}

@@ -1,0 +1,88 @@
+import type { SessionView } from "../../model/session.ts";
+import { isSettings } from "../actions/action.ts";
+import type { Choice, Values } from "../actions/action.ts";
+import { hasPage, kinds, pathOf } from "../actions/kinds.ts";
+import type { Kind } from "../actions/kinds.ts";
+import { actionsOf, actionsOn, labelOn } from "../actions/offered.ts";
+import type { Condition } from "../actions/offered.ts";
+import { ask } from "../data/api.ts";
+import { sections } from "../pages/index.ts";
+import { hrefOf } from "./router.ts";
+
+/** What the search finds: pages, objects, and the actions on them. */
+
+export interface Thing extends Condition {
+  readonly kind: Kind;
+  readonly name: string;
+  readonly values?: Values;
+}
+
+export interface Entry {
+  readonly title: string;
+  /** What it is: "Role", "Page". */
+  readonly note: string;
+  readonly state?: string | undefined;
+  readonly target: { readonly href: string } | { readonly choice: Choice };
+}
+
+const ENTRIES_MAX = 30;
+const LISTED = ["vm", "disk", "volume", "network", "user", "alert", "rule", "order", "site", "resource"] as const;
+
+/** All objects except roles and nodes, which the page has already. A list that the user may not read is left out. */
+export async function otherThings(): Promise<Thing[]> {
+  const lists = LISTED.map(async (kind): Promise<Thing[]> => {
+    const all: readonly { name: string; state?: string; group?: string }[] = await ask(`${kind} list`);
+    return all.map(({ name, state, group }) => ({ kind, name, state, role: kind === "vm" ? name : group }));
+  });
+  const shares = ask("share list").then((servers) =>
+    servers
+      .flatMap((server) => server.shares)
+      .map(({ name, state, role }): Thing => ({ kind: "share", name, state, values: { role } })),
+  );
+  return (await Promise.all([...lists, shares].map((list) => list.catch(() => [])))).flat();
+}
+
+function* entriesOf(who: SessionView, things: readonly Thing[], words: readonly string[]): Generator<Entry> {
+  const matches = (...texts: readonly string[]): boolean => {
+    const text = texts.join(" ").toLowerCase();
+    return words.every((word) => text.includes(word));
+  };
+  const hrefTo = ({ kind, name, values }: Thing, tab = ""): string => hrefOf(pathOf(kind, name, tab), values);
+  if (words.length > 0)
+    for (const thing of things) {
+      const { name, kind, state } = thing;
+      if (matches(name)) yield { title: name, note: kinds[kind].title, state, target: { href: hrefTo(thing) } };
+    }
+  for (const { title: section, pages, isForFull } of sections)
+    for (const { title, path } of isForFull === true && who.access !== "Full" ? [] : pages)
+      if (matches(section, title)) yield { title, note: "Page", target: { href: path } };
+  if (words.length === 0) return;
+  for (const { name, label } of actionsOf(who, Object.keys(kinds) as Kind[]))
+    if (matches(label, name)) yield { title: label, note: `muster ${name}`, target: { choice: { name } } };
+  // With thousands of roles, the actions are listed only for those whose kind has one that could match.
+  const verbs = Map.groupBy(things, ({ kind }) => kind);
+  for (const [kind, own] of verbs) {
+    const all = actionsOn(who, kind, [{}]).map((one) => `${labelOn(kind, one)} ${one.name}`);
+    for (const thing of own.filter(({ name }) => matches(name, ...all)))
+      for (const action of actionsOn(who, kind, [thing])) {
+        const label = labelOn(kind, action);
+        if (!matches(label, action.name, thing.name)) continue;
+        const isTab = hasPage(kind) && isSettings(action.name);
+        const choice = { name: action.name, subjects: [thing.name], values: thing.values, label };
+        const target = isTab ? { href: hrefTo(thing, "settings") } : { choice };
+        yield { title: `${label} ${thing.name}`, note: `muster ${action.name}`, target };
+      }
+  }
+}
+
+/** The first entries that contain every word. */
+export function search(who: SessionView, things: readonly Thing[], text: string): Entry[] {
+  const words = text
+    .toLowerCase()
+    .split(/\s+/)
+    .filter((word) => word !== "");
+  const found: Entry[] = [];
+  for (const entry of entriesOf(who, things, words)) if (found.push(entry) === ENTRIES_MAX) break;
+  const isExact = ({ title }: Entry): number => Number(title.toLowerCase() === words.join(" "));
+  return found.sort((left, right) => isExact(right) - isExact(left));
+}

@@ -1,0 +1,163 @@
+import { useId } from "preact/hooks";
+import { writeList } from "../../model/property-lists.ts";
+import { describeRange, isFlag } from "../../model/property-text.ts";
+import { keyOf } from "../actions/action.ts";
+import type { Input } from "../actions/action.ts";
+import { namesOf, textOf } from "../actions/filling.ts";
+import { propertyText, sentenceCase } from "../actions/inputs.ts";
+import { StateIcon } from "../parts/StateMark.tsx";
+import type { Form } from "./use-form.ts";
+
+/** More suggestions than these are not buttons, but a list that opens while typing. */
+const BUTTONS_MAX = 12;
+const ROWS_MAX = 8;
+/** Longer values, such as command lines, get more than one line. */
+const ONE_LINE_MAX = 40;
+
+/** One input of a form: its label, its control, what it means, and what is wrong with it. */
+export function Field({ form, input }: { readonly form: Form; readonly input: Input }) {
+  const id = useId();
+  const { label, hint, control, isRequired, runningWith, changedTo } = input;
+  const problem = form.problem?.input === input ? form.problem : null;
+  const text = textOf(input, form.values);
+  const set = (value: string): void => form.set(keyOf(input), value);
+  if (control === "hidden") return null;
+  return (
+    <div class={`field ${control ?? "text"}${form.changed.includes(input) ? " edited" : ""}`}>
+      <label htmlFor={id} class={isRequired === true ? "required" : ""}>
+        {label}
+      </label>
+      <div class="control">
+        <Control id={id} input={input} text={text} set={set} isInvalid={problem !== null} />
+      </div>
+      <div id={`${id}-about`} class="about-field">
+        {problem !== null && (
+          <p class="refusal" role="alert">
+            <StateIcon look="bad" /> {problem.text}
+          </p>
+        )}
+        {changedTo !== undefined && (
+          <p class="warn">
+            <StateIcon look="warn" /> It was changed while you edited it, to: {changedTo || "no value"}
+          </p>
+        )}
+        {runningWith !== undefined && (
+          <p class="warn">
+            <StateIcon look="warn" /> Restart pending. It still runs with {runningWith || "no value"}.
+          </p>
+        )}
+        {hint !== undefined && <p>{hint}</p>}
+        <Default input={input} text={text} set={set} />
+      </div>
+    </div>
+  );
+}
+
+interface ControlProps {
+  readonly id: string;
+  readonly input: Input;
+  readonly text: string;
+  readonly isInvalid: boolean;
+  readonly set: (text: string) => void;
+}
+
+function Default({ input: { property, label }, text, set }: Pick<ControlProps, "input" | "text" | "set">) {
+  if (property === undefined || property.required === true) return null;
+  const standard = propertyText(property.default, property);
+  const hasRange = property.type === "number" && !isFlag(property) && property.words === undefined;
+  return (
+    <p>
+      Default: {standard === "" ? "empty" : <code>{standard}</code>}.{" "}
+      {hasRange && `${sentenceCase(describeRange(property))}. `}
+      {property.type === "stringList" && "One item on each line. "}
+      {text !== standard && (
+        <button type="button" class="link" onClick={() => set(standard)}>
+          Reset<span class="unseen"> {label}</span>
+        </button>
+      )}
+    </p>
+  );
+}
+
+function Control({ id, input, text, set, isInvalid }: ControlProps) {
+  const { control = "text", options = [], isRequired = false, current, preset } = input;
+  const common = { id, required: isRequired, "aria-describedby": `${id}-about`, "aria-invalid": isInvalid };
+  const typed = { ...common, value: text, autocomplete: "off", spellcheck: false } as const;
+  const onInput = ({ currentTarget }: { readonly currentTarget: { readonly value: string } }): void =>
+    set(currentTarget.value);
+  if (control === "flag")
+    return <input {...common} type="checkbox" checked={text !== ""} onChange={() => set(text === "" ? "yes" : "")} />;
+  if (control === "file") {
+    const read = async (file: File | undefined): Promise<void> => set((await file?.text()) ?? "");
+    return <input {...common} type="file" onChange={({ currentTarget }) => void read(currentTarget.files?.[0])} />;
+  }
+  if (control === "password") return <input {...typed} type="password" autocomplete="new-password" onInput={onInput} />;
+  if (control === "lines") {
+    const rows = Math.min(ROWS_MAX, text.split("\n").length + 1);
+    return <textarea {...typed} rows={rows} onInput={onInput} />;
+  }
+  if (control === "select") {
+    const mayBeEmpty = text === "" || input.empty !== undefined || (!isRequired && !(current ?? preset));
+    return (
+      <select {...common} value={text} onChange={onInput}>
+        {mayBeEmpty && (
+          <option value="">{isRequired ? "Choose…" : input.empty === undefined ? "Default" : "None"}</option>
+        )}
+        {text !== "" && !options.some(({ value }) => value === text) && <option>{text}</option>}
+        {options.map(({ value, label }) => (
+          <option key={value} value={value}>
+            {label}
+          </option>
+        ))}
+      </select>
+    );
+  }
+  if ((current?.length ?? 0) > ONE_LINE_MAX)
+    return (
+      <textarea {...typed} rows={Math.min(ROWS_MAX, 1 + Math.ceil(text.length / ONE_LINE_MAX))} onInput={onInput} />
+    );
+  const hasButtons = input.property === undefined && options.length <= BUTTONS_MAX;
+  return (
+    <>
+      <input
+        {...typed}
+        type="text"
+        {...(!hasButtons && options.length > 0 && { list: `${id}-list` })}
+        onInput={onInput}
+      />
+      {hasButtons ? (
+        <Suggestions input={input} text={text} set={set} />
+      ) : (
+        <datalist id={`${id}-list`}>
+          {options.map(({ value }) => (
+            <option key={value}>{value}</option>
+          ))}
+        </datalist>
+      )}
+    </>
+  );
+}
+
+/** Buttons that enter a value; in a list, they add or remove it. */
+function Suggestions({ input: { options = [], control }, text, set }: Pick<ControlProps, "input" | "text" | "set">) {
+  if (options.length === 0) return null;
+  const chosen = control === "names" ? namesOf(text) : [text];
+  const toggled = (value: string): string[] => {
+    if (chosen.includes(value)) return chosen.filter((one) => one !== value);
+    return value === "all" ? [value] : [...chosen.filter((one) => one !== "all"), value];
+  };
+  return (
+    <div class="suggestions">
+      {options.map(({ value, label }) => (
+        <button
+          key={value}
+          type="button"
+          aria-pressed={chosen.includes(value)}
+          onClick={() => set(control === "names" ? writeList(toggled(value)) : value)}
+        >
+          {label}
+        </button>
+      ))}
+    </div>
+  );
+}

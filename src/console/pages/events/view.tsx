@@ -1,0 +1,5 @@
+import { EventTable } from "../../parts/Events.tsx";
+
+export function View() {
+  return <EventTable />;
+}

@@ -1,0 +1,81 @@
+import type { HealthLine, HealthView, RiskLine } from "../../../model/health.ts";
+import { useAnswer } from "../../data/answers.ts";
+import { fromCluster } from "../../data/clock.ts";
+import { nodes, roles } from "../../data/live.ts";
+import { ActionButton } from "../../parts/Actions.tsx";
+import { Age } from "../../parts/Age.tsx";
+import { Card } from "../../parts/Card.tsx";
+import { Fix } from "../../parts/Fix.tsx";
+import { Link } from "../../parts/links.tsx";
+import { StateIcon } from "../../parts/StateMark.tsx";
+import type { Look } from "../../parts/StateMark.tsx";
+
+/** More are counted. The lists of roles and nodes have them all. */
+const SHOWN_MAX = 20;
+
+type Line = HealthLine & Partial<Pick<RiskLine, "accept">>;
+
+/** All that is not as usual, the worst first. */
+export function Problems({ health: { broken, risks, maintenance = [] } }: { readonly health: HealthView }) {
+  return (
+    <>
+      <Lines title="Problems" look="bad" lines={broken} />
+      <Lines title="At risk" look="warn" lines={risks} />
+      <Lines title="In maintenance" look="off" lines={maintenance} />
+    </>
+  );
+}
+
+function Lines({ title, look, lines }: { title: string; look: Look; lines: readonly Line[] }) {
+  if (lines.length === 0) return null;
+  return (
+    <Card title={title}>
+      <ul class="problems">
+        {lines.slice(0, SHOWN_MAX).map((line) => (
+          <li key={line.text}>
+            <StateIcon look={look} />
+            <Problem line={line} />
+          </li>
+        ))}
+      </ul>
+      {lines.length > SHOWN_MAX && <p class="quiet">and {lines.length - SHOWN_MAX} more</p>}
+    </Card>
+  );
+}
+
+function Problem({ line: { text, command, accept } }: { readonly line: Line }) {
+  const [, noun, name = "", rest] = /^(Role|Node) (.+?) is (.+)$/s.exec(text) ?? [];
+  const about = (noun === "Role" ? roles : nodes).value.find((one) => one.name === name);
+  // Its log says why it failed. With that fixed, it has to be started.
+  const needsStart = noun === "Role" && about?.state === "Failed" && command?.startsWith("muster role start") !== true;
+  return (
+    <div>
+      <p>
+        {about === undefined ? (
+          text
+        ) : (
+          <>
+            <strong>
+              {noun} <Link kind={noun === "Role" ? "role" : "node"} name={name} />
+            </strong>{" "}
+            is {rest} <Age atMs={fromCluster(about.sinceMs)} />
+          </>
+        )}
+      </p>
+      {noun === "Node" && about !== undefined && <Remedies node={name} />}
+      <div class="actions">
+        <Fix command={command} />
+        {needsStart && (
+          <ActionButton choice={{ name: "role start", subjects: [name] }} text={`Start ${name}`} role={name} />
+        )}
+        <Fix command={accept ?? null} label="Accept this risk" look="" />
+      </div>
+    </div>
+  );
+}
+
+/** No button can switch a machine on, so the answer is what has to happen there. */
+function Remedies({ node }: { readonly node: string }) {
+  const why = useAnswer("node why", node, { on: ["node"], restMs: 1_000 }).value;
+  return why === null ? null : <p class="quiet">{why.whatWouldChangeIt.join(" ")}</p>;
+}

@@ -1,0 +1,34 @@
+import { writeList } from "../../../model/property-lists.ts";
+import type { ResourceView } from "../../../model/views.ts";
+import type { Fact } from "../../parts/Card.tsx";
+
+/** The properties that say what a resource is, with their labels. */
+const ESSENTIALS = {
+  Address: "Address",
+  DnsName: "DNS name",
+  ServerName: "Server name",
+  CommandLine: "Command line",
+  ServiceName: "Service",
+  ScriptFilepath: "Script",
+  User: "User",
+  Port: "Port",
+  MountPoint: "Mount point",
+  DataDirectory: "Data directory",
+  Volume: "Shared volume",
+  HealthCheckUrl: "Health check",
+  HealthCheckCommand: "Health check",
+  Schedule: "Schedule",
+};
+
+export function addressOf({ privateProperties }: ResourceView): string | undefined {
+  return privateProperties["Address"]?.toString();
+}
+
+export function essentialsOf({ privateProperties, type }: ResourceView): Fact[] {
+  const facts = Object.entries(ESSENTIALS).flatMap(([name, label]): Fact[] => {
+    const value = privateProperties[name];
+    const text = Array.isArray(value) ? writeList(value) : value ? String(value) : "";
+    return text === "" ? [] : [[label, <code key={name}>{text}</code>]];
+  });
+  return type.startsWith("ocf:") ? [["Agent", type], ...facts] : facts;
+}

@@ -1,0 +1,101 @@
+import { isFileServer } from "../../../model/file-servers.ts";
+import { VIRTUAL_MACHINE } from "../../../model/machines.ts";
+import type { GroupView, ResourceView } from "../../../model/views.ts";
+import { pathOf } from "../../actions/kinds.ts";
+import type { PageProps } from "../../app/page.ts";
+import { useFresh } from "../../data/answers.ts";
+import { ask } from "../../data/api.ts";
+import { roles } from "../../data/live.ts";
+import { ActionButton } from "../../parts/Actions.tsx";
+import { Card, Facts } from "../../parts/Card.tsx";
+import { RecentEvents } from "../../parts/Events.tsx";
+import { Link, Links } from "../../parts/links.tsx";
+import { RoleLog } from "../../parts/LogViewer.tsx";
+import { Missing, ObjectPage } from "../../parts/ObjectPage.tsx";
+import { RestartPending } from "../../parts/RestartPending.tsx";
+import { roleSubject } from "../../parts/RoleTable.tsx";
+import { SettingsOfParts } from "../../parts/SettingsOfParts.tsx";
+import { Usage } from "../../parts/Usage.tsx";
+import { essentialsOf } from "./essentials.tsx";
+import { Placement, Status, useWhy, Where } from "./Placement.tsx";
+import { ResourceTree } from "./ResourceTree.tsx";
+
+async function read(name: string) {
+  const role = await ask("role show", name);
+  return { role, resources: await Promise.all(role.resources.map((one) => ask("resource show", one))) };
+}
+
+/** What a role is, where and why it runs, and what it is made of. */
+export function One({ params: { name = "", tab } }: PageProps) {
+  const answer = useFresh(() => read(name), name, { on: ["role", "resource", "node"], restMs: 300 });
+  const live = roles.value.find(({ id }) => id === answer.value?.role.id);
+  if (answer.value === null || live === undefined) return <Missing kind="role" name={name} of={answer} />;
+  const { role, resources } = answer.value;
+  const parts = [
+    { title: "Role", action: "role set", subject: role.name },
+    ...resources.map((one) => ({ title: one.name, action: "resource set", subject: one.name })),
+  ];
+  return (
+    <ObjectPage
+      kind="role"
+      subject={{ ...roleSubject(live), isFileServer: resources.some(({ type }) => isFileServer(type)) }}
+      tab={tab}
+      where={<Where role={live} />}
+      settings={
+        <>
+          <RestartPending changes={role.restartPending} role={role.name} />
+          <SettingsOfParts parts={parts} />
+        </>
+      }
+      logs={<RoleLog role={role.name} />}
+      events={{ group: role.name }}
+    >
+      <Overview role={role} resources={resources} />
+    </ObjectPage>
+  );
+}
+
+function Overview({ role, resources }: { readonly role: GroupView; readonly resources: readonly ResourceView[] }) {
+  const { name, preferredOwners, affinityRules, startsAfter, failovers, failoverTime, properties } = role;
+  const why = useWhy(name);
+  const isMachine = resources.some(({ type }) => type === VIRTUAL_MACHINE);
+  const main = resources.at(-1)?.name;
+  const edit = (
+    <a href={pathOf("role", name, "settings") + (main ? `?of=${encodeURIComponent(main)}` : "")}>All settings</a>
+  );
+  const add = (
+    <ActionButton choice={{ name: "resource create", values: { role: name } }} text="Add resource" look="small" />
+  );
+  return (
+    <>
+      <Status why={why} />
+      <RestartPending changes={role.restartPending} role={name} />
+      <div class="columns">
+        <Card title="Configuration" tools={edit}>
+          <Facts
+            of={[
+              ["Description", String(properties["Description"] ?? "")],
+              ["Virtual machine", isMachine && <Link key="vm" kind="vm" name={name} />],
+              ...resources.flatMap(essentialsOf),
+              ["Preferred owners", <Links key="owners" kind="node" names={preferredOwners} none="any node" />],
+              ["Affinity rules", affinityRules.length > 0 && <Links key="rules" kind="rule" names={affinityRules} />],
+              ["Starts after", startsAfter.join(", ")],
+              ["Failovers", `${failovers.count} of ${failovers.threshold} allowed in ${failovers.periodHours} h`],
+              ["Failover time", failoverTime && `${failoverTime.text} ${failoverTime.advice}`],
+            ]}
+          />
+        </Card>
+        <Card title="Resources" tools={add}>
+          <ResourceTree resources={resources} />
+        </Card>
+      </div>
+      <Usage kind="role" name={name} />
+      <div class="columns">
+        <Placement why={why} />
+        <Card title="Recent events">
+          <RecentEvents scope={{ group: name }} most={6} />
+        </Card>
+      </div>
+    </>
+  );
+}

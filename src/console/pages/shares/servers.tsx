@@ -1,0 +1,19 @@
+import { FolderOpen } from "lucide-preact";
+import type { FileServerView } from "../../../model/file-servers.ts";
+import { useAnswer } from "../../data/answers.ts";
+import type { Answered } from "../../data/answers.ts";
+import { Empty } from "../../parts/Empty.tsx";
+
+/** That a server has applied a change is in no change of the cluster, so it is asked regularly. */
+export function useFileServers(): Answered<readonly FileServerView[]> {
+  return useAnswer("share list", "", { on: ["resource", "role"], everyMs: 2_000 });
+}
+
+export function NoServer() {
+  const next = { name: "role create", values: { template: "file-server" }, label: "Create file server" };
+  return (
+    <Empty icon={FolderOpen} title="No file server yet" next={next}>
+      A file server is a role with a cluster disk and an address. It serves SMB and NFS shares.
+    </Empty>
+  );
+}

@@ -1,0 +1,58 @@
+import type { ComponentChildren } from "preact";
+import type { AuditEntry } from "../../model/audit.ts";
+import { CHANGE_OBJECTS } from "../../model/changes.ts";
+import { useFresh } from "../data/answers.ts";
+import type { Answered } from "../data/answers.ts";
+import { call } from "../data/api.ts";
+import { MomentLink, names } from "./Events.tsx";
+import { Table } from "./Table.tsx";
+import type { Column } from "./Table.tsx";
+import { Waiting } from "./Waiting.tsx";
+
+/** The audit log: who changed what, and what was refused. */
+
+export type Change = AuditEntry & { readonly id: string };
+
+const columns: readonly Column<Change>[] = [
+  { name: "Time", value: ({ atMs }) => atMs, cell: ({ atMs }) => <MomentLink atMs={atMs} /> },
+  { name: "User", value: ({ who }) => who },
+  {
+    name: "Change",
+    isWide: true,
+    value: ({ what, refusal }) => `${what} ${refusal === null ? "" : `refused: ${refusal}`}`,
+    cell: ({ what, refusal, count }) => (
+      <>
+        <code>{what}</code>
+        {count > 1 && ` (${count} times)`}
+        {refusal !== null && <div class="refusal">Refused: {refusal}</div>}
+      </>
+    ),
+  },
+  { name: "Role", value: ({ role }) => role ?? "", isMinor: true },
+  { name: "From", value: ({ from }) => from, isMinor: true },
+];
+
+/** Newest first. @param query read each time, because a range that ends now moves. @param key of that range */
+export function useChanges(query: () => Readonly<Record<string, string | undefined>>, key: string): Answered<Change[]> {
+  const read = async (): Promise<Change[]> => {
+    const all = await call<readonly AuditEntry[]>("GET", "/audit", { query: query() });
+    return all.map((entry, position) => ({ ...entry, id: `${entry.atMs}.${position}` })).reverse();
+  };
+  // A refusal changes nothing, so nothing announces it.
+  return useFresh(read, key, { on: CHANGE_OBJECTS, restMs: 3_000, everyMs: 5_000 });
+}
+
+export function ChangeTable({ rows, tools }: { readonly rows: readonly Change[]; readonly tools?: ComponentChildren }) {
+  return (
+    <Table name="Changes" rows={rows} keyOf={({ id }) => id} columns={columns} tools={tools} empty="No changes." />
+  );
+}
+
+/** The log of an object that runs no program: the commands that name it, and those that a user has sent. */
+export function ChangesOf({ noun, name }: { readonly noun: string; readonly name: string }) {
+  const answer = useChanges(() => ({}), "all");
+  if (answer.value === null) return <Waiting of={answer} />;
+  const isOwn = ({ what, who }: Change): boolean =>
+    (names(what, name) && what.includes(noun)) || (noun === "user" && who === name);
+  return <ChangeTable rows={answer.value.filter(isOwn)} />;
+}

@@ -1,0 +1,134 @@
+import { Download } from "lucide-preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { OutputLine } from "../../model/history.ts";
+import { place } from "../app/router.ts";
+import { download } from "../data/download.ts";
+import { Find, isFound } from "./Find.tsx";
+import { momentText } from "./moments.ts";
+import { unlessUnchanged } from "./unchanged.tsx";
+
+const FIRST_LINES = 1_000;
+const LINES_MAX = 3_000;
+const DRAW_EVERY_MS = 200;
+/** So near the end, the reader is at it. */
+const END_PIXELS = 24;
+
+export interface LogLine extends OutputLine {
+  readonly id: number | string;
+}
+
+/** The output of a role's programs, on whichever node they run. @param resources only these; default: all */
+export function RoleLog({ role, resources }: { readonly role: string; readonly resources?: readonly string[] }) {
+  const { lines, note } = useOutput(role);
+  const own = resources === undefined ? lines : lines.filter(({ resource }) => resources.includes(resource));
+  return <LogViewer name={resources?.[0] ?? role} lines={own} note={note} />;
+}
+
+function useOutput(role: string): { readonly lines: readonly LogLine[]; readonly note: string } {
+  const [shown, setShown] = useState({ lines: [] as readonly LogLine[], note: "Loading…" });
+  useEffect(() => {
+    let source: EventSource | undefined;
+    let [lines, note, count, isChanged] = [[] as LogLine[], "", 0, false];
+    const show = (text: string): void => void ([note, isChanged] = [text, true]);
+    // Browsers have few connections, so a page that is not seen holds none.
+    const connect = (): void => {
+      source?.close();
+      if (document.visibilityState !== "visible") return;
+      source = new EventSource(`/v1/groups/${encodeURIComponent(role)}/log/stream?lines=${FIRST_LINES}`);
+      // Each connection begins with the last lines again.
+      source.addEventListener("open", () => ((lines = []), show("")));
+      source.addEventListener("error", () => show("The connection was lost. New lines are missing."));
+      source.addEventListener("missing", ({ data }: MessageEvent<string>) =>
+        show(`The lines of ${(JSON.parse(data) as { missing: string }).missing} are missing: it does not answer.`),
+      );
+      source.addEventListener("line", ({ data }: MessageEvent<string>) => {
+        lines.push({ ...(JSON.parse(data) as OutputLine), id: count++ });
+        isChanged = true;
+      });
+    };
+    const timer = setInterval(() => {
+      if (!isChanged) return;
+      [lines, isChanged] = [lines.slice(-LINES_MAX), false];
+      setShown({ lines: [...lines], note });
+    }, DRAW_EVERY_MS);
+    connect();
+    document.addEventListener("visibilitychange", connect);
+    return () => {
+      clearInterval(timer);
+      document.removeEventListener("visibilitychange", connect);
+      source?.close();
+    };
+  }, [role]);
+  return shown;
+}
+
+interface Props {
+  /** Of the downloaded file. */
+  readonly name: string;
+  readonly lines: readonly LogLine[];
+  /** What is missing, and why. */
+  readonly note: string;
+}
+
+/** Lines with a search. It follows new ones until the reader scrolls up. */
+export function LogViewer({ name, lines, note }: Props) {
+  const [isFollowing, setFollowing] = useState(true);
+  const box = useRef<HTMLDivElement>(null);
+  const find = place.value.query["find"] ?? "";
+  const shown = lines.filter(({ node, resource, text }) => isFound([node, resource, text], find));
+  const hasSources = new Set(lines.map(({ resource }) => resource)).size > 1;
+  useLayoutEffect(() => {
+    if (isFollowing) box.current!.scrollTop = box.current!.scrollHeight;
+  }, [lines, find, isFollowing]);
+  const textOf = ({ atMs, node, resource, text }: LogLine): string =>
+    `${new Date(atMs).toISOString()} ${node} ${resource} ${text}\n`;
+  return (
+    <>
+      <div class="tools">
+        <Find label="Search the log" shown={shown.length} all={lines.length} />
+        <label class="switch">
+          <input type="checkbox" checked={isFollowing} onChange={() => setFollowing(!isFollowing)} /> Follow
+        </label>
+        <button type="button" onClick={() => download(`${name}.log`, shown.map(textOf).join(""))}>
+          <Download aria-hidden="true" /> Download
+        </button>
+      </div>
+      {note !== "" && <p class="quiet">{note}</p>}
+      <div
+        ref={box}
+        class="log"
+        role="log"
+        aria-live="off"
+        aria-label={`Log of ${name}`}
+        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- the keyboard must be able to scroll it
+        tabIndex={0}
+        onScroll={({ currentTarget: { scrollTop, scrollHeight, clientHeight } }) =>
+          setFollowing(scrollHeight - scrollTop - clientHeight < END_PIXELS)
+        }
+      >
+        {shown.length === 0 && <p class="quiet">{lines.length === 0 ? "No output yet." : "No line matches."}</p>}
+        {shown.map((line) => (
+          <Line key={line.id} line={line} find={find} hasSource={hasSources} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+const Line = unlessUnchanged(({ line, find, hasSource }: { line: LogLine; find: string; hasSource: boolean }) => (
+  <div>
+    <span class="quiet">
+      {momentText(line.atMs)} {line.node}
+      {hasSource && ` ${line.resource}`}
+    </span>
+    <span>{highlighted(line.text, find)}</span>
+  </div>
+));
+
+function highlighted(text: string, find: string) {
+  const words = find.split(/\s+/).filter((word) => word !== "");
+  if (words.length === 0) return text;
+  const pattern = new RegExp(`(${words.map((word) => word.replace(/[^\w]/g, "\\$&")).join("|")})`, "i");
+  // The matches are at the odd positions.
+  return text.split(pattern).map((part, position) => (position % 2 === 1 ? <mark key={position}>{part}</mark> : part));
+}

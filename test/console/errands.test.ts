@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { IS_SAMPLE } from "../support/sample.ts";
+import { onAllPages } from "./support/all-pages.ts";
+import type { Visitor } from "./support/browser.ts";
+import { ERRANDS, withOffice } from "./support/errands.ts";
+import { breakDown, furnish, OBJECTS } from "./support/furnish.ts";
+
+const DESKTOP = { width: 1440, height: 900 };
+const PHONE = { width: 390, height: 800 };
+
+/** What axe finds on any page, and the pages that are too wide for a phone. */
+async function faultsOf(root: Visitor, objects: readonly string[], colorScheme: "light" | "dark"): Promise<string[]> {
+  const { page } = root;
+  const faults: string[] = [];
+  await page.emulateMedia({ colorScheme });
+  await onAllPages(root, objects, async (path) => {
+    faults.push(...(await root.violations()).map((violation) => `${path}: ${violation}`));
+    await page.setViewportSize(PHONE);
+    // Charts follow the window in the next frame.
+    await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))");
+    const width = await page.evaluate<number>("document.documentElement.scrollWidth");
+    if (width !== PHONE.width) faults.push(`${path}: ${width} pixels wide on a phone`);
+    await page.setViewportSize(DESKTOP);
+  });
+  return faults;
+}
+
+test("an administrator sets up a cluster without the command line", (context) =>
+  withOffice(async (desk) => {
+    for (const [name, run] of ERRANDS) {
+      let isDone = false;
+      await context.test(name, async () => {
+        await run(desk);
+        await desk.root.accessible();
+        isDone = true;
+      });
+      if (!isDone) return;
+    }
+    const skip = IS_SAMPLE && "only in the full run";
+    await context.test("every page passes axe and fits a phone, healthy and broken", { skip }, async () => {
+      await furnish(desk);
+      const healthy = await faultsOf(desk.root, OBJECTS, "light");
+      const affected = [await breakDown(desk), "/roles/report", "/nodes/n2", "/volumes/machines"];
+      assert.deepEqual({ healthy, broken: await faultsOf(desk.root, affected, "dark") }, { healthy: [], broken: [] });
+    });
+    assert.deepEqual(desk.root.complaints, []);
+  }));
