@@ -160,8 +160,12 @@ test("a role from the form runs; its page has its command, its use of memory and
     .last();
   const count = Number((await last.innerText()).split(" ")[1]);
   await root.reads(`tick ${count + 3}`);
-  await root.page.getByRole("searchbox").fill("tick 2");
-  await root.page.getByRole("log").getByText("tick 1", { exact: true }).waitFor({ state: "hidden" });
+  const tick = (number: number) => root.page.getByRole("log").getByText(`tick ${number}`, { exact: true });
+  // A digit that is also in the node's name finds only the lines that have it.
+  const node = (await cluster.group("night")).ownerNode!;
+  await root.page.getByRole("searchbox").fill(`${node} tick ${node.slice(1)}`);
+  await tick(4).waitFor({ state: "hidden" });
+  await tick(Number(node.slice(1))).waitFor();
 });
 
 test("a list is filtered, and an action on several rows leaves the hidden ones alone", async () => {

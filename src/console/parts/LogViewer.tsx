@@ -1,6 +1,7 @@
 import { Download } from "lucide-preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { OutputLine } from "../../model/history.ts";
+import { same } from "../../model/identifiers.ts";
 import { place } from "../app/router.ts";
 import { download } from "../data/download.ts";
 import { Find, isFound } from "./Find.tsx";
@@ -75,7 +76,7 @@ export function LogViewer({ name, lines, note }: Props) {
   const [isFollowing, setFollowing] = useState(true);
   const box = useRef<HTMLDivElement>(null);
   const find = place.value.query["find"] ?? "";
-  const shown = lines.filter(({ node, resource, text }) => isFound([node, resource, text], find));
+  const shown = lines.filter((line) => matches(line, find));
   const hasSources = new Set(lines.map(({ resource }) => resource)).size > 1;
   useLayoutEffect(() => {
     if (isFollowing) box.current!.scrollTop = box.current!.scrollHeight;
@@ -113,6 +114,12 @@ export function LogViewer({ name, lines, note }: Props) {
       </div>
     </>
   );
+}
+
+/** Only its whole name selects a node: a search for "error 2" must not find every error of n2. */
+function matches({ node, text }: LogLine, find: string): boolean {
+  const words = find.split(/\s+/).filter((word) => !same(word, node));
+  return isFound([text], words.join(" "));
 }
 
 const Line = unlessUnchanged(({ line, find, hasSource }: { line: LogLine; find: string; hasSource: boolean }) => (

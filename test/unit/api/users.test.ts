@@ -29,6 +29,7 @@ const CONFIDENTIAL = new Set([
   "vmSnapshotList",
   "clusterBackup",
   "shareSessions",
+  "nodeLog",
   "nodeSupportParts",
   "validationList",
   "validationShow",
