@@ -191,3 +191,8 @@ function run(
     );
   });
 }
+
+/** Whether a unit is a lifeline, by its name: `muster-MARK.scope`, with the role's mark in base 36. */
+export function isLifeline(unit: string): boolean {
+  return /^muster-[0-9a-z]+\.scope$/.test(unit);
+}

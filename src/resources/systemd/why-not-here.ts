@@ -1,7 +1,7 @@
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
-import { claimOf, claimedUnits, hasSystemd } from "../../monitor/processes/role-units.ts";
+import { claimOf, claimedUnits, hasSystemd, isLifeline } from "../../monitor/processes/role-units.ts";
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 import type { Probe } from "../../platform/probe.ts";
@@ -84,9 +84,12 @@ function startedUnits({ main, parts, pulledIn }: UnitFamily): UnitView[] {
   return [main, ...parts.filter(({ name }) => pulledIn.includes(name))];
 }
 
-async function whyUnitIsMissing(manager: UnitManager, family: UnitFamily): Promise<string | null> {
+/** A clause that names a required unit which systemd cannot load; null = there is none. */
+export async function whyUnitIsMissing(manager: UnitManager, family: UnitFamily): Promise<string | null> {
   for (const { name, needs } of startedUnits(family))
     for (const needed of needs.units) {
+      // During a restart the unit is still bound to the lifeline of its last start. The next start creates a new one.
+      if (isLifeline(needed)) continue;
       const { load } = await manager.view(needed);
       if (load !== "loaded") return `${name} requires ${needed}, which is ${load.replace("-", " ")}`;
     }

@@ -20,7 +20,7 @@ import {
   unitNameProblem,
   whyNoPart,
 } from "../../../src/resources/systemd/unit-view.ts";
-import { inspectUnit } from "../../../src/resources/systemd/why-not-here.ts";
+import { inspectUnit, whyUnitIsMissing } from "../../../src/resources/systemd/why-not-here.ts";
 
 const RUNNING: UnitView = {
   name: "web.service",
@@ -231,4 +231,14 @@ test("a daemon in a unit's PID file is a copy, unless the file is stale or it be
   assert.deepEqual((await inspect()).running, [], "a reused process id");
   writeFileSync(pidFile, `${ofRole.pid}\n`);
   assert.deepEqual((await inspect()).running, [], "a process of a role");
+});
+
+test("a required unit that is missing makes a node unready, unless it is the cluster's own lifeline", async () => {
+  const manager = { view: async (name: string) => ({ ...RUNNING, name, load: "not-found" }) } as UnitManager;
+  const requiring = (unit: string): UnitFamily => {
+    const main = { ...RUNNING, needs: { ...RUNNING.needs, units: [unit] } };
+    return { main, parts: [], pulledIn: [] } as Partial<UnitFamily> as UnitFamily;
+  };
+  assert.match((await whyUnitIsMissing(manager, requiring("db.service")))!, /requires db\.service, which is not found/);
+  assert.equal(await whyUnitIsMissing(manager, requiring("muster-b53twdy3stor.scope")), null);
 });
