@@ -167,7 +167,9 @@ export async function untilActive(name: string): Promise<[VolumeNode, VolumeNode
 
 /** @param disks by the name of each, its device */
 export async function setUp(disks: Readonly<Record<string, string>>): Promise<void> {
-  await sh("modprobe -a vxlan macvlan nfsv4; mkdir /ClusterStorage; ip link add lan type bridge; ip link set lan up");
+  await sh(
+    "modprobe -a vxlan macvlan nfsv4; mkdir -p /ClusterStorage; ip link add lan type bridge; ip link set lan up",
+  );
   for (const [name, device] of Object.entries(disks)) {
     await sh(`mkfs.ext4 -q ${device}; mkdir -p ${DISKS}/${name}; mount ${device} ${DISKS}/${name}`);
     command({ verb: "disk.add", name, id: name, driver: "scsi" });
