@@ -1,0 +1,53 @@
+import { parseSync, Visitor } from "oxc-parser";
+
+/** Finds the English in a file: comments, messages and documentation, but no identifiers. */
+
+export interface Passage {
+  readonly kind: "comment" | "message" | "page";
+  /** Offsets into the file, in UTF-16 code units. */
+  readonly start: number;
+  readonly end: number;
+}
+
+const C_COMMENTS = /\/\*[\s\S]*?\*\/|\/\/ .*/g;
+const HASH_COMMENTS = /"""[\s\S]*?"""|(?<=^|\s)# .*/gm;
+
+/** The passages of a file, chosen by its extension. Data files have none. */
+export function passagesOf(file: string, text: string): Passage[] {
+  if (/\.(tsx?|m?js)$/.test(file)) return scriptPassages(file, text);
+  if (/\.(c|h|pml|css)$/.test(file)) return comments(text, C_COMMENTS);
+  if (/\.(py|sh)$/.test(file)) return comments(text, HASH_COMMENTS);
+  return /\.md$|^packaging\//.test(file) ? [{ kind: "page", start: 0, end: text.length }] : [];
+}
+
+function comments(text: string, pattern: RegExp): Passage[] {
+  return [...text.matchAll(pattern)].map(({ index, 0: { length } }) => ({
+    kind: "comment",
+    start: index,
+    end: index + length,
+  }));
+}
+
+function scriptPassages(file: string, text: string): Passage[] {
+  const parsed = parseSync(file, text);
+  const passages: Passage[] = [];
+  for (const { start, end } of parsed.comments) {
+    // Consecutive line comments are one passage.
+    const last = passages.at(-1);
+    const continues =
+      last !== undefined && text.startsWith("//", last.start) && /^\n *\/\/$/.test(text.slice(last.end, start + 2));
+    passages.push({ kind: "comment", start: continues ? passages.pop()!.start : start, end });
+  }
+  // A string without a space is a name, which may be stored or sent and must not change.
+  const addMessage = ({ start, end }: { start: number; end: number }): void => {
+    if (text.slice(start, end).includes(" ")) passages.push({ kind: "message", start, end });
+  };
+  new Visitor({
+    Literal: (node) => {
+      if (typeof node.value === "string") addMessage(node);
+    },
+    TemplateElement: addMessage,
+    JSXText: ({ start, end }) => void passages.push({ kind: "message", start, end }),
+  }).visit(parsed.program);
+  return passages;
+}
