@@ -43,7 +43,7 @@ const COMPLETIONS = {
 };
 const CACHE = "var/cache/muster";
 const NEEDRESTART = "etc/needrestart/conf.d/muster.conf";
-/** The package for arm64 is untested (docs/install.md). */
+/** The package for arm64 is untested (docs/how-to/install.md). */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
 /** Of a package of Node what is for reading and for other compilers only. */
 const LEFT_OUT = [
@@ -95,7 +95,7 @@ pack("muster", architecture, () => {
 pack("python3-muster", "all", () => {
   const python = join(root, "packaging", "python");
   copyTree(join(python, "muster"), "usr/lib/python3/dist-packages/muster", (path) => path.endsWith(".py"));
-  copy(join(root, "docs", "automation.md"), "usr/share/doc/python3-muster/automation.md", 0o644);
+  copy(join(root, "docs/how-to/automation.md"), "usr/share/doc/python3-muster/automation.md", 0o644);
   copy(join(root, "LICENSE"), "usr/share/doc/python3-muster/copyright", 0o644);
   writeChangelog("python3-muster");
   writeControl("control-python", "all");

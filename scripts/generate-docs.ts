@@ -66,13 +66,13 @@ const SHARED = [
 const problems: string[] = [];
 publish(target, await reference());
 publishPart("docs/architecture.md", "layers", layersTable());
-publishPart("docs/user-guide.md", "ways of taking a node out", takingOutTable());
-publishPart("docs/user-guide.md", "what status says", momentsTable());
-publishPart("docs/management-tools.md", "classes", classesTable());
-publishPart("docs/from-elsewhere.md", "commands from elsewhere", elsewhereTables());
-publishPart("docs/automation.md", "objects for scripts", objectsTable());
-publishPart("docs/cluster-api.md", "functions of the cluster API", functionTables());
-publishPart("docs/cluster-api.md", "control codes", counterpartTable("code", controlCodes));
+publishPart("docs/how-to/user-guide.md", "ways of taking a node out", takingOutTable());
+publishPart("docs/how-to/user-guide.md", "what status says", momentsTable());
+publishPart("docs/how-to/management-tools.md", "classes", classesTable());
+publishPart("docs/reference/from-elsewhere.md", "commands from elsewhere", elsewhereTables());
+publishPart("docs/how-to/automation.md", "objects for scripts", objectsTable());
+publishPart("docs/reference/cluster-api.md", "functions of the cluster API", functionTables());
+publishPart("docs/reference/cluster-api.md", "control codes", counterpartTable("code", controlCodes));
 publish("src/automation/model.ts", typescriptModel());
 publish("packaging/python/muster/tables.py", pythonTables());
 publish("packaging/python/muster/model.py", pythonModel());
@@ -220,7 +220,7 @@ function classesTable(): string {
 
 async function reference(): Promise<string> {
   const sections = [
-    "# Reference\n\nMade from the code by `npm run docs`; do not edit. Task by task: [user guide](user-guide.md).",
+    "# Reference\n\nMade from the code by `npm run docs`; do not edit. Task by task: [how-to guides](index.md).",
     "* [Commands](#commands)\n* [Exit codes](#exit-codes)\n* [Properties](#properties)\n* [Events](#events)\n* " +
       "[Errors](#errors)\n* [API routes](#api-routes)",
     commands(),

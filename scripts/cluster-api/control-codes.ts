@@ -3,7 +3,7 @@ import type { Family } from "./table.ts";
 
 const STORAGE = "There are no storage pools, and file servers have no control codes.";
 const ACCOUNTS = "The tokens and passwords of computer accounts are not available to programs.";
-const TYPES = "Resource types have [an interface of their own](resource-types.md).";
+const TYPES = "Resource types have [an interface of their own](../how-to/resource-types.md).";
 const UPGRADE = "Nodes are upgraded one by one, and `muster cluster upgrade` commits it. Types are not notified.";
 
 /**
@@ -20,7 +20,7 @@ SET_COMMON_PROPERTIES | run role set; run resource set; run node set; run networ
   run cluster set | In \`properties\`. Interfaces and types have none that can be set.
 SET_PRIVATE_PROPERTIES | run resource set | In \`privateProperties\`. Only resources have them.
 ENUM_*_PROPERTIES, GET_*_PROPERTY_FMTS | ask type show | Names, types and ranges; those that all objects have are in
-  the [reference](reference.md#properties).
+  the [reference](../reference.md#properties).
 GET_RO_*_PROPERTIES, GET_*_PROPERTIES | ask role show; ask resource show; ask node show; ask network show; ask
   interface list; ask order show; ask rule show; ask type show; ask cluster show | In \`properties\` and
   \`privateProperties\`.
@@ -46,7 +46,7 @@ FORCE_FLUSH_DB, RW_MODIFY_NOOP | - | A change that was confirmed is on the disks
 GET_GUM_LOCK_OWNER | ask cluster show | The \`orderer\`. There is no lock.
 GET_STUCK_NODES, GET_GEMID_VECTOR | - | A node that confirms nothing is left out of the view.
 INJECT_GEM_FAULT, INTRODUCE_GEM_REPAIR_DELAY, SEND_DUMMY_GEM_MESSAGES, BLOCK_GEM_SEND_RECV | - | Faults are played in
-  [the lab](lab.md).
+  [the lab](../how-to/lab.md).
 CLEAR_NODE_CONNECTION_INFO, SET_CCF_FROM_MASTER, RELOAD_AUTOLOGGER_CONFIG | - | There is nothing of that kind to look
   after.
 SET_DNS_DOMAIN | run resource set | With \`DnsZone\` of a Network Name.

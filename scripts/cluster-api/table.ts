@@ -1,5 +1,5 @@
 /**
- * What stands for the functions of Windows' Failover Cluster API: docs/cluster-api.md is made from it, and a test
+ * Equivalents of the Windows Failover Cluster API: docs/reference/cluster-api.md is made from it, and a test
  * checks that everything it names exists.
  */
 

@@ -127,7 +127,7 @@ export const QUICK: readonly Suite[] = [
   },
   {
     name: "automation",
-    covers: "scripts in JavaScript and Python, as docs/automation.md has them",
+    covers: "scripts in JavaScript and Python, as docs/how-to/automation.md has them",
     command: nodeTest(2, "test/automation/*.test.ts"),
     needs: ["python3"],
     processorSecondsMax: 300,

@@ -5,7 +5,7 @@ import type { OpenOptions } from "./open.ts";
 
 /**
  * Objects for scripts, under the names that Windows gave them: `import { Cluster } from "muster-cluster/automation"`.
- * docs/automation.md has examples.
+ * docs/how-to/automation.md has examples.
  */
 export const Cluster = {
   /**

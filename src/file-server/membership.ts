@@ -14,7 +14,7 @@ import { inNamespace } from "./namespace.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
 import type { Warnings } from "./warnings.ts";
 
-/** A file server as a member of an Active Directory domain (docs/active-directory.md). */
+/** A file server as a member of an Active Directory domain (docs/how-to/active-directory.md). */
 
 /** A user's id is this plus the last part of the SID, and so the same on every node and in every role. */
 const FIRST_ID = 100_000;

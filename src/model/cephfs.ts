@@ -1,7 +1,7 @@
 import { invalid } from "./errors.ts";
 import type { PropertyBag } from "./property-definition.ts";
 
-/** How a shared volume names a file system of Ceph (docs/volumes.md). */
+/** How a shared volume names a file system of Ceph (docs/how-to/volumes.md). */
 
 export interface CephFileSystem {
   readonly fileSystem: string;

@@ -4,7 +4,7 @@ import type { PropertyBag } from "./property-definition.ts";
 import { propertyTable } from "./property-definition.ts";
 import { ADDRESS_REFERENCE, DATA_DIRECTORY, DATA_REFERENCE, PORT_REFERENCE } from "./references.ts";
 
-/** `role create --template`: a database server on a cluster disk, as a Generic Application (docs/databases.md). */
+/** `role create --template`: a database server on a cluster disk (docs/how-to/databases.md). */
 
 /** Debian has a directory in it for each major version. */
 export const POSTGRESQL_ROOT = "/usr/lib/postgresql";

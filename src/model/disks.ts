@@ -3,7 +3,7 @@ import type { Generation, NodeId, ResourceId } from "./identifiers.ts";
 import type { ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 
-/** Cluster disks: block devices that follow a role (docs/disks.md; Windows: Physical Disk). */
+/** Cluster disks: block devices that follow a role (docs/how-to/disks.md; Windows: Physical Disk). */
 
 export const PHYSICAL_DISK = "Physical Disk";
 /** The role that holds the disks which no other role uses. */

@@ -1,7 +1,7 @@
 import { invalid } from "./errors.ts";
 import { propertyTable } from "./property-definition.ts";
 
-/** The cluster and its roles in Active Directory (docs/active-directory.md). */
+/** The cluster and its roles in Active Directory (docs/how-to/active-directory.md). */
 
 /** The values of AdminAccessPoint, with Windows' numbers. */
 export const AccessPoint = { None: 0, ActiveDirectoryAndDns: 1, Dns: 2 } as const;

@@ -10,7 +10,7 @@ import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from ".
 import { parseSubnet } from "./subnets.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumePath } from "./volumes.ts";
 
-/** File servers, their shares and their local users (docs/file-servers.md; Windows: File Server). */
+/** File servers, their shares and their local users (docs/how-to/file-servers.md; Windows: File Server). */
 
 export const FILE_SERVER = "File Server";
 export const SCALE_OUT_FILE_SERVER = "Scale-Out File Server";

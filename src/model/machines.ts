@@ -7,7 +7,7 @@ import { quoteWord } from "./quote.ts";
 import { RBD_PREFIX, rbdImageOf } from "./rbd.ts";
 import type { RbdImage } from "./rbd.ts";
 
-/** Virtual machines on QEMU (docs/virtual-machines.md; Windows: Virtual Machine resource). */
+/** Virtual machines on QEMU (docs/how-to/virtual-machines.md; Windows: Virtual Machine resource). */
 
 export const VIRTUAL_MACHINE = "Virtual Machine";
 /** The system user that QEMU runs as. */

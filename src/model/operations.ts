@@ -1,4 +1,4 @@
-/** Operations: work that takes long, and that can be listed, awaited and cancelled (docs/operations.md). */
+/** Operations: work that takes long, and that can be listed, awaited and cancelled (docs/how-to/operations.md). */
 
 const diskOperationKinds = {
   /** A copy of a replicated disk catches up. */

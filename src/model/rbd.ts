@@ -1,6 +1,6 @@
 import type { DiskSpec, SeenDisk } from "./disks.ts";
 
-/** How a cluster disk names a Ceph RBD image (docs/ceph.md). */
+/** How a cluster disk names a Ceph RBD image (docs/how-to/ceph.md). */
 
 export const RBD_PREFIX = "rbd:";
 /** Of a new image. */

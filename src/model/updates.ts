@@ -5,7 +5,7 @@ import type { PropertyBag } from "./property-definition.ts";
 import { UPDATE_PLUGINS } from "./update-tasks.ts";
 import type { PackageUpdate, PluginChoice, Restarts } from "./update-tasks.ts";
 
-/** Cluster-Aware Updating: runs, and the way of each node through one (docs/updating.md). */
+/** Cluster-Aware Updating: runs, and the way of each node through one (docs/how-to/updating.md). */
 
 /** A node in one of these has its turn. At most one node has it. */
 export const UPDATE_TURN_PHASES = [

@@ -5,7 +5,7 @@ import type { NodeId } from "./identifiers.ts";
 import type { ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 
-/** Cluster Shared Volumes: one directory tree on all nodes (docs/volumes.md; Windows: Cluster Shared Volumes). */
+/** Cluster Shared Volumes: one directory tree on all nodes (docs/how-to/volumes.md). */
 
 /** A volume exists because a resource of this type does. The node that runs it is the volume's coordinator. */
 export const VOLUME_SERVER = "Volume Server";

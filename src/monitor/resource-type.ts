@@ -23,7 +23,7 @@ export type { Remedy } from "./processes/remainders.ts";
 /**
  * The contract between the Resource Monitor and a resource type: what Windows calls a resource DLL
  * (Windows: resource API). A type is a module whose default export is made by {@link defineResourceType};
- * docs/resource-types.md shows how to write one.
+ * docs/how-to/resource-types.md shows how to write one.
  */
 
 /** Alive, not alive, or not alive for a reason that people will read. */

@@ -132,7 +132,7 @@ function authorize(options: WitnessDaemonOptions, cluster: string, request: Inco
   if (known.length !== hash.length)
     throw new Refusal(503, `its file ${path} is damaged. Delete the file, so that the cluster can register again`);
   if (timingSafeEqual(known, hash)) return;
-  // The cluster has rotated its keys. An old disk can claim the same until then (docs/keys.md).
+  // The cluster has rotated its keys. An old disk can claim the same until then (docs/how-to/keys.md).
   const former = String(request.headers[FORMER_TOKENS_HEADER] ?? "").match(/\S+/g) ?? [];
   if (!former.some((one) => timingSafeEqual(known, createHash("sha256").update(one).digest())))
     throw new Refusal(

@@ -5,7 +5,7 @@ import { FacadeOfCore } from "../unit/api/facade.ts";
 
 export const TOKEN = "a-token";
 
-/** The API of a cluster as the examples of docs/automation.md have it: real decisions, programs that are played. */
+/** The cluster API for the examples in docs/how-to/automation.md: real decisions, simulated programs. */
 export async function openOffice(): Promise<{
   readonly api: ApiServer;
   readonly url: string;

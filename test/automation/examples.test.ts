@@ -8,13 +8,13 @@ import { describeGroup } from "../../src/core/index.ts";
 import { addServers } from "../unit/api/servers.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
-/** Every example of docs/automation.md does what stands below it, in both languages. */
+/** Every example of docs/how-to/automation.md does what stands below it, in both languages. */
 
 const root = join(import.meta.dirname, "..", "..");
 const place = mkdtempSync(join(tmpdir(), "muster-examples-"));
 after(() => rmSync(place, { recursive: true, force: true }));
 
-const page = readFileSync(join(root, "docs/automation.md"), "utf8");
+const page = readFileSync(join(root, "docs/how-to/automation.md"), "utf8");
 const blocks = [...page.matchAll(/^```(python|js|text)\n([^]*?)^```$/gm)].map(([, language = "", text = ""]) => ({
   language,
   text,

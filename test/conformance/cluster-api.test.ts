@@ -13,7 +13,7 @@ import { namedCommands } from "../../src/model/commands/words.ts";
 import type { ServiceFacade } from "../../src/service/facade.ts";
 import { API_FUNCTIONS } from "./facts.ts";
 
-/** docs/cluster-api.md: each function of Windows' library has what does it here, or a reason, and all of it exists. */
+/** docs/reference/cluster-api.md: each Windows function has an equivalent that exists, or a reason for having none. */
 
 let routes: ReadonlySet<string>;
 before(async () => {

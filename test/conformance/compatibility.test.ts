@@ -16,7 +16,7 @@ import { EVENTS, FEATURES, FEATURE_WORDS, NLB_EVENTS, PROPERTIES } from "./facts
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const page = readFileSync(join(root, "docs/windows-compatibility.md"), "utf8");
 
-/** The options of update runs are parameters of cmdlets in Windows; docs/updating.md compares them. */
+/** The options of update runs are parameters of cmdlets in Windows; docs/how-to/updating.md compares them. */
 type Owner = Exclude<PropertyOwner, "update">;
 
 const HEADINGS: Readonly<Record<Owner, string>> = {
@@ -113,7 +113,7 @@ test("every property of ours is in the published lists, or says that it is our o
 
 test("an event has a number of the published list exactly when it is not one of our own", () => {
   const named = new Set(rows("Events").map(([number]) => Number(number)));
-  const balancing = readFileSync(new URL("../../docs/nlb.md", import.meta.url), "utf8");
+  const balancing = readFileSync(new URL("../../docs/how-to/nlb.md", import.meta.url), "utf8");
   for (const [name, { code }] of Object.entries(EventCatalogue)) {
     const isBalancing = name.startsWith("Nlb");
     assert.equal((isBalancing ? NLB_EVENTS : EVENTS).has(code), code < 20_000, `${name} ${code}`);

@@ -11,7 +11,7 @@ export class HowTo {
 
   constructor(cluster: LabCluster, page: string) {
     this.#cluster = cluster;
-    const text = readFileSync(new URL(`../../docs/${page}`, import.meta.url), "utf8");
+    const text = readFileSync(new URL(`../../docs/how-to/${page}`, import.meta.url), "utf8");
     for (const section of text.split(/^## /m).slice(1)) {
       const lines = section.replaceAll("10.0.0.", "10.77.0.").split("\n");
       const commands = lines.filter((line) => line.startsWith("muster "));

@@ -85,7 +85,7 @@ async function fullDisk(site: Site, howTo: HowTo): Promise<void> {
   assert.equal(await as(site, "alice%second", "docs", "put /usr/bin/smbclient big"), "ok");
 }
 
-test("the tasks of docs/file-servers.md work as they are written", () =>
+test("the tasks of docs/how-to/file-servers.md work as they are written", () =>
   Site.with(3, async (site) => {
     const { cluster } = site;
     const howTo = new HowTo(cluster, "file-servers.md");

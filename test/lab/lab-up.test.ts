@@ -9,7 +9,7 @@ import { whenInterrupted } from "../support/interrupted.ts";
 import { UnitCopies, inHost } from "./support/units.ts";
 import { uniqueLabName } from "./support/with-lab.ts";
 
-/** `muster lab up` and systemd, as docs/lab.md describes them. */
+/** `muster lab up` and systemd, as docs/how-to/lab.md describes them. */
 
 const MUSTER = join(import.meta.dirname, "..", "..", "bin", "muster.js");
 const LIMIT_MS = 180_000;

@@ -5,7 +5,7 @@ import { ClusterForTools } from "./cluster.ts";
 const ROLE = "MSCluster_ResourceGroup";
 const FAILED = 16;
 
-/** What docs/management-tools.md shows, with the real client. */
+/** What docs/how-to/management-tools.md shows, with the real client. */
 describe("wbemcli", () => {
   const cluster = new ClusterForTools();
   before(() => cluster.start());
@@ -89,7 +89,7 @@ describe("wbemcli", () => {
     assert.match(await works("cm", `${ROLE}.Name="web"`, 'MoveToNewNode.Node="n2"'), /NodeName.*n\d/);
   });
 
-  test("it subscribes a listener to events, as docs/management-tools.md shows", async () => {
+  test("it subscribes a listener to events, as docs/how-to/management-tools.md shows", async () => {
     const keys = (of: string, name: string): string =>
       `SystemCreationClassName="x",SystemName="x",CreationClassName="${of}",Name="${name}"`;
     const objects = [

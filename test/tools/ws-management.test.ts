@@ -18,7 +18,7 @@ interface Creator {
 }
 const FILTER = `select * from ${ROLE} where Name='web'`;
 
-/** What docs/management-tools.md shows, with the real clients. */
+/** What docs/how-to/management-tools.md shows, with the real clients. */
 describe("clients of WS-Management", () => {
   const cluster = new ClusterForTools();
   before(() => cluster.start());

@@ -26,7 +26,7 @@ export async function prepareHost(host: LabHost): Promise<void> {
   await sh(host, OWN_ROOT_SCRIPT);
 }
 
-/** The user `muster` has the rights that Muster's messages and docs/volumes.md name. */
+/** The user `muster` has the rights that Muster's messages and docs/how-to/volumes.md name. */
 export async function startCeph(lab: Lab): Promise<void> {
   const plan = { id: randomBytes(12).toString("hex"), address: lab.client.addresses[0]!.ipv4 };
   for (const host of lab.hosts) await sh(host, clientScript(plan));

@@ -141,6 +141,6 @@ async function remove(name: string, options: ChangeOptions): Promise<void> {
   if (options.dryRun === true) return printPlan(options, await client.whatIf([{ what: "command", command }]));
   await client.command(command, { timeoutMs: limitMs });
   if (options.json === true) print(options, disk, () => disk.name);
-  const reserved = disk.driver === "scsi" ? " So is its reservation: docs/disks.md says how to clear that." : "";
+  const reserved = disk.driver === "scsi" ? " So is its reservation: docs/how-to/disks.md says how to clear that." : "";
   talk(`Removed disk '${disk.name}'. Its data are still on it.${reserved}`);
 }

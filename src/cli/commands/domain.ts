@@ -14,7 +14,7 @@ import { json, list, moment, table, talk } from "../output.ts";
 import { existingPassword } from "../password.ts";
 import { settle } from "../settle.ts";
 
-/** Active Directory: docs/active-directory.md. */
+/** Active Directory: docs/how-to/active-directory.md. */
 
 /** For the domain's part of `role create`, whose --timeout is for the start. The node bounds each step itself. */
 const PATIENT = { timeout: "5m" };

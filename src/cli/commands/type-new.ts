@@ -28,7 +28,7 @@ export function newCommand(type: Program): void {
 
 /** Every entry point that most types need, each doing something that can be seen. */
 function moduleFor(name: string): string {
-  return `/** ${name}: a resource type of Muster. What each function does: docs/resource-types.md, "What you write". */
+  return `/** ${name}: a resource type of Muster. See docs/how-to/resource-types.md, "What you write". */
 export default {
   name: ${JSON.stringify(name)},
   description: "Says what it is.",

@@ -15,7 +15,7 @@ import type { KnownProblem } from "../state/readiness.ts";
 import type { ReadinessRow } from "../state/records.ts";
 import { touchWaitingGroups } from "./view.ts";
 
-/** Records which resources a node could not start (docs/readiness.md). */
+/** Records which resources a node could not start (docs/how-to/readiness.md). */
 
 /** Roles that get an event in one step. `muster node check` lists all. */
 const EVENTS_MAX = 20;

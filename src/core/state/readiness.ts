@@ -6,7 +6,7 @@ import type { ReadinessRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline, wantsAnything } from "./wanted.ts";
 
-/** What nodes have reported about their readiness to start roles (docs/readiness.md). */
+/** What nodes have reported about their readiness to start roles (docs/how-to/readiness.md). */
 
 export type KnownProblem = ReadinessRow["problems"][string];
 

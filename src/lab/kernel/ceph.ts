@@ -17,7 +17,7 @@ const OSD_BYTES = 4 * 1024 ** 3;
 const DATA = "/run/ceph";
 const START_LIMIT_MS = 180_000;
 const ALL = { mon: "allow *", osd: "allow *", mds: "allow *" };
-/** The rights of the keys that every host has. Those of `muster` are the ones in docs/ceph.md. */
+/** The rights of the keys that every host has. Those of `muster` are the ones in docs/how-to/ceph.md. */
 const CLIENTS = {
   "client.admin": ALL,
   "client.muster": { mon: 'profile rbd, allow command "osd blocklist"', osd: `profile rbd pool=${CEPH_POOL}` },

@@ -13,7 +13,7 @@ const ofStep = {
   step: data<number>("the step that the node must be in", { type: "integer" }),
 };
 
-/** Cluster-Aware Updating (docs/updating.md). */
+/** Cluster-Aware Updating (docs/how-to/updating.md). */
 export const updateCommands = {
   "update.scan": command({
     names: [{ name: "update scan", said: "The nodes are scanning for updates." }],

@@ -20,7 +20,7 @@ export function reportOf(event: ClusterEvent): Report {
   return { event, status: "event", incident: null, more: [] };
 }
 
-/** What is sent of a report, as JSON. It is documented in docs/user-guide.md, "Be told". */
+/** What is sent of a report, as JSON. It is documented in docs/how-to/alerts.md. */
 export interface AlertMessage extends Pick<Report, "status" | "incident"> {
   /** For people: chat services show it as it is. */
   readonly text: string;

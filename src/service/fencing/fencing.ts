@@ -44,7 +44,7 @@ const CHECK_FIRST_MS = 60_000;
 const APART_MS = 1_000;
 
 /**
- * Asks the fence agents of the other nodes (docs/user-guide.md, "What replaces STONITH here"): while a node is here,
+ * Asks the fence agents of the other nodes (docs/how-to/fence-agents.md): while a node is here,
  * whether its agent speaks of it. When it was lost, whether it is off, and it is reset when it stays away.
  */
 export class Fencing {

@@ -56,7 +56,7 @@ export class Rolling {
     this.#loads.set(name, () => (stopped.abort(), running));
   }
 
-  /** As docs/upgrading.md has it. The new release's command stops the old service, as after `apt install`. */
+  /** As docs/how-to/upgrading.md has it. The new release's command stops the old service, as after `apt install`. */
   async install(name: string, release: string): Promise<void> {
     const { cluster } = this.#scene;
     const api = cluster.api(name);

@@ -10,7 +10,7 @@ const WRAPPER = "/usr/local/sbin/ceph";
 
 export const MONITOR = /mon_host = (.*)/.exec(readFileSync("/etc/ceph/ceph.conf", "utf8"))![1]!;
 
-/** Node a has only the rights that docs/ceph.md names. */
+/** Node a has only the rights that docs/how-to/ceph.md names. */
 export function nodesOf(image: string, settings: Record<string, string> = {}): { a: TestNode; b: TestNode } {
   const node = (name: string, user: string): TestNode => ({
     name,

@@ -14,7 +14,7 @@ import { ASK_MS, ask, sh, until } from "./commands.ts";
 import { PROFILE } from "./database.ts";
 import { HOSTS } from "./rig.ts";
 
-/** `npm run stories:storage -- drbd|scsi`: the commands of docs/drbd.md and docs/disks.md in a whole cluster. */
+/** `npm run stories:storage -- drbd|scsi`: the commands of docs/how-to/{drbd,disks}.md in a whole cluster. */
 
 const MIB = 1024 ** 2;
 type Muster = (line: string) => Promise<string>;

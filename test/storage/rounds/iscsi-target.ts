@@ -14,7 +14,7 @@ import { PROFILE } from "./database.ts";
 import { HOSTS } from "./rig.ts";
 
 /**
- * `npm run stories:iscsi`: the commands of docs/iscsi-target.md in a whole cluster. n1 and n2 serve a LUN from a
+ * `npm run stories:iscsi`: the commands of docs/how-to/iscsi-target.md in a whole cluster. n1 and n2 serve a LUN from a
  * replicated disk. The kernel of n3 holds a reservation on it and copies 1,000 files, a part of them during each fault.
  */
 
