@@ -142,7 +142,8 @@ ClusterNetworkControl, ClusterNetworkControlEx | ask network show; run network s
     `
 ClusterResourceTypeControl, ClusterResourceTypeControlEx, ClusterResourceTypeControlAsUser,
   ClusterResourceTypeControlAsUserEx | ask type show | ${CODES}
-CreateClusterResourceType, CreateClusterResourceTypeEx | muster type new; POST /v1/resource-types/reload | A type is
+CreateClusterResourceType, CreateClusterResourceTypeEx | muster resource-type new; POST /v1/resource-types/reload | A
+  type is
   a module in a directory of each node.
 DeleteClusterResourceType, DeleteClusterResourceTypeEx | POST /v1/resource-types/reload | After its module was
   deleted.

@@ -8,6 +8,7 @@ import { quoteCommandLine } from "../model/command-line.ts";
 import { NAME_LENGTH_MAX } from "../model/commands/field.ts";
 import type { Field, JsonSchema } from "../model/commands/field.ts";
 import type { Command } from "../model/commands/index.ts";
+import { cliName } from "../model/commands/nouns.ts";
 import { findProperty, splitPair } from "../model/commands/property-words.ts";
 import {
   NO_TYPES,
@@ -38,7 +39,7 @@ type Options = ChangeOptions & Readonly<Record<string, unknown>>;
 /** All of one noun, but for those that have more to do here. */
 export function declaredCommands(noun: Program, but: readonly string[] = []): void {
   for (const [name, one] of namedCommands) {
-    const [itsNoun, verb = ""] = name.split(" ");
+    const [itsNoun, verb = ""] = cliName(name).split(" ");
     if (itsNoun !== noun.name() || but.includes(verb)) continue;
     declaredCommand(noun, one);
     if (verb === "set" && one.declaration.fields["name"]?.option === "rename") renameCommand(noun, one);

@@ -1,3 +1,4 @@
+import { cliName } from "../model/commands/nouns.ts";
 import { plainPlaces, renamed, valueRenamed, withOption } from "./former-options.ts";
 import type { Words } from "./former-options.ts";
 import { nlbWords } from "./nlb-words.ts";
@@ -10,8 +11,7 @@ import { nlbWords } from "./nlb-words.ts";
 const NOUNS: Readonly<Record<string, string>> = {
   group: "role",
   groups: "role",
-  groupset: "order",
-  affinity: "rule",
+  groupset: "start-order",
   faultdomain: "site",
 };
 /** For people with the habits of other tools, and with those of Windows. */
@@ -40,7 +40,13 @@ const OPTIONS: Readonly<Record<string, string>> = {
   "--fault-domain": "--site",
   "--parent": "--in",
 };
-const OBJECTS = ["role", "resource", "order", "rule", "site", "network", "database"];
+const OBJECTS = ["role", "resource", "start-order", "affinity", "site", "network", "kv"];
+
+/** Resolves a hidden alias of a noun. Any other word is returned unchanged. */
+export function todaysNoun(word: string): string {
+  return Object.hasOwn(NOUNS, word) ? NOUNS[word]! : cliName(word);
+}
+
 /** @param words what follows "muster"; what follows "--" in them is a program of the user, and stays as it is */
 export function todaysWords(words: Words): string[] {
   const end = words.indexOf("--");
@@ -49,16 +55,16 @@ export function todaysWords(words: Words): string[] {
 
 function translated(words: Words): string[] {
   const [first = "", second = "", ...others] = words;
-  const noun = NOUNS[first] ?? first;
+  const noun = todaysNoun(first);
   if (noun === "nlb") return nlbWords(second, others);
   if (noun === "quorum") return quorumWords(second, others);
   if (noun === "node") return nodeWords(second, others);
   if (noun === "why") return valueRenamed(words, "--of", "group", "role");
   if (noun === "cluster" && second === "create") return ["cluster", "create", ...namedByOption(others)];
-  if (noun === "resource" && second === "types") return ["type", "list", ...others];
+  if (noun === "resource" && second === "types") return ["resource-type", "list", ...others];
   if (noun === "network" && second === "interfaces") return ["interface", "list", ...others];
   if (noun === "events") return renamed(words, OPTIONS);
-  if (!OBJECTS.includes(noun)) return [...words];
+  if (!OBJECTS.includes(noun)) return words.length === 0 ? [] : [noun, ...words.slice(1)];
   const verb = VERBS[second] ?? second;
   const named = renamed(others, OPTIONS);
   if (noun === "role" && verb === "start") return [noun, verb, ...renamed(named, { "--node": "--on" })];
@@ -72,7 +78,9 @@ function translated(words: Words): string[] {
   };
   const option = meaning[`${first} ${second}`];
   if (second === "") return [noun];
-  return [noun, verb, ...(option === undefined ? named : withOption(named, option))];
+  // With --type, `affinity create A B` is current syntax and creates two rules.
+  const hasType = named.some((word) => /^--type(=|$)/.test(word));
+  return [noun, verb, ...(option === undefined || hasType ? named : withOption(named, option))];
 }
 
 function nodeWords(verb: string, rest: Words): string[] {

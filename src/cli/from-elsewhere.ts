@@ -49,17 +49,17 @@ Add-ClusterGenericApplicationRole | role create ROLE --address ADDRESS -- PROGRA
 Add-ClusterGenericScriptRole | role create ROLE --address ADDRESS --script FILE
 Add-ClusterGenericServiceRole | role create ROLE --address ADDRESS --unit UNIT
 Add-ClusterGroup | role create ROLE
-Add-ClusterGroupSetDependency | order set ORDER --starts-after ORDERS
-Add-ClusterGroupToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule.
-Add-ClusterGroupToSet | order set ORDER --roles ROLES | Names all roles of the order.
+Add-ClusterGroupSetDependency | start-order set ORDER --starts-after ORDERS
+Add-ClusterGroupToAffinityRule | affinity set RULE --roles ROLES | Names all roles of the rule.
+Add-ClusterGroupToSet | start-order set ORDER --roles ROLES | Names all roles of the order.
 Add-ClusterNode | node token; node join TOKEN | ${ONE_BY_SSH} muster node add MACHINE
 Add-ClusterResource | resource create RESOURCE --role ROLE --type TYPE
 Add-ClusterResourceDependency | resource depend RESOURCE --needs RESOURCES | Names all that it needs.
-Add-ClusterResourceType | type new FILE; type check FILE | A module in the directory of types is known by itself.
+Add-ClusterResourceType | resource-type new FILE; resource-type check FILE | Modules need no registration.
 Add-ClusterScaleOutFileServerRole | role create ROLE --template scale-out-file-server --volume VOLUME
 Add-ClusterServerRole | role create ROLE --address ADDRESS
 Add-ClusterSharedVolume | volume add DISK
-Add-ClusterSharedVolumeToAffinityRule | rule set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}
+Add-ClusterSharedVolumeToAffinityRule | affinity set RULE --roles ROLES | Names all roles of the rule. ${OF_VOLUME}
 Add-ClusterVMMonitoredItem | resource set RESOURCE MonitoredServices+=UNIT | It needs the guest agent.
 Add-ClusterVirtualMachineRole | vm import FILE | From libvirt. A machine that Muster creates is a role already.
 Add-ClusteriSCSITargetServerRole | role create ROLE --template iscsi-target --disk DISK --address ADDRESS
@@ -78,7 +78,7 @@ Get-AccelNetManagementPreReq | - | ${WINDOWS}
 Get-AccelNetVM | - | ${WINDOWS}
 Get-Cluster | status; cluster show
 Get-ClusterAccess | user list
-Get-ClusterAffinityRule | rule list
+Get-ClusterAffinityRule | affinity list
 Get-ClusterAvailableDisk | disk list --available
 Get-ClusterCheckpoint | resource show RESOURCE
 Get-ClusterCredential | - | Nodes know each other by certificates.
@@ -87,8 +87,8 @@ Get-ClusterExcludedAdapter | network list
 Get-ClusterFaultDomain | site list
 Get-ClusterFaultDomainXML | site list --json
 Get-ClusterGroup | role list
-Get-ClusterGroupSet | order list
-Get-ClusterGroupSetDependency | order show ORDER
+Get-ClusterGroupSet | start-order list
+Get-ClusterGroupSetDependency | start-order show ORDER
 Get-ClusterLog | support-bundle --since 2h | One archive for all nodes. -TimeSpan is --since, -Node is --node.
 Get-ClusterNetwork | network list
 Get-ClusterNetworkInterface | interface list
@@ -99,7 +99,7 @@ Get-ClusterQuorum | quorum show; why quorum
 Get-ClusterResource | resource list
 Get-ClusterResourceDependency | resource show RESOURCE
 Get-ClusterResourceDependencyReport | role show ROLE
-Get-ClusterResourceType | type list
+Get-ClusterResourceType | resource-type list
 Get-ClusterSharedVolume | volume list
 Get-ClusterSharedVolumeState | volume show VOLUME | Active, Paused or Unavailable on each node.
 Get-ClusterStorageSpacesDirect | - | ${WINDOWS}
@@ -111,28 +111,28 @@ Move-ClusterResource | resource move RESOURCE --to-role ROLE
 Move-ClusterSharedVolume | volume move VOLUME --to NODE
 Move-ClusterVirtualMachineRole | role move ROLE --to NODE --migration live; role cancel ROLE | Also quick and restart.
 New-Cluster | cluster create NAME | On the first machine.
-New-ClusterAffinityRule | rule create RULE --type different-node --roles ROLES
+New-ClusterAffinityRule | affinity create RULE --type different-node --roles ROLES
 New-ClusterFaultDomain | site create SITE --type site
-New-ClusterGroupSet | order create ORDER --roles ROLES
+New-ClusterGroupSet | start-order create ORDER --roles ROLES
 New-ClusterNameAccount | cluster join-domain DOMAIN --user USER
 New-WorkgroupCluster | cluster create NAME | On the first machine.
 Remove-Cluster | cluster destroy
 Remove-ClusterAccess | user delete USER
-Remove-ClusterAffinityRule | rule delete RULE
+Remove-ClusterAffinityRule | affinity delete RULE
 Remove-ClusterCheckpoint | resource set RESOURCE --checkpoints none
 Remove-ClusterExcludedAdapter | network set NETWORK Role=clusterAndClient
 Remove-ClusterFaultDomain | site delete SITE
 Remove-ClusterGroup | role delete ROLE
-Remove-ClusterGroupFromAffinityRule | rule set RULE --roles ROLES | Names the roles that stay.
-Remove-ClusterGroupFromSet | order set ORDER --roles ROLES | Names the roles that stay.
-Remove-ClusterGroupSet | order delete ORDER
-Remove-ClusterGroupSetDependency | order set ORDER --starts-after none
+Remove-ClusterGroupFromAffinityRule | affinity set RULE --roles ROLES | Names the roles that stay.
+Remove-ClusterGroupFromSet | start-order set ORDER --roles ROLES | Names the roles that stay.
+Remove-ClusterGroupSet | start-order delete ORDER
+Remove-ClusterGroupSetDependency | start-order set ORDER --starts-after none
 Remove-ClusterNode | node remove NODE
 Remove-ClusterResource | resource delete RESOURCE
 Remove-ClusterResourceDependency | resource depend RESOURCE --needs RESOURCES | Names all that it still needs.
 Remove-ClusterResourceType | - | Delete its module on every node.
 Remove-ClusterSharedVolume | volume remove VOLUME
-Remove-ClusterSharedVolumeFromAffinityRule | rule set RULE --roles ROLES | Names the roles that stay. ${OF_VOLUME}
+Remove-ClusterSharedVolumeFromAffinityRule | affinity set RULE --roles ROLES | Names the roles that stay. ${OF_VOLUME}
 Remove-ClusterVMMonitoredItem | resource set RESOURCE MonitoredServices-=UNIT
 Remove-WorkgroupCluster | cluster destroy
 Remove-WorkgroupClusterNode | node remove NODE
@@ -143,11 +143,11 @@ Resume-ClusterNode | node resume NODE --failback now
 Resume-ClusterResource | disk resume DISK; volume resume VOLUME
 Set-AccelNetManagement | - | ${WINDOWS}
 Set-AccelNetVM | - | ${WINDOWS}
-Set-ClusterAffinityRule | rule set RULE --type same-node; rule set RULE --disable
+Set-ClusterAffinityRule | affinity set RULE --type same-node; affinity set RULE --disable
 Set-ClusterExcludedAdapter | network set NETWORK Role=none
 Set-ClusterFaultDomain | site set SITE --in SITE
 Set-ClusterFaultDomainXML | cluster apply FILE | With the section sites of a YAML file.
-Set-ClusterGroupSet | order set ORDER StartupCount=1
+Set-ClusterGroupSet | start-order set ORDER StartupCount=1
 Set-ClusterLog | cluster set ClusterLogSize=300 | Kept, and without effect yet.
 Set-ClusterOwnerNode | role set ROLE --preferred-owners NODES; resource set RESOURCE --possible-owners NODES
 Set-ClusterParameter | resource set RESOURCE NAME=VALUE
@@ -349,7 +349,7 @@ cluster resource /fail | resource fail RESOURCE
 cluster resource /adddep | resource depend RESOURCE --needs RESOURCES
 cluster resource /addcheckpoints | resource set RESOURCE --checkpoints PATHS
 cluster resource /privprop | resource show RESOURCE; resource set RESOURCE NAME=VALUE
-cluster resourcetype /list | type list
+cluster resourcetype /list | resource-type list
 cluster network /status | network list
 cluster netinterface /status | interface list
 `,
@@ -372,8 +372,8 @@ pcs node standby | node drain NODE
 pcs node unstandby | node resume NODE
 pcs node maintenance | cluster hold | The whole cluster. One role alone: muster role hold ROLE
 pcs resource status | resource list
-pcs resource list | type list
-pcs resource describe | type show TYPE | An agent of OCF has the name ocf:PROVIDER:NAME here, too.
+pcs resource list | resource-type list
+pcs resource describe | resource-type show TYPE | An agent of OCF has the name ocf:PROVIDER:NAME here, too.
 pcs resource create | role create ROLE --agent AGENT; resource create RESOURCE --role ROLE --type TYPE
 pcs resource update | resource set RESOURCE NAME=VALUE
 pcs resource delete | resource delete RESOURCE
@@ -391,9 +391,9 @@ pcs resource promotable | role create ROLE --instances 3; ${OF_PRIMARY} | ${PRIM
 pcs resource manage | role release ROLE
 pcs resource unmanage | role hold ROLE
 pcs constraint location | role set ROLE --preferred-owners NODES
-pcs constraint colocation add | rule create RULE --type same-node --roles ROLES
+pcs constraint colocation add | affinity create RULE --type same-node --roles ROLES
 pcs constraint order | role set ROLE --starts-after ROLES
-pcs constraint | rule list; order list
+pcs constraint | affinity list; start-order list
 pcs property set | cluster set NAME=VALUE
 pcs property config | cluster show
 pcs stonith create | node set NODE FenceAgent=AGENT | Leases make sure of it without fencing, too. See docs/safety.md.
@@ -415,7 +415,7 @@ crm configure primitive | resource create RESOURCE --role ROLE --type TYPE
 crm configure group | role create ROLE
 crm configure clone | role set ROLE --instances all
 crm configure location | role set ROLE --preferred-owners NODES
-crm configure colocation | rule create RULE --type same-node --roles ROLES
+crm configure colocation | affinity create RULE --type same-node --roles ROLES
 crm configure order | role set ROLE --starts-after ROLES
 crm configure property | cluster set NAME=VALUE
 crm resource start | role start ROLE

@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { ClusterClient } from "../client/cluster-client.ts";
 import type { Command } from "../model/commands/index.ts";
+import { apiName } from "../model/commands/nouns.ts";
 import { namedCommands } from "../model/commands/words.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
@@ -73,7 +74,9 @@ export function inTodaysOrder(words: readonly string[]): readonly string[] {
   const [first = "", second = "", third = "", ...rest] = words;
   const former = first === "set" ? [second, first, third, ...rest] : [first, third, second, ...rest];
   const orders = [words, ...(first === "set" || third === "move" || rest.length === 0 ? [former] : [])];
-  return orders.map(todaysWords).find(([noun = "", verb = ""]) => namedCommands.has(`${noun} ${verb}`)) ?? words;
+  return (
+    orders.map(todaysWords).find(([noun = "", verb = ""]) => namedCommands.has(apiName(`${noun} ${verb}`))) ?? words
+  );
 }
 
 /** Ends a command at the point where it would ask for its plan. */

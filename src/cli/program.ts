@@ -49,11 +49,11 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
   ],
   [
     "Keep roles running:",
-    ["role", "resource", "vm", "disk", "volume", "share", "iscsi", "type", "order", "rule", "site"],
+    ["role", "resource", "vm", "disk", "volume", "share", "iscsi", "resource-type", "start-order", "affinity", "site"],
   ],
   [
     "The cluster itself:",
-    ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "database"],
+    ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "kv"],
   ],
   ["Share load between hosts:", ["nlb"]],
   ["Try it out:", ["try", "lab"]],

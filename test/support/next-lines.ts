@@ -4,6 +4,7 @@ import { todaysWords } from "../../src/cli/former-words.ts";
 import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { parseCommandLine } from "../../src/model/command-line.ts";
+import { apiName } from "../../src/model/commands/nouns.ts";
 import { namedCommands } from "../../src/model/commands/words.ts";
 import type { KnownTypes } from "../../src/model/commands/words.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
@@ -33,7 +34,8 @@ function parse(typed: readonly string[]): void {
     return splitSteps(typed.slice(1)).forEach((step) => assumedEvents(step) ?? parse(step));
   const program = createProgram().hook("preAction", (_program, command) => {
     const name = `${command.parent?.name()} ${command.name()}`;
-    const declared = command.parent?.parent === program && !OWN_WORDS.has(name) ? namedCommands.get(name) : undefined;
+    const declared =
+      command.parent?.parent === program && !OWN_WORDS.has(name) ? namedCommands.get(apiName(name)) : undefined;
     if (declared !== undefined) commandsFor(declared, command.args, command.opts(), types);
     throw new Parsed();
   });

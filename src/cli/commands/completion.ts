@@ -2,10 +2,12 @@ import { Argument } from "commander";
 import type { Command as Program, Option } from "commander";
 import { queries } from "../../client/queries.ts";
 import type { QueryName } from "../../client/queries.ts";
+import { apiName } from "../../model/commands/nouns.ts";
 import { bagsOf, namedCommands } from "../../model/commands/words.ts";
 import { commonProperties } from "../../model/properties.ts";
 import { completionScripts } from "../completion-scripts.ts";
 import { connect } from "../connect.ts";
+import { todaysNoun } from "../former-words.ts";
 import { data } from "../output.ts";
 
 type Shell = keyof typeof completionScripts;
@@ -64,9 +66,10 @@ export function completions(program: Program, typed: readonly string[]): Complet
   const path: string[] = [];
   let plain = 0;
   for (const word of typed.slice(0, -1)) {
-    const next = command.commands.find((one) => one.name() === word || one.aliases().includes(word));
+    const name = command === program ? todaysNoun(word) : word;
+    const next = command.commands.find((one) => one.name() === name);
     if (next === undefined) plain += Number(!word.startsWith("-"));
-    else path.push(next.name());
+    else path.push(command === program ? apiName(name) : name);
     command = next ?? command;
   }
   const last = typed.at(-1) ?? "";

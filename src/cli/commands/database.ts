@@ -28,7 +28,7 @@ function changeText(change: Change): string {
 }
 
 export function databaseCommands(program: Program): void {
-  const database = program.command("database").description("the free part of the Cluster Database");
+  const database = program.command("kv").description("the free part of the Cluster Database");
 
   asking(database.command("list").argument("[prefix]", "keys that begin so", "").description("keys")).action(
     async (prefix: string, options: CommonOptions) => {

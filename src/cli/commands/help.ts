@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { MusterError } from "../../model/errors.ts";
+import { todaysNoun } from "../former-words.ts";
 import { findElsewhere } from "../from-elsewhere.ts";
 import type { Known } from "../from-elsewhere.ts";
 import { data } from "../output.ts";
@@ -31,7 +32,8 @@ export function helpCommand(program: Program): void {
 function commandNamed(program: Program, words: readonly string[]): Program | null {
   let found = program;
   for (const word of words) {
-    const next = found.commands.find((one) => one.name() === word);
+    const name = found === program ? todaysNoun(word) : word;
+    const next = found.commands.find((one) => one.name() === name);
     if (next === undefined) return null;
     found = next;
   }

@@ -6,8 +6,8 @@ import { list } from "../output.ts";
 
 /** What placement goes by: what starts after what, which roles belong together or apart, where nodes are. */
 export function placementCommands(program: Program): void {
-  orderCommands(program.command("order").description("orders: which roles start after which"));
-  ruleCommands(program.command("rule").description("rules: which roles run together, and which apart"));
+  orderCommands(program.command("start-order").description("orders: which roles start after which"));
+  ruleCommands(program.command("affinity").description("rules: which roles run together, and which apart"));
   siteCommands(program.command("site").description("sites, racks and chassis: where the nodes are"));
 }
 

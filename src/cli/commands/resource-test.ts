@@ -24,7 +24,7 @@ export function testCommand(resource: Program): void {
       .argument("[NAME=VALUE...]", "its properties")
       .description("Try a resource on this machine, without a role: start it, check it, stop it, end it"),
   )
-    .option("--type <name>", "the type; see: muster type list")
+    .option("--type <name>", "the type; see: muster resource-type list")
     .option("--module <file>", "or a module with a type of yours")
     .option("--timeout <time>", "longest time for each step: 30s, 5m", "60s")
     .addHelpText(

@@ -86,7 +86,9 @@ function filesText({ checkpoints }: ResourceView): string[] {
 
 /** Resource types: what a resource can be. */
 export function typeCommands(program: Program): void {
-  const type = program.command("type").description("resource types: what a resource can be, and its properties");
+  const type = program
+    .command("resource-type")
+    .description("resource types: what a resource can be, and its properties");
   typeList(type);
   newCommand(type);
   checkCommand(type);
@@ -122,7 +124,7 @@ function originOf({ name, builtIn }: ResourceTypeView): string {
 function agentsText(agents: readonly string[]): string {
   const [first = ""] = agents;
   return (
-    `${agents.length} OCF agents of this node can be used as types, too (muster type show ${first}):\n` +
+    `${agents.length} OCF agents of this node can be used as types, too (muster resource-type show ${first}):\n` +
     agents.map((agent) => agent.replace(/^ocf:heartbeat:/, "ocf:")).join(" ")
   );
 }

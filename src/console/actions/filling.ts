@@ -1,4 +1,5 @@
 import { parseCommandLine, quoteCommandLine } from "../../model/command-line.ts";
+import { cliName } from "../../model/commands/nouns.ts";
 import { readList, writeList } from "../../model/property-lists.ts";
 import { isFlag } from "../../model/property-text.ts";
 import { keyOf } from "./action.ts";
@@ -70,7 +71,7 @@ export function lineOf(action: Action, subjects: readonly string[], inputs: read
   const [options, program] = [wordsWritten("option", "repeated"), wordsWritten("program")];
   const isMistakable = program.length === 0 && plain.some((word) => word.startsWith("-"));
   const words = [
-    ...action.name.split(" "),
+    ...cliName(action.name).split(" "),
     ...(isMistakable ? [...options, "--", ...plain] : [...plain, ...options, ...program]),
   ];
   return `muster ${quoteCommandLine(words)}`;

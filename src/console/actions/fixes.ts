@@ -1,4 +1,5 @@
 import { parseCommandLine } from "../../model/command-line.ts";
+import { apiName } from "../../model/commands/nouns.ts";
 import { isPair } from "../../model/commands/words.ts";
 import { isSettings } from "./action.ts";
 import type { Choice } from "./action.ts";
@@ -51,6 +52,7 @@ export function fixOf(line: string, kindOf: (name: string) => Kind): Fix | null 
   if (words.shift() !== "muster") return null;
   // Every form has its help and its preview.
   words = words.filter((word) => word !== "--help" && word !== "--dry-run");
+  words[0] = apiName(words[0] ?? "");
   for (const length of [3, 2, 1]) {
     const name = words.slice(0, length).join(" ");
     const choice = actions.has(name) ? choiceOf(name, words.slice(length)) : null;

@@ -1,3 +1,4 @@
+import { cliName } from "../../model/commands/nouns.ts";
 import type { SessionView } from "../../model/session.ts";
 import { isSettings } from "../actions/action.ts";
 import type { Choice, Values } from "../actions/action.ts";
@@ -58,7 +59,8 @@ function* entriesOf(who: SessionView, things: readonly Thing[], words: readonly 
       if (matches(section, title)) yield { title, note: "Page", target: { href: path } };
   if (words.length === 0) return;
   for (const { name, label } of actionsOf(who, Object.keys(kinds) as Kind[]))
-    if (matches(label, name)) yield { title: label, note: `muster ${name}`, target: { choice: { name } } };
+    if (matches(label, cliName(name)))
+      yield { title: label, note: `muster ${cliName(name)}`, target: { choice: { name } } };
   // With thousands of roles, the actions are listed only for those whose kind has one that could match.
   const verbs = Map.groupBy(things, ({ kind }) => kind);
   for (const [kind, own] of verbs) {
@@ -70,7 +72,7 @@ function* entriesOf(who: SessionView, things: readonly Thing[], words: readonly 
         const isTab = hasPage(kind) && isSettings(action.name);
         const choice = { name: action.name, subjects: [thing.name], values: thing.values, label };
         const target = isTab ? { href: hrefTo(thing, "settings") } : { choice };
-        yield { title: `${label} ${thing.name}`, note: `muster ${action.name}`, target };
+        yield { title: `${label} ${thing.name}`, note: `muster ${cliName(action.name)}`, target };
       }
   }
 }

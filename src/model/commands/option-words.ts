@@ -8,6 +8,7 @@ import { kebabCase } from "./field.ts";
 import type { BagOwner, Field } from "./field.ts";
 import { commands } from "./index.ts";
 import type { Command, Verb } from "./index.ts";
+import { apiName, cliName } from "./nouns.ts";
 
 /**
  * The names and options of commands. Their properties are in words.ts, so that the first page of the console does not
@@ -147,11 +148,11 @@ export type ReadPairs = (
 /** What a whole line means, one command for each name that it names. @throws MusterError naming what is wrong */
 export function readLine(words: readonly string[], readPairs: ReadPairs): Command[] {
   const [noun = "", verb = "", ...rest] = words;
-  const found = namedCommands.get(`${noun} ${verb}`);
+  const found = namedCommands.get(apiName(`${noun} ${verb}`));
   if (found === undefined)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: `${noun} ${verb}`.trim(),
-      problem: `there is no such command${didYouMean(`${noun} ${verb}`, [...namedCommands.keys()])}`,
+      problem: `there is no such command${didYouMean(`${noun} ${verb}`, [...namedCommands.keys()].map(cliName))}`,
     });
   const given = sortWords(rest, found);
   return readGiven(found, given, readPairs);
@@ -210,7 +211,7 @@ export function readGiven(
   if (subject !== null && names.length === 0)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: optionOf(subject, declaration.fields[subject]!),
-      problem: `a name is missing: ${named.name} NAME`,
+      problem: `a name is missing: ${cliName(named.name)} NAME`,
     });
   const values: Record<string, unknown> = { ...named.sets };
   for (const [name, field] of optionFields({ verb, declaration, named })) {
@@ -233,7 +234,7 @@ export function readGiven(
   if (declaration.api?.startsWith("PATCH") === true && Object.keys(values).length === 0 && pairs.length === 0)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: "properties",
-      problem: `nothing to change is given: ${named.name} ${subject === null ? "" : "NAME "}NAME=VALUE`,
+      problem: `nothing to change is given: ${cliName(named.name)} ${subject === null ? "" : "NAME "}NAME=VALUE`,
     });
   const about = subject === null ? [{}] : names.map((name) => ({ [subject]: name }));
   return about.map((one) => {
@@ -259,7 +260,7 @@ export function writeLine(command: Command, bags: readonly string[] = []): strin
   const { declaration, named } = found;
   const subject = subjectOf(declaration);
   return [
-    ...named.name.split(" "),
+    ...cliName(named.name).split(" "),
     ...(subject === null ? [] : [String(values[subject])]),
     ...bags,
     ...optionFields(found).flatMap(([name, field]) => writeField(values[name], field, optionOf(name, field))),

@@ -30,7 +30,7 @@ export const resourceCommands = {
       name: resource,
       group: name("the role"),
       primary,
-      type: text("the type; see: muster type list", 64),
+      type: text("the type; see: muster resource-type list", 64),
       properties: optional(properties("resource")),
       privateProperties: optional(properties("private")),
       dependency: optional(as("needs", needs)),

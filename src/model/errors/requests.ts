@@ -110,7 +110,7 @@ export const requestsErrors = {
     message: "No node has the OCF agent of the type '{name}'.",
     next:
       "On Debian the package resource-agents brings most of them; install it on every node that may run the role. " +
-      "What this node has: muster type list",
+      "What this node has: muster resource-type list",
   },
   MUSTER_KEY_NOT_FOUND: {
     httpStatus: 404,
@@ -128,7 +128,7 @@ export const requestsErrors = {
     httpStatus: 404,
     exitCode: 105,
     message: "There is no rule named '{name}'.",
-    next: "Rules: muster rule list",
+    next: "Rules: muster affinity list",
   },
   MUSTER_USER_NOT_FOUND: {
     httpStatus: 404,
@@ -152,7 +152,7 @@ export const requestsErrors = {
     httpStatus: 404,
     exitCode: 105,
     message: "There is no order named '{name}'.",
-    next: "Orders: muster order list",
+    next: "Orders: muster start-order list",
   },
   MUSTER_NETWORK_NOT_FOUND: {
     httpStatus: 404,
@@ -206,7 +206,7 @@ export const requestsErrors = {
     httpStatus: 409,
     exitCode: 65,
     message: "groups: '{group}' is already in order '{set}'.",
-    next: "A role is in one order at most. Take it out of that one first: muster order set {set} --roles NAMES",
+    next: "A role is in one order at most. Take it out of that one first: muster start-order set {set} --roles NAMES",
   },
   MUSTER_START_ORDER_CYCLE: {
     httpStatus: 409,

@@ -57,5 +57,7 @@ export function typeFindings(
             "Copy its module there.",
         ]),
   ];
-  return sentences.length === 0 ? [] : [{ code: "types", text: sentences.join(" "), command: "muster type reload" }];
+  return sentences.length === 0
+    ? []
+    : [{ code: "types", text: sentences.join(" "), command: "muster resource-type reload" }];
 }

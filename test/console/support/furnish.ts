@@ -28,8 +28,8 @@ export async function furnish({ site: { cluster } }: Desk): Promise<void> {
   await type("role move desktop --to n3");
   await type("role create web --address 10.77.0.100 --preferred-owners n2 -- /bin/sleep 9999");
   for (const role of ["mail", "dns", "print", "wiki"]) await type(`role create ${role} -- /bin/sleep 9999`);
-  await type("rule create apart --type different-node --roles mail,dns --soft");
-  await type("order create databases --roles db");
+  await type("affinity create apart --type different-node --roles mail,dns --soft");
+  await type("start-order create databases --roles db");
   await type("alert add pager --to /bin/true");
   await type("nlb create --adapter eth0 --address 10.77.0.200/24 --mode multicast --no-rules");
   for (const host of ["n2", "n3"]) {

@@ -55,8 +55,8 @@ describe("resource test: a resource is tried without a cluster", () => {
   });
 
   test("a new module is a type that works; one that lies is found out", () => {
-    assert.equal(run("type", "new", "fax-machine.ts").code, 0);
-    assert.match(run("type", "new", "fax-machine.ts").said, /there already/);
+    assert.equal(run("resource-type", "new", "fax-machine.ts").code, 0);
+    assert.match(run("resource-type", "new", "fax-machine.ts").said, /there already/);
     const { code, said } = run("resource", "test", "--module", "fax-machine.ts", "Seconds=60");
     assert.equal(code, 0, said);
     writeFileSync(join(directory, "liar.mjs"), 'export default { name: "Liar", online() {}, isAlive: () => false };');
@@ -91,7 +91,7 @@ describe("resource test: a resource is tried without a cluster", () => {
 
   test("a module cannot have the name of a type that comes with Muster", () => {
     writeFileSync(join(directory, "ip.mjs"), 'export default { name: "IP address", online() {} };');
-    const { code, said } = run("type", "check", "ip.mjs");
+    const { code, said } = run("resource-type", "check", "ip.mjs");
     assert.equal(code, 2, said);
     assert.match(said, /a type that comes with Muster is called 'IP address'/);
   });

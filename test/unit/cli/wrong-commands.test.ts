@@ -7,6 +7,7 @@ import type { Command as Program, Option } from "commander";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { parseCommandLine, quoteCommandLine } from "../../../src/model/command-line.ts";
+import { apiName } from "../../../src/model/commands/nouns.ts";
 import { bagsOf, namedCommands, optionFields, optionOf, subjectOf } from "../../../src/model/commands/words.ts";
 import type { NamedCommand } from "../../../src/model/commands/words.ts";
 import { ErrorCatalogue, MusterError } from "../../../src/model/errors.ts";
@@ -143,7 +144,7 @@ const leaves = (command: Program, path: readonly string[] = []): (readonly [stri
   command.commands.length === 0
     ? [[path.join(" "), command]]
     : command.commands.flatMap((one) => leaves(one, [...path, one.name()]));
-const programs = new Map(leaves(createProgram()));
+const programs = new Map(leaves(createProgram()).map(([path, command]) => [apiName(path), command]));
 
 /**
  * Everything that a command must be given, with values that are right.

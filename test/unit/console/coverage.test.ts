@@ -8,6 +8,7 @@ import { kinds } from "../../../src/console/actions/kinds.ts";
 import type { Kind } from "../../../src/console/actions/kinds.ts";
 import type { Declaration } from "../../../src/model/commands/declaration.ts";
 import { commands } from "../../../src/model/commands/index.ts";
+import { apiName } from "../../../src/model/commands/nouns.ts";
 import { commonProperties } from "../../../src/model/properties.ts";
 import { witnessProperties } from "../../../src/model/properties/witness.ts";
 import type { PropertyTable } from "../../../src/model/property-definition.ts";
@@ -111,7 +112,7 @@ before(async () => {
 });
 
 function leavesOf(command: Program, words: readonly string[] = []): (readonly [string, Program])[] {
-  if (command.commands.length === 0) return [[words.join(" "), command]];
+  if (command.commands.length === 0) return [[apiName(words.join(" ")), command]];
   return command.commands.flatMap((one) => leavesOf(one, [...words, one.name()]));
 }
 

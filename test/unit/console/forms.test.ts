@@ -150,7 +150,7 @@ test("an edited list keeps what another user has added to it meanwhile", () => {
 
 test("a value that begins with a dash is not shown as an option", async () => {
   const { line } = await forms.submit("database set", [], { key: "offset", value: "-5" });
-  assert.equal(line, "muster database set -- offset -5");
+  assert.equal(line, "muster kv set -- offset -5");
 });
 
 test("an error has the words of the form, not those of the command line", async () => {

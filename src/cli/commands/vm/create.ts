@@ -114,7 +114,10 @@ export function setCommand(vm: Program): void {
     .option("--remove-network <name>", "such as net1")
     .option("--iso <file>", "insert this medium")
     .option("--eject", "remove the medium and its drive")
-    .addHelpText("after", '\nOther settings are properties of its resource: muster type show "Virtual Machine"')
+    .addHelpText(
+      "after",
+      '\nOther settings are properties of its resource: muster resource-type show "Virtual Machine"',
+    )
     .action(async (name: string, options: SetOptions) => {
       const { addSharedDisk, removeDisk, addNetwork, removeNetwork, force } = options;
       if (options.eject === true && options.iso !== undefined) throw invalid("--eject", "leave out --iso");
