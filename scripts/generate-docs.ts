@@ -66,8 +66,8 @@ const SHARED = [
 const problems: string[] = [];
 publish(target, await reference());
 publishPart("docs/architecture.md", "layers", layersTable());
-publishPart("docs/how-to/user-guide.md", "ways of taking a node out", takingOutTable());
-publishPart("docs/how-to/user-guide.md", "what status says", momentsTable());
+publishPart("docs/how-to/maintenance.md", "ways of taking a node out", takingOutTable());
+publishPart("docs/how-to/troubleshooting.md", "status messages", momentsTable());
 publishPart("docs/how-to/management-tools.md", "classes", classesTable());
 publishPart("docs/reference/from-elsewhere.md", "commands from elsewhere", elsewhereTables());
 publishPart("docs/how-to/automation.md", "objects for scripts", objectsTable());

@@ -113,7 +113,7 @@ test("every property of ours is in the published lists, or says that it is our o
 
 test("an event has a number of the published list exactly when it is not one of our own", () => {
   const named = new Set(rows("Events").map(([number]) => Number(number)));
-  const balancing = readFileSync(new URL("../../docs/how-to/nlb.md", import.meta.url), "utf8");
+  const balancing = readFileSync(new URL("../../docs/reference/nlb-exe.md", import.meta.url), "utf8");
   for (const [name, { code }] of Object.entries(EventCatalogue)) {
     const isBalancing = name.startsWith("Nlb");
     assert.equal((isBalancing ? NLB_EVENTS : EVENTS).has(code), code < 20_000, `${name} ${code}`);

@@ -20,7 +20,7 @@ interface Panel {
   readonly targets: readonly { readonly expr: string }[];
 }
 
-/** The configuration that the user guide shows. */
+/** The configuration that docs/how-to/prometheus.md shows. */
 const configuration = (targets: readonly string[]): string => `
 global: { scrape_interval: 1s, evaluation_interval: 1s }
 rule_files: [${RULES}]

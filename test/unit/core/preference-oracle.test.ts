@@ -6,7 +6,7 @@ import { Dice, Driver } from "./driver.ts";
 
 /**
  * The second half of the placement oracle: roles that a hard rule ties together get the best node for all of them, on
- * every path that places them. "Best" is computed here as the user guide describes it, without code of the core.
+ * every path that places them. "Best" is computed as in docs/concepts/failover.md, without code of the core.
  */
 
 const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? 80);
