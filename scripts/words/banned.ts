@@ -33,6 +33,9 @@ const RULES = BANNED.map(([pattern, instead]) => ({
   instead,
 }));
 
+/** Names of rules in reasons (`src/model/reasons.ts`). They are stored and sent, so they cannot change. */
+const STORED_NAMES = new Set(['"heard by nobody"', '"quarantine ended"']);
+
 export interface BannedWord {
   readonly word: string;
   readonly instead: string;
@@ -42,6 +45,7 @@ export interface BannedWord {
 
 /** Banned words in one passage of `text`. Code in backticks is exempt, such as the user `nobody`. */
 export function bannedWordsIn(text: string, { kind, start, end }: Passage): BannedWord[] {
+  if (STORED_NAMES.has(text.slice(start, end))) return [];
   const ignored = kind === "message" ? /\\n/g : /`[^`\n]+`|^ *(?:\*|\/\/|#)/gm;
   const prose = text
     .slice(start, end)

@@ -38,7 +38,7 @@ export async function readFiles(paths: readonly string[], isOptional = false): P
       return;
     }
     if (files.length >= CHECKPOINT_FILES_MAX)
-      throw new CannotFollow(`There are more than ${CHECKPOINT_FILES_MAX} files. Let fewer follow.`);
+      throw new CannotFollow(`There are more than ${CHECKPOINT_FILES_MAX} files. Checkpoint fewer files.`);
     files.push(file);
     bytes += file.kind === "file" ? Buffer.byteLength(file.content, "base64") : 0;
     if (file.kind !== "directory") return;
@@ -60,7 +60,7 @@ async function readOne(path: string, accounts: Accounts, bytesMax: number): Prom
     if (!before.isFile()) return null;
     if (before.size > bytesMax)
       throw new CannotFollow(
-        `They are larger than ${writeSize(CHECKPOINT_BYTES_MAX)}, with ${path}. Let fewer follow.`,
+        `They are larger than ${writeSize(CHECKPOINT_BYTES_MAX)}, including ${path}. Checkpoint less data.`,
       );
     const content = await readWhole(path, bytesMax);
     const after = await statOf(path);
@@ -68,7 +68,7 @@ async function readOne(path: string, accounts: Accounts, bytesMax: number): Prom
     if (isSettled && content !== null && after !== null && isSame(before, after) && content.length === before.size)
       return { path, kind: "file", content: content.toString("base64"), ...owned };
   }
-  throw new CannotFollow(`${path} changes all the time.`);
+  throw new CannotFollow(`${path} keeps changing.`);
 }
 
 /** @returns null when it is gone, or is not a file any more */

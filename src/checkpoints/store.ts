@@ -93,7 +93,7 @@ export class CheckpointStore {
 /** @throws Error for what another node cannot have meant */
 function nameOf(resource: ResourceId, digest: string): string {
   const name = `${resource}.${digest}`;
-  if (!SAVED.test(name) || /[/\0]/.test(name)) throw new Error(`'${name}' names no files`);
+  if (!SAVED.test(name) || /[/\0]/.test(name)) throw new Error(`'${name}' is not the name of a checkpoint`);
   return name;
 }
 

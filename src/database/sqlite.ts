@@ -82,7 +82,7 @@ class SqliteDatabase implements Database {
       this.#exited = new Promise((exited) => {
         worker.on("exit", (code) => {
           if (this.#closing === null || this.#waiting.length > 0) {
-            fail(new MusterError("MUSTER_INTERNAL", { problem: `the database thread ended with code ${code}` }));
+            fail(new MusterError("MUSTER_INTERNAL", { problem: `the database thread exited with code ${code}` }));
           }
           exited();
         });

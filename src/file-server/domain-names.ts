@@ -33,7 +33,7 @@ export class DomainNames {
     for (const { share, entry } of entries) {
       if (this.#known.has(entry) || signal.aborted) continue;
       const names = `share '${share}' names ${entry}`;
-      if (!values["Domain"]) return `${names}, but the server is in no domain. Remove that name, or run: ${join}`;
+      if (!values["Domain"]) return `${names}, but the server is not in a domain. Remove that name, or run: ${join}`;
       const { code, output } = await this.#wbinfo(`--name-to-sid=${nameOf(entry)}`);
       // The error is the same for an unknown name and for a controller that does not answer.
       if (code !== 0 && (await this.#wbinfo("--ping-dc")).code !== 0) return null;

@@ -37,7 +37,7 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
   switch (input.kind) {
     case "command":
       if (input.command.verb === "checkpoint.record")
-        return `${nameOf(input.command.node)} told what became of files that follow a resource.`;
+        return `${nameOf(input.command.node)} reported the state of a resource's checkpointed files.`;
       if (input.command.verb === "disk.record" || input.command.verb === "disk.ledger")
         return "The cluster recorded which node may write to a disk.";
       if (input.command.verb === "disk.promise") return "A node promised to keep its watchdog running for a disk.";

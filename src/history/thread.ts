@@ -86,7 +86,7 @@ export class HistoryThread {
       const waiting = this.#waiting;
       this.#worker = null;
       this.#waiting = null;
-      if (waiting === null) onFailure("its thread ended");
+      if (waiting === null) onFailure("its thread exited");
       else for (const message of waiting) this.post(message);
     });
     this.#exited = new Promise((resolve) => worker.once("exit", () => resolve()));

@@ -238,7 +238,7 @@ export function onLogFetched(state: LogState, epoch: number, log: FetchedLog): v
   const { last } = state.entries;
   assertRule(
     log.copy === null ? last === installing.install.base.sequence : last >= installing.install.base.sequence,
-    "a fetched log ends at the base",
+    "a fetched log reaches exactly to the base",
   );
   const truncateAfter = log.copy === null && first != null ? first - 1 : undefined;
   accept(state, installing, { truncateAfter, append: log.entries, replaceByCopy: log.copy ?? undefined });
@@ -249,7 +249,7 @@ function alignRuntimeWithCopy(state: LogState, installing: Installing, upTo: num
   const { orderer } = installing.install;
   assertRule(
     installing.state !== "own" || !sameMember(orderer, state.options.self),
-    "who has the newest run-time state reaches the base by entries",
+    "the node with the newest run-time state reaches the base by entries",
   );
   if (installing.state === "empty" && upTo <= installing.install.base.sequence) {
     installing.applied = upTo;

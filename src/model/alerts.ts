@@ -82,14 +82,14 @@ export function changeTarget(to: string, change: (secret: string) => string): st
 /** No message repeats it: it may hold a secret. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkTarget(to: string): string {
   if (to.length > TARGET_LENGTH_MAX) throw invalid("to", `it has more than ${TARGET_LENGTH_MAX} characters`);
-  if (to.includes("…")) throw invalid("to", "it is shortened: … stands for what may be secret. Write the whole");
+  if (to.includes("…")) throw invalid("to", "it is shortened: … hides a possible secret. Enter the full value");
   if (isWebAddress(to)) {
-    if (!URL.canParse(to)) throw invalid("to", "it is no address such as https://HOST/PATH");
+    if (!URL.canParse(to)) throw invalid("to", "it is not a URL such as https://HOST/PATH");
     return to;
   }
   const [program = ""] = parseCommandLine(to, "to");
   if (!program.startsWith("/"))
-    throw invalid("to", "it must be an address such as https://HOST/PATH, or a program with its whole path");
+    throw invalid("to", "it must be a URL such as https://HOST/PATH, or the absolute path of a program");
   return to;
 }
 

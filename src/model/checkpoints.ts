@@ -102,7 +102,7 @@ export function pathProblem(path: string): string | null {
     .every((part) => !["", ".", ".."].includes(part));
   if (!isPlain || /\p{Cc}/u.test(path)) return `'${path}' is not a plain path: write it without //, . and ..`;
   const own = NEVER.find((directory) => isWithin(path, directory));
-  return own === undefined ? null : `nothing in ${own} can follow a resource`;
+  return own === undefined ? null : `nothing in ${own} can be checkpointed`;
 }
 
 /** Whether a path is a directory or lies in it. */

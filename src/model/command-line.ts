@@ -24,7 +24,7 @@ export function parseCommandLine(line: string, field = "CommandLine"): string[] 
       position = quoted.end;
     } else if (character === "\\") {
       position++;
-      if (position === line.length) throw invalid(field, "it ends with a backslash");
+      if (position === line.length) throw invalid(field, "it has a trailing backslash");
       // A backslash before a line end joins the lines.
       if (line.charAt(position) !== "\n") word = (word ?? "") + line.charAt(position);
     } else if (/[ \t\r\n]/.test(character)) {

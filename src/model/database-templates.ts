@@ -19,7 +19,7 @@ export const databaseProperties = propertyTable([
     type: "string",
     default: "",
     description:
-      "Muster's own: where its data are; commands refer to it as %DATA%. " +
+      "Muster's own: the data directory; commands refer to it as %DATA%. " +
       "It starts only if this is on a mounted cluster disk that it depends on.",
   },
   {
@@ -29,7 +29,7 @@ export const databaseProperties = propertyTable([
     oneOf: ["none", ...DATABASE_SERVERS],
     description:
       "Muster's own: DataDirectory is prepared for this server. It is initialized at the first start, " +
-      "given to User on every node, and freed of the lock files of a lost node.",
+      "owned by User on every node, and cleared of the lock files of a lost node.",
   },
 ]);
 

@@ -7,10 +7,10 @@ export type FailoverStepKind = (typeof FAILOVER_STEPS)[number];
 
 /** For people, once for the command and the console. */
 const failoverStepWords: Readonly<Record<FailoverStepKind, string>> = {
-  silence: "silence: nothing more came from the node",
+  silence: "silence: the node stopped responding",
   view: "a new view without the node",
   stop: "stopped where it was",
-  lease: "the lease of the lost node ran out",
+  lease: "the lease of the lost node expired",
   wait: "waited for its turn",
   start: "started",
   address: "address taken over",

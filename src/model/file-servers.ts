@@ -199,7 +199,10 @@ export function checkShareConfiguration(configuration: ShareConfiguration): void
 /** @throws MusterError naming the field */
 export function checkAccountName(name: string, field: string): void {
   if (!/^[a-z][a-z0-9._-]{0,31}$/.test(name))
-    throw invalid(field, `'${name}' must have at most 32 small letters, digits, ., _ and -, and begin with a letter`);
+    throw invalid(
+      field,
+      `'${name}' must have at most 32 lower-case letters, digits, ., _ and -, and begin with a letter`,
+    );
   if (["root", "nobody", "nogroup", "shares", EVERYONE].includes(name)) throw invalid(field, `'${name}' is reserved`);
 }
 
@@ -254,7 +257,7 @@ function refuseOverlap(share: Share, other: Share): void {
   if (isBelow(share.path, other.path) || isBelow(other.path, share.path))
     throw invalid("path", `it overlaps share '${other.name}', and an NFS share cannot be nested with another share`);
   if (share.path !== other.path) return;
-  if (share.protocol === other.protocol) throw invalid("path", `share '${other.name}' exports it already`);
+  if (share.protocol === other.protocol) throw invalid("path", `share '${other.name}' already exports it`);
   if (share.write.length > 0 && other.write.length > 0)
     throw invalid("path", `share '${other.name}' has it too. Only one of SMB and NFS may write there: use --read`);
 }

@@ -7,8 +7,8 @@ import type { Weights, WeightsInForce } from "./votes.ts";
 /** "Roles continue through a cut of the network of up to 500 ms. …": beside how soon a silent node is detected. */
 export function cutText({ survivedMs, endedMs }: CutView): string {
   return (
-    `Roles continue through a cut of the network of up to ${survivedMs} ms. ` +
-    `A node that has no majority for longer ends its roles within ${endedMs} ms.`
+    `Roles continue through a network outage of up to ${survivedMs} ms. ` +
+    `A node that has no majority for longer stops its roles within ${endedMs} ms.`
   );
 }
 

@@ -142,7 +142,7 @@ interface Home {
 function withImage(plan: MachinePlan, { machine, pool, settings }: Home, content: NewImage["content"]): MachinePlan {
   const { stateDirectory, disks } = plan.spec;
   if (pool === undefined && stateDirectory === null)
-    throw invalid("volume", "say where new disks are kept: --volume, --rbd, --cluster-disk or --path");
+    throw invalid("volume", "specify where new disks are kept: --volume, --rbd, --cluster-disk or --path");
   const isSeed = content.kind === "seed";
   const name = isSeed ? "seed" : freeName("disk", disks);
   const spec = withDisk(plan.spec, {

@@ -55,7 +55,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   },
   {
     name: "Generic Application",
-    description: "A program that is started, watched and ended; it fails when its process ends.",
+    description: "A program that is started, monitored and stopped; it fails when its process exits.",
     // Clients of a program that hangs should not wait for the usual minute.
     properties: { IsAlivePollInterval: 10_000 },
     privateProperties: [
@@ -77,20 +77,20 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
         minimum: 0,
         maximum: 3_600_000,
         unit: "ms",
-        description: "Time it has to end when it is taken offline; then it is killed, with a warning.",
+        description: "Time it has to exit when it is taken offline; then it is killed, with a warning.",
       },
       {
         name: "StopSignal",
         type: "string",
         default: "SIGTERM",
         oneOf: ["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"],
-        description: "The signal that ends it when it is taken offline; PostgreSQL needs SIGINT, nginx SIGQUIT.",
+        description: "The signal that stops it when it is taken offline; PostgreSQL needs SIGINT, nginx SIGQUIT.",
       },
       {
         name: "StopCommand",
         type: "string",
         default: "",
-        description: "A program that ends it, run instead of sending StopSignal. If it fails, the signal is sent.",
+        description: "A program that stops it, run instead of sending StopSignal. If it fails, the signal is sent.",
       },
       ...programLimitProperties,
     ],
@@ -116,7 +116,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   },
   {
     name: "Generic Service",
-    description: "A service of systemd that runs on the owner only; it fails when the service ends.",
+    description: "A systemd service that runs on the owner only; it fails when the service stops.",
     properties: { IsAlivePollInterval: 10_000 },
     privateProperties: [...genericServiceProperties, ...portProperties],
     protection: "process",

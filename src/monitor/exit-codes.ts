@@ -24,13 +24,13 @@ export function describeMonitorExit(code: number | null, signal: string | null):
   if (signal !== null) return `killed by ${signal}`;
   switch (code) {
     case MonitorExitCode.Orphaned:
-      return "ended by itself";
+      return "exited by itself";
     case MonitorExitCode.Internal:
-      return "ended by an internal error (code 70)";
+      return "exited after an internal error (code 70)";
     case MonitorExitCode.BadOptions:
       return "could not read its options (code 78)";
     case MonitorExitCode.Deadlock:
-      return "ended because a call into a resource type exceeded its DeadlockTimeout (code 81)";
+      return "exited because a call into a resource type exceeded its DeadlockTimeout (code 81)";
     default:
       return `exited with code ${code ?? "unknown"}`;
   }

@@ -77,7 +77,7 @@ export async function loadResourceTypes(
 async function withoutExit<Result>(action: () => Promise<Result>): Promise<Result> {
   const { exit } = process;
   process.exit = () => {
-    throw new Error("it ends the process (process.exit) when it is loaded");
+    throw new Error("it exits the process (process.exit) when it is loaded");
   };
   try {
     return await action();

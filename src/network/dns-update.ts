@@ -115,7 +115,7 @@ export function readOutcome(code: number | null, errors: string, server: ServerN
   if (code === null || communication === "timed out") return { kind: "unreachable", problem: "no answer in time" };
   if (communication !== undefined) return { kind: "unreachable", problem: communication };
   if (/tsig|TSIG/.test(errors)) return { kind: "refused", problem: "its answer is not signed with the key" };
-  return { kind: "unreachable", problem: `nsupdate ended with code ${code} at ${printServer(server)}` };
+  return { kind: "unreachable", problem: `nsupdate exited with code ${code} at ${printServer(server)}` };
 }
 
 function explain(answer: string): string {

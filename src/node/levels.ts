@@ -83,7 +83,7 @@ export class Levels {
       this.#reports.delete(resource);
       // How an order to end it went, the inventory shows.
       if (state !== "online" && state !== "onlinePending" && state !== "incoming") continue;
-      const why = `its resource monitor ended: ${reason}`;
+      const why = `its resource monitor stopped: ${reason}`;
       this.report({ kind: "state", resource, generation, effect, state: "failed", reason: why, processId: null });
     }
     this.#inventoryWanted = true;

@@ -81,7 +81,7 @@ export class Probe {
   async #whyNoInterpreter(script: string, path: string | undefined): Promise<string | null> {
     const first = (await this.once(`line ${script}`, () => probeFirstLine(script))) ?? "";
     if (!first.startsWith("#!")) return null;
-    if (first.includes("\r")) return `${script} has the line ends of Windows. Remove them: sed -i 's/\\r$//' ${script}`;
+    if (first.includes("\r")) return `${script} has Windows line endings. Remove them: sed -i 's/\\r$//' ${script}`;
     const [program = "", ...words] = first.slice(2).trim().split(/\s+/);
     const missing = (name: string): string =>
       `${script} begins with '${first}', and there is no program '${name}'. Change its first line`;

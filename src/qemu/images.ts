@@ -79,9 +79,9 @@ async function checkNew({ disk, content }: NewImage): Promise<void> {
   if (disk.kind === "rbd") {
     const { pool, name, path } = rbdDiskOf(disk);
     const names = JSON.parse(await runRbd(disk, ["list", "--format=json", pool])) as string[];
-    if (names.includes(name)) throw new Error(`the image ${path} exists already. Rename it, or attach it as it is`);
+    if (names.includes(name)) throw new Error(`the image ${path} already exists. Rename it, or attach it as it is`);
   } else if (await exists(disk.source))
-    throw new Error(`${disk.source} exists already. Rename it, or attach it as it is`);
+    throw new Error(`${disk.source} already exists. Rename it, or attach it as it is`);
   requireProgram(content.kind === "seed" ? "genisoimage" : "qemu-img");
   if (content.kind !== "copy") return;
   const { sizeBytes } = await headerOf(content.path);
@@ -92,7 +92,7 @@ async function checkNew({ disk, content }: NewImage): Promise<void> {
 /** Creates the directory and the images, or nothing. Nothing that exists is overwritten. */
 export async function createFiles({ directory, images, dryRun }: MachineOrder<"create">): Promise<void> {
   if (directory !== null && (await exists(directory)))
-    throw new Error(`${directory} exists already. Rename it, or choose another name`);
+    throw new Error(`${directory} already exists. Rename it, or choose another name`);
   for (const image of images) await checkNew(image);
   if (dryRun) return;
   if (directory !== null) await run(["mkdir", "-m", "700", directory]);

@@ -119,7 +119,7 @@ export const genericApplication = defineResourceType<Application>({
       if (!(await stopByCommand(context, application, deadlineMs)))
         signalStop(application.process, text(context.values, "StopSignal") as NodeJS.Signals);
       if ((await hasStopped(context, application, deadlineMs)) || limitMs === 0) return;
-      throw new LimitExceededError("it did not end", "StopTimeout", limitMs);
+      throw new LimitExceededError("it did not stop", "StopTimeout", limitMs);
     } finally {
       clearInterval(progress);
     }

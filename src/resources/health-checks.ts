@@ -109,7 +109,7 @@ export class HealthChecks {
     this.#beside.delete(child.processId);
     const last = await child.lastLine();
     if (exit?.code === 0) return null;
-    const how = exit === null ? `did not end within ${Math.round(limitMs)} ms` : describeExit(exit.code, exit.signal);
+    const how = exit === null ? `did not exit within ${Math.round(limitMs)} ms` : describeExit(exit.code, exit.signal);
     return `'${command}' ${how}${last === null ? "" : ` (${last})`}`;
   }
 }

@@ -60,8 +60,8 @@ const monitor = new Monitor({
   calls,
   report: send,
   onDeadlock: (problem) => {
-    console.error(`muster: ${options.nodeName}: ${problem}. The resource monitor ends and is started again`);
-    void endWith(MonitorExitCode.Deadlock, `its monitor ended: ${problem}`);
+    console.error(`muster: ${options.nodeName}: ${problem}. The resource monitor exits and is restarted`);
+    void endWith(MonitorExitCode.Deadlock, `its monitor exited: ${problem}`);
   },
 });
 if (options.keepsMachines === true) next = new NextService(options, monitor, endAsOrphan);
@@ -83,7 +83,9 @@ guard.start();
 // The gate lets nothing of them pass; but here they would stand in the way of this node's own programs as clients.
 if (options.isGated && options.staleAddresses?.length !== 0)
   await endStaleAddresses(options.staleAddresses).catch((error: unknown) =>
-    console.error(`muster: ${options.nodeName}: addresses of an earlier life could not be removed: ${String(error)}`),
+    console.error(
+      `muster: ${options.nodeName}: addresses of an earlier incarnation could not be removed: ${String(error)}`,
+    ),
   );
 if (process.connected) send({ kind: "ready", processId: process.pid });
 else endAsOrphan();
@@ -119,7 +121,7 @@ async function endWith(code: number, reason: string): Promise<void> {
   } catch (error) {
     // The others wait out the hold then.
     console.error(
-      `muster: ${options.nodeName}: the other nodes could not be notified that everything has ended: ${String(error)}`,
+      `muster: ${options.nodeName}: other nodes could not be notified that everything has stopped: ${String(error)}`,
     );
   } finally {
     process.exit(code);
@@ -133,7 +135,7 @@ function closeTheGate(): void {
     leasing.closeGate((options.release as ReleaseOptions).table);
   } catch (error) {
     console.error(
-      `muster: ${options.nodeName}: the gate could not be closed, and closes when the lease runs out: ${String(error)}`,
+      `muster: ${options.nodeName}: the gate could not be closed, and closes when the lease expires: ${String(error)}`,
     );
   }
   addresses.abandon();

@@ -264,7 +264,7 @@ export class NetworkClaim {
 
   #throwIfEnded(): void {
     if (this.#context.signal.aborted || this.#released !== null)
-      throw new Error("it was ended while it was being started");
+      throw new Error("it was stopped while it was being started");
   }
 }
 

@@ -99,15 +99,16 @@ export const scheduledTask = defineResourceType<Task>({
 /** @throws MusterError naming Schedule or TimeZone */
 function scheduleOf(values: PrivateValues): Cron {
   const zone = text(values, "TimeZone");
-  if (zone !== "" && !isTimeZone(zone)) throw invalid("TimeZone", `'${zone}' is none, such as Europe/Berlin`);
+  if (zone !== "" && !isTimeZone(zone))
+    throw invalid("TimeZone", `'${zone}' is not a time zone, such as Europe/Berlin`);
   const pattern = text(values, "Schedule");
   try {
     const schedule = new Cron(pattern, zone === "" ? {} : { timezone: zone });
-    if (schedule.nextRun() === null) throw new Error("it never comes");
+    if (schedule.nextRun() === null) throw new Error("it never matches");
     return schedule;
   } catch (error) {
     const problem = error instanceof Error ? error.message : String(error);
-    throw invalid("Schedule", `'${pattern}' is no time as in a crontab, such as '0 2 * * *': ${problem}`);
+    throw invalid("Schedule", `'${pattern}' is not a crontab schedule, such as '0 2 * * *': ${problem}`);
   }
 }
 
@@ -159,8 +160,8 @@ function recordDone(context: ResourceContext, task: Task, untilMs: number): void
 async function stopRun(context: ResourceContext, child: RoleProcess): Promise<void> {
   const limitMs = Number(context.values["StopTimeout"]);
   child.signalGroup("SIGTERM");
-  if ((await withinMs(child.exited, limitMs, null)) !== null) return context.log("the run was ended early");
-  context.log(`the run did not end within ${limitMs} ms and is killed`);
+  if ((await withinMs(child.exited, limitMs, null)) !== null) return context.log("the run was stopped early");
+  context.log(`the run did not exit within ${limitMs} ms and is killed`);
   child.signalGroup("SIGKILL");
 }
 
@@ -168,7 +169,7 @@ async function stopRun(context: ResourceContext, child: RoleProcess): Promise<vo
 async function begin(context: ResourceContext, task: Task): Promise<void> {
   if (task.isStopping || context.signal.aborted) return;
   if (task.run !== null)
-    return context.signalEmbeddedFailure("its last run is still under way, so this one is left out");
+    return context.signalEmbeddedFailure("its last run is still under way, so this one is skipped");
   try {
     context.setStatus({ busy: true });
     const problem = await run(context, task);
@@ -196,7 +197,7 @@ async function run(context: ResourceContext, task: Task): Promise<string | null>
   if (exit === null) {
     await stopRun(context, child);
     await child.exited;
-    return `its run was ended after ${limitMs} ms (TimeLimit)`;
+    return `its run was killed after ${limitMs} ms (TimeLimit)`;
   }
   const last = context.lastOutputLine();
   const how = describeExit(exit.code, exit.signal);

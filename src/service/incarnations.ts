@@ -179,7 +179,7 @@ export class Incarnations {
     const isClear = isEmpty(incarnation.monitor) && !incarnation.subsystems.watchdog.isPromised;
     await incarnation.lease
       ?.close({ remove, isEmpty: isClear, keep })
-      .catch((error: unknown) => log(`the lease did not end: ${String(error)}`));
+      .catch((error: unknown) => log(`the lease could not be released: ${String(error)}`));
     await incarnation.engine.stop().catch(() => {});
     await incarnation.database.close().catch((error: unknown) => log(`the database did not close: ${String(error)}`));
   }

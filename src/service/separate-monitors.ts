@@ -38,10 +38,10 @@ export class SeparateMonitors {
   died(reason: string, { lost, blamed }: MonitorLoss): void {
     const ran = lost.slice(0, NAMES_MAX).map(({ resource }) => `'${this.#nameOf(resource)}'`);
     const more = lost.length > NAMES_MAX ? ` and ${lost.length - NAMES_MAX} more` : "";
-    const what = lost.length === 0 ? "It ran nothing." : `What it ran has ended, too: ${ran.join(", ")}${more}.`;
+    const what = lost.length === 0 ? "It ran nothing." : `Its resources have stopped, too: ${ran.join(", ")}${more}.`;
     this.#report(
       "MonitorDied",
-      `A resource monitor of ${this.#nodeName} ended (${reason}) and is started again. ${what}`,
+      `A resource monitor of ${this.#nodeName} stopped (${reason}) and is being restarted. ${what}`,
       null,
     );
     for (const { resource, what: call } of blamed) {
@@ -49,7 +49,7 @@ export class SeparateMonitors {
       this.#set(resource, SeparateMonitor.AfterCrash);
       this.#report(
         "MonitorSeparated",
-        `Resource '${name}' gets a resource monitor of its own, because ${call} ended the one that it shared.`,
+        `Resource '${name}' gets a resource monitor of its own, because ${call} crashed the one that it shared.`,
         `muster resource set ${quoteWord(name)} SeparateMonitor=0`,
       );
     }

@@ -92,7 +92,7 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
       ? `If it is the right disk, its superblock may be damaged: try ${repair} on it before anything else`
       : "Check that it is the right disk";
   const force = content.kind === "empty" ? "" : " --force";
-  throw new Error(`${found}. ${first}. To erase it and start anew: muster disk format ${word}${force}`);
+  throw new Error(`${found}. ${first}. To erase it and start over: muster disk format ${word}${force}`);
 }
 
 async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent, work: VolumeWork): Promise<void> {

@@ -33,7 +33,7 @@ export async function receive(
   explain: (error: unknown) => string,
 ): Promise<IndexedNode> {
   const parts = new Map<string, IndexedPart>();
-  let problem: string | null = "its collector ended early";
+  let problem: string | null = "its collector exited early";
   try {
     for await (const line of wholeLines(lines)) {
       if (line === "") {

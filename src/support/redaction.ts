@@ -15,8 +15,9 @@ const TOKEN = /muster-(?:join-\d+\.|user-)[\w-]{16,}|(?<=\bBearer )[\w.~+/=-]{16
 /** Of a URL, or of an iSCSI root on the kernel's command line. */
 const LOGIN = /(?<=:\/\/[^\s/@:]{0,256}:|=iscsi:)[^\s@]{1,512}(?=@)/g;
 const SETTING = /(?<![\w-])(?:([\w-]{1,64})=|--([\w-]{1,64}) (?!-))(?=("[^"\n]*"|'[^'\n]*'|[^\s"']+))/g;
-/** Reasons quote the last line of a program, and nothing marks where the quotation ends. */
-const QUOTED_OUTPUT = /(last output: |(?:exited with code \w+|was killed by \w+|did not end within \d+ ms) \().*/g;
+/** Reasons quote the last line of a program, and nothing marks the end of the quotation. 0.3.0 wrote `end`. */
+const QUOTED_OUTPUT =
+  /(last output: |(?:exited with code \w+|was killed by \w+|did not (?:exit|end) within \d+ ms) \().*/g;
 
 export class Redaction {
   readonly #known: RegExp[] = [];

@@ -23,6 +23,6 @@ export function nextScheduledWallMs(options: PropertyBag, afterWallMs: number): 
   } catch {
     throw invalid("Schedule", "five words as in a crontab are required, such as '0 3 * * TUE#3'");
   }
-  if (next === null) throw invalid("Schedule", "this time never comes");
+  if (next === null) throw invalid("Schedule", "it never matches");
   return next.getTime();
 }

@@ -36,7 +36,7 @@ export function cloudStore(bucket: BucketAddress, folder: string): RecordStore {
         next = textsOf(answer.body, "NextContinuationToken")[0] ?? null;
         if (next === null) break;
       }
-      throw new Error(`the list of ${place} at ${bucket.endpoint} does not end`);
+      throw new Error(`the list of ${place} at ${bucket.endpoint} has too many pages`);
     },
     async read(name) {
       const answer = await ask("GET", place + name);
@@ -84,7 +84,7 @@ export async function proveCloud(bucket: BucketAddress, folder: string): Promise
       );
     const answer = await ask("GET", twice);
     if (answer.status !== 200) throw answer.refusal();
-    if (answer.body !== "first") throw new Error(`${bucket.endpoint} returns something else than was written`);
+    if (answer.body !== "first") throw new Error(`${bucket.endpoint} returns something other than what was written`);
   } finally {
     await Promise.allSettled([twice, race].map((name) => ask("DELETE", name)));
   }

@@ -115,7 +115,7 @@ async function readOne(store: RecordStore, position: number): Promise<ClaimRecor
   const record = parse(text);
   if (record === null || record.position !== position)
     throw new Error(
-      `its record ${nameOf(position)} cannot be read. If this stays, configure the witness again: muster witness set`,
+      `its record ${nameOf(position)} cannot be read. If this lasts, configure the witness again: muster witness set`,
     );
   return record;
 }

@@ -58,7 +58,7 @@ test("what took so long last night? The answer has an address that can be sent",
     await root.reads(failover.text);
   });
   const steps = root.page.getByRole("list", { name: "Where the time went" });
-  await steps.getByText("silence: nothing more came from the node").waitFor();
+  await steps.getByText("silence: the node stopped responding").waitFor();
   await root.reads(`${failover.onlineMs! - failover.beganMs!} ms`);
   const colleague = await Visitor.open(browser, root.page.url());
   await colleague.reads("Your token");

@@ -87,7 +87,7 @@ test("each event arrives once, although the receiver is away for a while and who
   assert.equal(found.stdout, "", "it lies on a disk as it is");
   const trials = receiver.messages.filter(({ code }) => code === 0);
   assert.deepEqual(trials.map(({ sentBy }) => sentBy).sort(), ["n1", "n2", "n3"]);
-  assert.ok(trials.every(({ level, text }) => level === "information" && text.includes("trial")));
+  assert.ok(trials.every(({ level, text }) => level === "information" && text.includes("is a test")));
   const { id: beginning } = (await launcher.json<ClusterEvent[]>("events")).findLast(({ text }) =>
     /'tell'/.test(text),
   )!;

@@ -55,9 +55,9 @@ test("a type that ends its monitor: other roles run on, and its resource gets a 
   assert.equal((await resource(program!.name)).processId, program!.processId, "the other role ran on");
   const events = await launcher.json<ClusterEvent[]>("events");
   const textOf = (code: number): string | undefined => events.findLast((event) => event.code === code)?.text;
-  assert.match(textOf(EventCatalogue.ResourceFailed.code) ?? "", /its resource monitor ended: exited with code 3/);
-  assert.match(textOf(EventCatalogue.MonitorDied.code) ?? "", /What it ran has ended, too: 'vase'/);
-  assert.match(textOf(EventCatalogue.MonitorSeparated.code) ?? "", /'vase' gets .* looksAlive of 'vase' ended/);
+  assert.match(textOf(EventCatalogue.ResourceFailed.code) ?? "", /its resource monitor stopped: exited with code 3/);
+  assert.match(textOf(EventCatalogue.MonitorDied.code) ?? "", /Its resources have stopped, too: 'vase'/);
+  assert.match(textOf(EventCatalogue.MonitorSeparated.code) ?? "", /'vase' gets .* looksAlive of 'vase' crashed/);
   // An administrator has the last word.
   await launcher.json("resource", "set", "vase", "SeparateMonitor=0");
   assert.equal((await resource("vase")).properties["SeparateMonitor"], 0);

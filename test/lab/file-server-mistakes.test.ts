@@ -73,7 +73,10 @@ const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
   async "a domain account that cannot get the rights of a share is reported"(site) {
     const { cluster } = site;
     await cluster.muster("n1", "share", "add", "plans", "--write", "LAB\\staff");
-    await untilStatus(site, /share 'plans' names LAB\\staff, but the server is in no domain.*role join-domain files/);
+    await untilStatus(
+      site,
+      /share 'plans' names LAB\\staff, but the server is not in a domain.*role join-domain files/,
+    );
     const file = join(site.shared, "password");
     writeFileSync(file, LAB_DOMAIN.password);
     await cluster.muster("n1", "cluster", "join-domain", "lab.test", "--name", "clus", "--password-file", file);

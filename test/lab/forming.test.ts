@@ -122,7 +122,7 @@ describe("machines form a cluster", () => {
       let said = "";
       await cluster.until(
         "n3 says who has its place",
-        async () => (said = await talkOf(cluster, "n3")).includes("n4 has its place"),
+        async () => (said = await talkOf(cluster, "n3")).includes("n4 has replaced it"),
         () => said,
       );
       assert.match(said, /muster node reset/);

@@ -23,7 +23,7 @@ const STEPS: Readonly<Record<string, (cluster: LabCluster) => Promise<void>>> = 
 
   async "a domain account in a share of a server in no domain is reported"(cluster) {
     await cluster.muster("n1", "share", "add", "plans", "--write", "LAB\\staff");
-    const reported = /share 'plans' names LAB\\staff, but the server is in no domain.*role join-domain files\b(?!#)/;
+    const reported = /share 'plans' names LAB\\staff, but the server is not in a domain.*role join-domain files\b(?!#)/;
     await cluster.until("it is reported", async () => reported.test((await cluster.try("n1", "status")).stdout));
     assert.doesNotMatch(await cluster.muster("n1", "status"), /join-domain '?files#/);
   },

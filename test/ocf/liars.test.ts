@@ -195,7 +195,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     await until("it was seen twice", () => checks("always-well") >= 3);
     process.kill(server("always-well"), "SIGKILL");
     const { reason } = await node.reaches("always-well", "failed");
-    assert.equal(reason, "its processes are gone, although the agent says that it runs");
+    assert.equal(reason, "its processes are gone, although the agent reports that it runs");
     await start("always-well", 2);
     checkSafety("two owners", () => assert.equal(read("always-well", "two"), ""));
     await stop("always-well", 2);

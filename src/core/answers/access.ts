@@ -52,7 +52,7 @@ export function checkAccess(state: ClusterState, user: UserRecord, wish: Wish): 
   const isEnough = Access[user.access] >= Access[wish.needs];
   const isOwn = user.access === "Full" || role === null || user.roles === null || user.roles.includes(roleOf(role));
   if (isEnough && isOwn) return;
-  const may = { Read: "may only look", Operate: "may only start, stop and move roles", Full: "" }[user.access];
+  const may = { Read: "has read-only access", Operate: "may only start, stop and move roles", Full: "" }[user.access];
   const name = quoteWord(user.name);
   throw new MusterError("MUSTER_FORBIDDEN", {
     user: user.name,

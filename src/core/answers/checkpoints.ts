@@ -48,7 +48,7 @@ export function failedWithNewFiles(state: ClusterState): HealthLine[] {
 
 /** For `why`. */
 export function checkpointFact({ paths, saved, problem }: CheckpointsView): string {
-  const what = `These files follow it: ${paths.join(", ")}.`;
+  const what = `Checkpointed files: ${paths.join(", ")}.`;
   if (problem !== null) return `${what} The newest are not saved: ${problem}`;
   if (saved === null) return `${what} They are saved when it is online.`;
   return `${what} ${saved.node} saved them last.`;

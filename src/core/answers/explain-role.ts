@@ -44,7 +44,7 @@ export function explainRole(state: ClusterState, name: string): Explanation {
   });
   const free = nodes.filter((node) => node.canHost && !node.isOwner).map((node) => node.node);
   const afterLoss = isOnHold(state, findGroup(state, name))
-    ? "If an instance fails, or its node, it stays as it is until the hold ends."
+    ? "If an instance or its node fails, nothing is done until the hold is released."
     : free.length === 0
       ? "If a node fails, the instances on the other nodes continue."
       : `If a node fails, its instance starts again on ${free.length === 1 ? free[0] : `one of ${free.join(", ")}`}.`;

@@ -67,7 +67,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
 
 /** What ends every "not known". */
 export const WITH_A_MAJORITY =
-  "As soon as a majority of the nodes is there, the cluster starts what is set to online and runs nowhere.";
+  "As soon as a majority of the nodes is up, the cluster starts the stopped roles that are set to online.";
 
 export function inWords(state: string): string {
   const words: Readonly<Record<string, string>> = {
@@ -106,7 +106,7 @@ function withoutMajority(state: ClusterState, sight: Sight, group: GroupRecord, 
     isChecked: false,
     isOwner: (groupRow(state, group.id).owner ?? lastOwner(state, group)) === id,
     obstacle: "noMajority",
-    reason: isHeard ? "has no majority, and starts nothing" : `is not heard by ${nodeName(state, sight.self)}`,
+    reason: isHeard ? "has no majority, and starts nothing" : `is not reachable from ${nodeName(state, sight.self)}`,
   };
 }
 
@@ -133,7 +133,7 @@ function changes(
         `'${resource.resource}' will be started again in ${roughly(untilMs(state, resource.nextAttemptMs))}.`,
       );
   }
-  if (isOnHold(state, group)) sentences.push("If it fails, or its node, it stays as it is until the hold ends.");
+  if (isOnHold(state, group)) sentences.push("If it or its node fails, nothing is done until the hold is released.");
   else if (view.state === "Online") {
     const others = nodesToGoTo(contextOf(state), group).map((node) => nodeName(state, node));
     sentences.push(ifNodeFails(state, group, others), ...explainResiliency(state, group));

@@ -32,7 +32,7 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   if (isOnHold(state, group) || !wantsAnything(state, group.id)) return null;
   const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id)!);
   const agent =
-    nodeText(state, owner, "FenceAgent") === "" ? "A FenceAgent for its node" : "An answer of its fence agent";
+    nodeText(state, owner, "FenceAgent") === "" ? "A FenceAgent for its node" : "An answer from its fence agent";
   const unfenced = resources.find((resource) => claimIdOf(state, resource) !== null);
   if (unfenced !== undefined)
     return {

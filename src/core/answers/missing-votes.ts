@@ -48,7 +48,7 @@ function waitedFor(state: ClusterState, { waitsFor, heard }: Sight): Waited {
 
 function voterAsSeen(one: QuorumNodeView, present: boolean): QuorumNodeView {
   const vote = one.vote > 0 ? "It has a vote" : "It has no vote";
-  return { ...one, present, reason: present ? `${vote}.` : `${vote}, and is not heard.` };
+  return { ...one, present, reason: present ? `${vote}.` : `${vote}, but is unreachable.` };
 }
 
 function witnessAsSeen(state: ClusterState, sight: Sight, witness: QuorumWitnessView): QuorumWitnessView {

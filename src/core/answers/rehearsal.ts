@@ -62,7 +62,7 @@ export class Rehearsal {
     this.#state = state.fork(true);
     if (state.sight !== null)
       this.#notes.push(
-        `${nodeName(state, state.sight.self)} is in no active view: this is based on what it knew last.`,
+        `${nodeName(state, state.sight.self)} is not in an active view: this is based on its last known state.`,
       );
     const position = state.tables.position.get(ONLY);
     this.#epoch = position?.epoch ?? 1;
@@ -201,7 +201,7 @@ export class Rehearsal {
       if (!this.#isThere(node))
         throw new MusterError("MUSTER_INVALID_ARGUMENT", {
           field: "node",
-          problem: `${nodeName(this.#state, node)} is down already`,
+          problem: `${nodeName(this.#state, node)} is already down`,
         });
     const lost = this.#there.filter((member) => nodes.includes(member.node));
     this.#goOnWith(this.#there.filter((member) => !nodes.includes(member.node)));
@@ -220,7 +220,7 @@ export class Rehearsal {
     if (this.#isThere(node))
       throw new MusterError("MUSTER_INVALID_ARGUMENT", {
         field: "node",
-        problem: `${nodeName(this.#state, node)} is up already`,
+        problem: `${nodeName(this.#state, node)} is already up`,
       });
     this.#goOnWith([...this.#there, this.#newLife(node)]);
   }

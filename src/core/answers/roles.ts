@@ -116,7 +116,7 @@ function reasonOf(instances: readonly InstanceView[], primary: GroupView | null,
   }
   if (primary === null || primary.state === "Online")
     return { ...online[0]!.reason, text: `It is online on ${nodes}.` };
-  const text = `It is online on ${nodes}, but what only the primary has is not: ${primary.reason.text}`;
+  const text = `It is online on ${nodes}, but the primary's resources are not: ${primary.reason.text}`;
   return { ...primary.reason, rule: rule ?? primary.reason.rule, text };
 }
 

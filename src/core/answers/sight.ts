@@ -146,10 +146,10 @@ function whyOwn(state: ClusterState, sight: Sight, own: readonly ReportedState[]
   const name = nameOf(state, sight.self);
   const cause = lacksMajority(state, sight) ? "No majority" : "No active view";
   const text = !isRunning(own)
-    ? `${cause}: ${name} ended it, because other nodes may run it now.`
+    ? `${cause}: ${name} stopped it, because other nodes may run it now.`
     : sight.isOnHold
       ? `${cause}: it continues on ${name}, because the cluster is on hold.`
-      : `${cause}: it still runs on ${name}, and ends ${when} unless that changes.`;
+      : `${cause}: it still runs on ${name}, and stops ${when} unless that changes.`;
   return reasonOf(state, sight, text);
 }
 

@@ -18,7 +18,7 @@ import { contextOf } from "./looking.ts";
 /** Shared volumes as people see them. Reads only. */
 
 const FREE_PERCENT_MIN = 10;
-const OUT_OF_VIEW = "Its state is not known, because the node that answers is in no active view.";
+const OUT_OF_VIEW = "Its state is not known, because the node that answers is not in an active view.";
 
 export function describeVolumes(state: ClusterState): VolumeView[] {
   return sharedVolumes(state)
@@ -41,7 +41,7 @@ function describeVolume(state: ClusterState, volume: SharedVolume): VolumeView {
   const users = usersOfVolume(state, volume.name).map((user) => groups.get(roleOf(groups.get(user.group)!))!.name);
   const reasonOf = (): string => {
     if (state.sight !== null) return OUT_OF_VIEW;
-    if (!volume.isWanted) return `It is in maintenance. To end that: muster volume resume ${volume.name}`;
+    if (!volume.isWanted) return `It is in maintenance. To resume it: muster volume resume ${volume.name}`;
     if (server === null) return `Its server is not online. ${describeGroup(state, volume.group.id).reason.text}`;
     return `It is active on ${active} of ${nodes.length} nodes.`;
   };
@@ -72,10 +72,10 @@ export function volumeAdvice(state: ClusterState, group: GroupRecord): { text: s
     return { text: `It starts when there is a volume '${name}'.`, command: "muster volume list" };
   if (!volume.isWanted)
     return {
-      text: `It starts when the maintenance of volume '${name}' ends.`,
+      text: `It starts when volume '${name}' leaves maintenance.`,
       command: `muster volume resume ${name}`,
     };
-  const text = `It starts when volume '${name}' is active on its node, and all lost nodes are barred from it.`;
+  const text = `It starts when volume '${name}' is active on its node, and all lost nodes are fenced from it.`;
   return { text, command: `muster volume show ${name}` };
 }
 

@@ -39,7 +39,11 @@ function createAlert({ state, stamp }: Configuring, command: CommandOf<"alert.cr
   };
   state.tables.alerts.put(alert.id, alert);
   return (context) => {
-    sayChanged(context, null, `Alert '${alert.name}' was added. Events of level ${alert.level} and worse go there.`);
+    sayChanged(
+      context,
+      null,
+      `Alert '${alert.name}' was added. Events of level ${alert.level} and worse are sent to it.`,
+    );
     return null;
   };
 }

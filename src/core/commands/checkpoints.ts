@@ -74,7 +74,7 @@ function recordCheckpoint({ state, stamp }: Configuring, command: CommandOf<"che
   const node = findNode(state, String(command.node), "node").id;
   const { generation } = command;
   if (!Number.isSafeInteger(generation) || generation < 0) throw invalid("generation", "a whole number is required");
-  if (resource.checkpoints === undefined) throw invalid("resource", `no files follow '${resource.name}'`);
+  if (resource.checkpoints === undefined) throw invalid("resource", `'${resource.name}' has no checkpointed files`);
   const before = state.tables.checkpoints.get(resource.id) ?? null;
   if (before !== null && isOutdated(before, command))
     throw new MusterError("MUSTER_CHECKPOINT_OUTDATED", { resource: resource.name });
@@ -131,7 +131,7 @@ function rollBack(configuring: Configuring, command: CommandOf<"resource.rollbac
   const record = state.tables.checkpoints.get(resource.id);
   const earlier = record?.earlier ?? [];
   if (record === undefined || earlier.length === 0)
-    throw invalid("resource", `'${resource.name}' has no earlier version of files that follow it`);
+    throw invalid("resource", `'${resource.name}' has no earlier version of its checkpointed files`);
   const target =
     command.version === undefined ? rollbackTarget(record) : earlier.find((one) => versionOf(one) === command.version);
   if (target === undefined) throw invalid("version", `the earlier versions are ${earlier.map(versionOf).join(", ")}`);
@@ -139,7 +139,7 @@ function rollBack(configuring: Configuring, command: CommandOf<"resource.rollbac
   state.tables.checkpoints.put(resource.id, { ...record, ...files, holder: null, problem: null, isRolledBack: true });
   const restart = runningHandlers["resource.restart"](configuring, { verb: "resource.restart", resource: resource.id });
   const note =
-    `The files of '${resource.name}' are set back to version ${versionOf(target)}, as version ` +
+    `The files of '${resource.name}' are rolled back to version ${versionOf(target)}, as version ` +
     `${versionOf(files.saved!)}. The replaced files remain as version ${versionOf(record.saved!)}.`;
   return (context) => {
     const group = groupOf(state, resource);
@@ -172,7 +172,7 @@ function refuseTooMuch({ tables: { checkpoints } }: ClusterState, { id }: Resour
     .reduce((sum, key) => sum + (key === id ? 0 : (checkpoints.get(key)?.saved?.bytes ?? 0)), 0);
   if (others + bytes > CHECKPOINTS_BYTES_MAX)
     throw new MusterError("MUSTER_LIMIT", {
-      what: "The size of all files that follow resources",
+      what: "The size of all checkpointed files",
       limit: writeSize(CHECKPOINTS_BYTES_MAX),
     });
 }

@@ -79,7 +79,7 @@ function recordMemos(state: ClusterState, memos: NonNullable<CommandOf<"core.rec
   for (const memo of memos) {
     const [id, text] = Array.isArray(memo) ? memo : [];
     if (typeof id !== "string" || typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
-      throw invalid("memos", `pairs of a resource and a text of at most ${MEMO_LENGTH_MAX} characters are required`);
+      throw invalid("memos", `pairs of a resource and a string of at most ${MEMO_LENGTH_MAX} characters are required`);
     if (state.tables.resources.has(id)) state.tables.memos.put(id, { text });
   }
 }

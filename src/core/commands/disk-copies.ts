@@ -253,7 +253,7 @@ function checkCopies(state: ClusterState, resource: ResourceRecord, old: readonl
     throw invalid("DiskCopies", "two copies on two nodes are required. See: muster disk create --help");
   const odd = copies.find((copy) => !old.includes(copy) && checkCopy(state, copy, "DiskCopies") !== copy);
   if (odd !== undefined) throw invalid("DiskCopies", `write it as ${checkCopy(state, odd, "DiskCopies")}`);
-  if (!DRBD_ID.test(disk.id)) throw invalid("DiskId", "that of a replicated disk is drbd: and 8 hexadecimal digits");
+  if (!DRBD_ID.test(disk.id)) throw invalid("DiskId", "the id of a replicated disk is drbd: and 8 hexadecimal digits");
   const port = Number(disk.settings["port"]);
   if (!Number.isInteger(port) || port < DRBD_PORTS.first || port > DRBD_PORTS.last)
     throw invalid("DiskSettings", `port=${DRBD_PORTS.first} to ${DRBD_PORTS.last} is required`);

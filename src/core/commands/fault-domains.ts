@@ -131,14 +131,14 @@ function checkType(value: unknown): FaultDomainType {
   const text = requireText(value, "type");
   const found = (Object.keys(FaultDomainType) as FaultDomainType[]).find((type) => foldName(type) === foldName(text));
   if (found === undefined)
-    throw invalid("type", `one of ${Object.keys(FaultDomainType).join(", ")}; nodes are there by themselves`);
+    throw invalid("type", `one of ${Object.keys(FaultDomainType).join(", ")}; nodes are added automatically`);
   return found;
 }
 
 function checkText(value: unknown, field: string): string {
   const text = requireText(value, field);
   if (text.length > TEXT_LENGTH_MAX)
-    throw invalid(field, `a text of at most ${TEXT_LENGTH_MAX} characters is required`);
+    throw invalid(field, `a string of at most ${TEXT_LENGTH_MAX} characters is required`);
   return text;
 }
 

@@ -48,7 +48,7 @@ export function withWholeFields(state: ClusterState, command: Command): Command 
   const whole = edits.map(([field, value]) => {
     const stored = lists[field];
     if (stored === undefined) throw invalid(field, "+= and -= change a list that is stored. Give the whole list");
-    if (stored === null) throw invalid(field, "it stands for all. Give the whole list");
+    if (stored === null) throw invalid(field, "it is set to all. Give the whole list");
     const names = stored.map(String).map((id) => (nodes.get(id) ?? groups.get(id) ?? groupSets.get(id))?.name ?? id);
     const edited = edit(field, names, (value as readonly unknown[]).map(String));
     // Adding a node to "all" must not exclude the nodes that join later.

@@ -45,7 +45,8 @@ export function refuseMigration(context: StepContext, group: GroupRecord, to: No
   const machine = machineOf(state, group.id);
   if (asked !== undefined && !MIGRATION_KINDS.includes(asked))
     throw invalid("migration", `one of ${MIGRATION_KINDS.join(", ")} is required`);
-  if (asked !== undefined && machine === undefined) throw invalid("migration", `'${group.name}' is no virtual machine`);
+  if (asked !== undefined && machine === undefined)
+    throw invalid("migration", `'${group.name}' is not a virtual machine`);
   if (machine === undefined || context.resource(machine.id).state !== "Online") return;
   const hasSharedDisk = runningSpecOf(state, machine)?.disks.some(({ kind }) => kind === "iscsi") === true;
   const kind = asked ?? (hasSharedDisk ? "live" : null);

@@ -223,7 +223,7 @@ function checkAdapters(state: ClusterState, node: NodeId, given: unknown): Found
     .map((one: unknown, position) => checkAdapter(state, node, one, `interfaces[${position}]`))
     .sort((left, right) => compareText(left.record.adapter, right.record.adapter));
   const twice = adapters.find((one, position) => one.record.id === adapters[position + 1]?.record.id);
-  if (twice !== undefined) throw invalid("interfaces", `the adapter '${twice.record.adapter}' is there twice`);
+  if (twice !== undefined) throw invalid("interfaces", `the adapter '${twice.record.adapter}' is listed twice`);
   return adapters.filter((one) => one.prefixes.length > 0);
 }
 
@@ -231,7 +231,7 @@ function checkAdapter(state: ClusterState, node: NodeId, given: unknown, field: 
   const one = (typeof given === "object" && given !== null ? given : {}) as Readonly<Record<string, unknown>>;
   const adapter = requireText(one["adapter"], `${field}.adapter`);
   if (!/^[!-.0-~]+$/.test(adapter) || adapter.length > NAME_LENGTH_MAX)
-    throw invalid(`${field}.adapter`, `1 to ${NAME_LENGTH_MAX} printable characters without blanks and "/"`);
+    throw invalid(`${field}.adapter`, `1 to ${NAME_LENGTH_MAX} printable characters without spaces or "/"`);
   const hardwareAddress = requireText(one["hardwareAddress"], `${field}.hardwareAddress`);
   if (hardwareAddress.length > TEXT_LENGTH_MAX)
     throw invalid(`${field}.hardwareAddress`, `at most ${TEXT_LENGTH_MAX} characters`);

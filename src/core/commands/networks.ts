@@ -43,7 +43,7 @@ function linkNetwork({ state }: Configuring, command: CommandOf<"network.link">)
   const network = findNetwork(state, command.network);
   addLink(state, network);
   return (context) => {
-    sayChanged(context, null, `The nodes also keep contact over '${network.name}': ${linkText(state, network)}.`);
+    sayChanged(context, null, `The nodes also communicate over '${network.name}': ${linkText(state, network)}.`);
     return null;
   };
 }
@@ -52,7 +52,7 @@ function unlinkNetwork({ state }: Configuring, command: CommandOf<"network.unlin
   const network = findNetwork(state, command.network);
   removeLinks(state, network);
   return (context) => {
-    sayChanged(context, null, `The nodes no longer keep contact over '${network.name}'.`);
+    sayChanged(context, null, `The nodes no longer communicate over '${network.name}'.`);
     return null;
   };
 }

@@ -130,7 +130,7 @@ function resumeNode({ state }: Configuring, command: CommandOf<"node.resume">): 
     context.touchWaiting();
     retryDrains(context, cause);
     const held = heldReturns(context, node.id).map(({ name }) => name);
-    return held.length === 0 ? null : `${quoted(held)} will return to ${node.name} when the hold ends.`;
+    return held.length === 0 ? null : `${quoted(held)} will return to ${node.name} when the hold is released.`;
   };
 }
 
@@ -289,7 +289,7 @@ function balanceCluster({ state }: Configuring, command: CommandOf<"cluster.bala
     const { groups } = state.tables;
     return chosen === null && !groups.keys().some((id) => mayBalance(state, groups.get(id)!))
       ? "No role may be moved for this. Allow it with: muster role set NAME AutoBalance=1"
-      : "There is nothing to even out.";
+      : "There is nothing to rebalance.";
   };
 }
 

@@ -53,10 +53,10 @@ function holdCluster({ state, stamp }: Configuring, command: CommandOf<"cluster.
     expectHoldEnd(context);
     const why = hold.why === "" ? "" : ` Reason: ${hold.why}.`;
     context.event("HoldBegan", {
-      text: `The cluster is on hold: it changes nothing by itself.${why}`,
+      text: `The cluster is on hold: it makes no automatic changes.${why}`,
       next: "muster cluster release",
     });
-    if (running !== null) return "The cluster was already on hold. How long it lasts was changed.";
+    if (running !== null) return "The cluster was already on hold. The duration was changed.";
     noteWhoIsDown(context, before);
     noteWhatIsUnderWay(context);
     // Where each role is must be known even if all nodes start anew.
@@ -114,7 +114,7 @@ function sayWhoIsMissing(context: StepContext): string | null {
   if (missing.length === 0) return null;
   const names = missing.map((id) => context.nodeName(id));
   return (
-    `Nobody hears ${names.join(", ")}. What ran there may still be running, and starts nowhere else until the node ` +
+    `No node can reach ${names.join(", ")}. Roles there may still be running, and start nowhere else until the node ` +
     `is back. If the machine is off: muster node declare-off ${names.join(" ")}`
   );
 }
@@ -127,7 +127,7 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     stopAwaiting(state, [name]);
     return (context) => {
       touchUnfencedRoles(context);
-      sayChanged(context, null, `An administrator states that ${name} is off.`);
+      sayChanged(context, null, `An administrator declared that ${name} is off.`);
       return null;
     };
   }
@@ -145,7 +145,7 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     const hadMachines = isolatedNodeOff(context, node.id);
     if (wasAwaited) touchUnfencedRoles(context);
     if (!isAsked && !hadCopies && !hadClaims && !wasAwaited && !hadMachines) return `Nothing waits for ${node.name}.`;
-    const cause = sayChanged(context, null, `An administrator states that ${node.name} is off.`);
+    const cause = sayChanged(context, null, `An administrator declared that ${node.name} is off.`);
     if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;
   };

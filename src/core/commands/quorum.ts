@@ -45,7 +45,7 @@ function checkedWitness(
       problem: `unknown witness type '${String(witness.kind)}'. Types: ${WitnessKinds.join(", ")}`,
     });
   const table = witnessProperties[kind];
-  const properties = mergeProperties(table, {}, witness.properties, "properties", `a witness of the kind ${kind}`);
+  const properties = mergeProperties(table, {}, witness.properties, "properties", `a witness of type ${kind}`);
   requireProperties(table, properties, kind);
   return { kind, properties };
 }

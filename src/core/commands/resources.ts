@@ -243,7 +243,7 @@ function checkPossibleOwners(
 ): readonly number[] | null {
   if (names === undefined || names === null) return null;
   const ids = checkNodes(state, names, "possibleOwners");
-  if (ids.length === 0) throw invalid("possibleOwners", "at least one node is required; null stands for all");
+  if (ids.length === 0) throw invalid("possibleOwners", "at least one node is required; null means all");
   return ids.sort((left, right) => left - right);
 }
 

@@ -103,7 +103,7 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
   const { mode = null } = command;
   const machine = machineOf(state, group.id);
   if (mode !== null && !STOP_MODES.includes(mode)) throw invalid("mode", `one of ${STOP_MODES.join(", ")} is required`);
-  if (mode !== null && machine === undefined) throw invalid("mode", `'${group.name}' is no virtual machine`);
+  if (mode !== null && machine === undefined) throw invalid("mode", `'${group.name}' is not a virtual machine`);
   if (mode === "save" && machine?.privateProperties["StateDirectory"] === undefined)
     throw invalid("mode", `'${group.name}' has no StateDirectory to be saved in`);
   return (context) => {
@@ -251,7 +251,7 @@ function groupRestart(configuring: Configuring, command: CommandOf<"group.restar
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, context.resourcesOf(group.id));
     restartHere(context, group);
-    const cause = sayChanged(context, group.name, `An administrator restarts role '${group.name}'.`);
+    const cause = sayChanged(context, group.name, `An administrator is restarting role '${group.name}'.`);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
   };
 }
@@ -265,7 +265,7 @@ function resourceRestart(configuring: Configuring, command: CommandOf<"resource.
     const resources = runningOf(context, [resource]);
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, resources);
-    const text = `An administrator restarts resource '${resource.name}'.`;
+    const text = `An administrator is restarting resource '${resource.name}'.`;
     const cause = sayChanged(context, group.name, text, resource.name);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
   };
@@ -300,7 +300,7 @@ function restart(context: StepContext, { group, resources, cause, ignoreLocked }
   context.setGroup(group.id, {
     cause,
     ignoreLocked,
-    reason: context.reason("restart", "An administrator restarts it."),
+    reason: context.reason("restart", "An administrator is restarting it."),
   });
   context.touched.add(group.id);
   return null;

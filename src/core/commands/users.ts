@@ -93,7 +93,7 @@ export function leaveUsers(state: ClusterState, role: GroupId): void {
 function freeName(state: ClusterState, value: unknown, own: UserRecord | null): string {
   const name = checkName(value);
   // In the record of what was done, this is who is root on a node.
-  if (foldName(name) === "root") throw invalid("name", "root may do everything already, on every node");
+  if (foldName(name) === "root") throw invalid("name", "root already has full access on every node");
   const taken = userNamed(state, name);
   if (taken !== undefined && taken.id !== own?.id) throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
   return name;
@@ -125,7 +125,7 @@ function checkCertificate(state: ClusterState, value: unknown, own: UserRecord |
 function checkLogin(state: ClusterState, value: unknown, own: UserRecord | null): string | null {
   if (value === null) return null;
   const login = requireText(value, "login");
-  if (!LOGIN.test(login)) throw invalid("login", "a name such as 'ada' is required, as it stands in /etc/passwd");
+  if (!LOGIN.test(login)) throw invalid("login", "a name such as 'ada' is required, as it appears in /etc/passwd");
   refuseSecond(state, "login", login, own);
   return login;
 }
@@ -139,14 +139,14 @@ function refuseSecond(
 ): void {
   for (const id of state.tables.users.keys()) {
     const user = state.tables.users.get(id) as UserRecord;
-    if (user[field] === value && user.id !== own?.id) throw invalid(field, `it stands for user '${user.name}' already`);
+    if (user[field] === value && user.id !== own?.id) throw invalid(field, `it already belongs to user '${user.name}'`);
   }
 }
 
 /** For who reads the events: what follows from the change. */
 function mayDo(state: ClusterState, { access, roles }: UserRecord): string {
-  if (access === "Full") return "The user may do everything.";
-  if (access === "Read") return "The user may look, and change nothing.";
+  if (access === "Full") return "The user has full access.";
+  if (access === "Read") return "The user has read-only access.";
   const names = roles?.map((id) => `'${state.tables.groups.get(id)?.name ?? id}'`);
   if (names === undefined) return "The user may start, stop and move all roles.";
   return names.length === 0

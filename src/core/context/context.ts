@@ -160,7 +160,7 @@ export class StepContext {
       node,
       group: this.state.tables.groups.get(resource.group)?.name ?? null,
       resource: resource.name,
-      text: `A run of resource '${resource.name}' was interrupted${where}: the resource was stopped before it ended.`,
+      text: `A run of resource '${resource.name}' was interrupted${where}: the resource was stopped during the run.`,
       next: `muster resource run ${quoteWord(resource.name)}`,
     });
   }

@@ -29,7 +29,7 @@ export function reactToFindings(context: StepContext, { from, findings }: Findin
       context.event("NodeProblemOver", {
         node,
         subject: code,
-        text: `This is over on ${context.nodeName(node)}: ${text}`,
+        text: `Resolved on ${context.nodeName(node)}: ${text}`,
       });
 }
 

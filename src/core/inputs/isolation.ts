@@ -121,7 +121,7 @@ export function isolationReleased(context: StepContext, { node, incarnation, kee
   const row = isolations.get(String(node));
   const announced = resiliency.get(String(node));
   if (keepsMachines === true || incarnation < Math.max(row?.incarnation ?? 0, announced?.incarnation ?? 0)) return;
-  if (row !== undefined) endWaits(context, node, () => true, `nothing runs on ${context.nodeName(node)} any more`);
+  if (row !== undefined) endWaits(context, node, () => true, `nothing is left running on ${context.nodeName(node)}`);
   else if (announced !== undefined)
     store(context, node, { ...announced, incarnation, periods: {}, isInView: true, permitUntilMs: null, nextMs: null });
 }

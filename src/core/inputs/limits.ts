@@ -24,8 +24,8 @@ export function wasKilled(context: StepContext, resource: ResourceRecord, node: 
   const allowed = limitOf(context.state, resource, limit);
   const where = context.nodeName(node);
   const how = isTime(limit)
-    ? `did not end within ${limit} (${duration(allowed)}) on ${where} and was killed`
-    : `was ended on ${where} because it reached ${limit} (${inWords(allowed, limit)})`;
+    ? `did not stop within ${limit} (${duration(allowed)}) on ${where} and was killed`
+    : `was killed on ${where} because it reached ${limit} (${inWords(allowed, limit)})`;
   context.event("ResourceKilled", {
     node,
     group: context.state.tables.groups.get(resource.group)?.name ?? null,

@@ -59,7 +59,7 @@ export function noteSending(context: StepContext, machine: ResourceRecord, sendi
     generation,
     resource: machine,
     migration: { attempt: sending.attempt },
-    reason: "Its migration is not known any more.",
+    reason: "Its migration is no longer known.",
   });
 }
 

@@ -164,7 +164,7 @@ function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: Eve
     });
     return context.event("NodeLeft", { node: id, text: left, cause });
   }
-  const usual = present ? "its Cluster Service was restarted. Everything it ran has ended" : "it stopped responding";
+  const usual = present ? "its Cluster Service was restarted. Everything it ran has stopped" : "it stopped responding";
   const text = `${context.nodeName(id)} was removed from the active view: ${stated ?? usual}.`;
   context.setNode(id, {
     state: "Down",

@@ -45,7 +45,7 @@ export function networkNameOf(state: ClusterState, address: string): string {
 export function addLink(state: ClusterState, network: NetworkRecord): void {
   const machines = machinesOf(state);
   if (machines.length === 0) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
-  if (placesIn(state, network).length > 0) throw invalid("network", `'${network.name}' is a link already`);
+  if (placesIn(state, network).length > 0) throw invalid("network", `'${network.name}' is already a link`);
   const found = [4, 6].map((version) => ownAddresses(state, network, machines, version === 6));
   const addresses = found.find((all) => all.size === machines.length);
   if (addresses === undefined) {
@@ -117,7 +117,7 @@ function freeNumbers(node: NodeRecord, count: number): readonly number[] {
   );
   if (free.length < count)
     throw new MusterError("MUSTER_LIMIT", {
-      what: "The number of links, those that are replaced included",
+      what: "The number of links, including those being replaced",
       limit: LINKS_MAX,
     });
   return free.slice(0, count);

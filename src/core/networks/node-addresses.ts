@@ -49,7 +49,7 @@ export function checkAddresses(
       "addresses",
       `this cluster has ${many} (${member!.name}: ${member!.addresses!.join(", ")}), so ` +
         `it needs as many addresses, not ${addresses.length}. List them in that order. If one of its links leads to ` +
-        "no other machine, end it first: muster network unlink NETWORK",
+        "no other machine, remove it first: muster network unlink NETWORK",
     );
   return addresses.map(({ address }) => address);
 }

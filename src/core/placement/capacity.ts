@@ -125,5 +125,5 @@ export function capacityProblem(context: StepContext, party: readonly GroupRecor
   if (lackingCapacity(context, party, node) <= 0) return null;
   const used = `${loadWithout(context, party, node)} of ${capacityOf(context.state, node)}`;
   const [whom, needs] = party.length === 1 ? ["it", "it needs"] : [quoted(party.map(({ name }) => name)), "they need"];
-  return `does not have room for ${whom} (${needs} ${weightOfAll(party)}, and ${used} are in use)`;
+  return `does not have capacity for ${whom} (${needs} ${weightOfAll(party)}, and ${used} are in use)`;
 }

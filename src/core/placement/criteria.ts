@@ -61,7 +61,7 @@ export function criteriaOf(context: StepContext, request: PlacementRequest, part
 
 function byInstance(context: StepContext, primary: GroupRecord): Criterion[] {
   const isOnline = (node: NodeId): boolean => isServedOn(context, primary, node);
-  const online = yesOrNo(isOnline, "its instance is online already", "its instance is not online yet");
+  const online = yesOrNo(isOnline, "its instance is already online", "its instance is not online yet");
   if (!isElected(context, primary)) return [online];
   const say = (node: NodeId): string => `its score is ${scoreOn(context, primary, node)}`;
   return [online, { value: (node) => -scoreOn(context, primary, node), better: say, worse: say }];

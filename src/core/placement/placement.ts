@@ -162,7 +162,7 @@ export function whyNowhere(context: StepContext, group: GroupRecord, except: Nod
   }
   if (reasons.length > 0) return reasons.join(", ");
   if (others === 0) return "there is no other node";
-  return `all ${except === null ? "" : "other "}nodes have an instance of it already`;
+  return `all ${except === null ? "" : "other "}nodes already have an instance of it`;
 }
 
 /** After a failure: further down the list from the node it is on, round the end, never back to the top. */

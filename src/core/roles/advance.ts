@@ -56,7 +56,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   else if (context.view?.open === true && !isLeftAlone(context, group)) {
     for (let round = 0; advanceOnce(context, group); round++) {
       if (round === ROUNDS_MAX)
-        throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not come to rest` });
+        throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not settle` });
     }
     noteElection(context, group);
   }

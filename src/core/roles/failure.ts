@@ -60,7 +60,7 @@ const FAILED = { pendingEffect: null, processId: null, status: 0 } as const;
 /** It was on its way out: it is out now, and no policy follows. */
 function endFailed(context: StepContext, group: GroupRecord, resource: ResourceRecord, why: string): void {
   const { owner, cause } = context.group(group.id);
-  const how = `while it was being taken offline, and was ended: ${why}.`;
+  const how = `while it was being taken offline, and was terminated: ${why}.`;
   context.event("ResourceFailed", {
     node: owner,
     group: group.name,

@@ -27,7 +27,7 @@ export function endInstance(context: StepContext, group: GroupRecord, why: strin
   const { owner } = context.group(group.id);
   const others = instancesOf(context.state, roleOf(group)).filter((id) => id !== group.id);
   if (owner === null || !others.some((id) => works(context, id) && !isEnding(context, id))) return false;
-  const what = `ends on ${context.nodeName(owner)}: ${why}, and no other node can have this instance.`;
+  const what = `stops on ${context.nodeName(owner)}: ${why}, and no other node can have this instance.`;
   logGroupNews(context, group, { event: "GroupMoving", rule: PREEMPTED, what, node: owner, cause });
   // It frees capacity, for no other role than itself.
   context.state.tables.preempted.put(group.id, { by: group.id });

@@ -277,7 +277,12 @@ export function abortMigration(context: StepContext, group: GroupId, outcome: Op
   context.touched.add(group);
   if (!row.isInDoubt)
     for (const { resource } of row.copies.toReversed())
-      endCopy(context, { ...about, resource, generation: row.attempt }, row.target, `Its migration has ended: ${why}.`);
+      endCopy(
+        context,
+        { ...about, resource, generation: row.attempt },
+        row.target,
+        `Its migration was aborted: ${why}.`,
+      );
   const order = isOnSource(context, group, row) ? sourceOrder(row) : null;
   if (order !== null) context.order({ ...about, ...order });
 }

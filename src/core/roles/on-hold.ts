@@ -33,8 +33,8 @@ export function releaseOf(state: ClusterState, group: GroupRecord): string {
 function sayUnheard(context: StepContext, group: GroupRecord, node: NodeId): void {
   const name = context.nodeName(node);
   const text =
-    `${name} may still be running it: it has not been heard since the cluster was on hold. ` +
-    `If the machine is off, say so, and the role starts elsewhere.`;
+    `${name} may still be running it: it has been unreachable since the cluster was on hold. ` +
+    `If the machine is off, declare it off, and the role starts elsewhere.`;
   const { reason } = context.group(group.id);
   if (reason.text !== text)
     context.setGroup(group.id, { reason: context.reason("on hold", text, `muster node declare-off ${name}`) });
@@ -63,7 +63,7 @@ function isUnderWay(context: StepContext, id: string): boolean {
 /** The owner is away, and nobody knows whether the role runs there: it stays its own. */
 export function ownerUnheard(context: StepContext, group: GroupRecord, node: NodeId): void {
   const name = context.nodeName(node);
-  const text = `Nobody hears ${name}, where it ran. It may still be running there, because the cluster is on hold.`;
+  const text = `Its node ${name} is unreachable. It may still be running there, because the cluster is on hold.`;
   leaveWith(context, group, "StateUnknown", text);
 }
 
@@ -147,7 +147,7 @@ export function startAgain(context: StepContext, group: GroupRecord): void {
     if (row.state !== "Failed" || row.reason.rule !== "on hold") continue;
     context.setResource(resource.id, {
       state: "Offline",
-      reason: context.reason("new attempt", "The hold is over: a new attempt is made."),
+      reason: context.reason("new attempt", "The hold was released: a new attempt is made."),
     });
   }
   context.touched.add(group.id);

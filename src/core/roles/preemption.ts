@@ -34,13 +34,13 @@ export function freeCapacity(context: StepContext, group: GroupRecord): NodeId |
   const sacrifice = leastSacrifice(context, group);
   if (sacrifice !== null) {
     for (const victim of sacrifice.victims)
-      pushOut(context, victim, group, "which has a higher priority. It comes back when there is room");
+      pushOut(context, victim, group, "which has a higher priority. It comes back when there is capacity");
     return sacrifice.node;
   }
   const found = rearrange(context, group, (other) => whyLocked(context, other) === null);
   if (found === null) return null;
   for (const other of found.others)
-    pushOut(context, other, group, "which has no place otherwise. It starts again on another node at once");
+    pushOut(context, other, group, "which cannot be placed otherwise. It starts again on another node at once");
   return found.node;
 }
 
@@ -120,7 +120,7 @@ function costs(victims: readonly GroupRecord[]): number {
 
 function pushOut(context: StepContext, victim: GroupRecord, by: GroupRecord, why: string): void {
   const { owner } = context.group(victim.id);
-  const what = `is taken offline to make room for '${by.name}', ${why}.`;
+  const what = `is taken offline to make way for '${by.name}', ${why}.`;
   const next = `muster why ${quote(victim.name)}`;
   logGroupNews(context, victim, { event: "GroupPreempted", rule: PREEMPTED, what, node: owner, next });
   context.state.tables.preempted.put(victim.id, { by: by.id });
@@ -149,7 +149,7 @@ export function whyCapacityIsTaken(context: StepContext, group: GroupRecord): st
   if (preempted.size === 0) return null;
   for (const id of preempted.keys()) {
     if (preempted.get(id)?.by === group.id && context.group(id).owner !== null)
-      return `'${context.state.tables.groups.get(id)?.name ?? id}' is still making room for it`;
+      return `'${context.state.tables.groups.get(id)?.name ?? id}' is still making way for it`;
   }
   return null;
 }

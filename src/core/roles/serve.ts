@@ -11,7 +11,7 @@ const ROUNDS_MAX = 1_000;
 export function serveTouched(context: StepContext): void {
   for (let round = 0; context.touched.size > 0; round++) {
     if (round === ROUNDS_MAX)
-      throw new MusterError("MUSTER_INTERNAL", { problem: "the groups of a step do not come to rest" });
+      throw new MusterError("MUSTER_INTERNAL", { problem: "the groups of a step do not settle" });
     const batch = inOrderOfStart(context, context.touched);
     context.touched.clear();
     for (const id of batch) {

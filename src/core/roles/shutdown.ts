@@ -23,7 +23,7 @@ export function stopForShutdown(context: StepContext): void {
   for (const group of free.length > 0 ? free : running) {
     const { owner, movingTo } = context.group(group.id);
     const isCluster = isClusterStopped(state);
-    const why = isCluster ? "The cluster is being stopped." : `The service of ${context.nodeName(owner!)} stops.`;
+    const why = isCluster ? "The cluster is being stopped." : `The service of ${context.nodeName(owner!)} is stopping.`;
     if (!stopGroup(context, group, why)) continue;
     if (!isCluster && movingTo === null) context.setGroup(group.id, { reason: context.reason("node stops", why) });
     context.touched.add(group.id);

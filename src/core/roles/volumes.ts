@@ -64,7 +64,7 @@ function whyWaits(context: StepContext, name: string, node: NodeId): string | nu
   const lost = admitted.find((client) => !valid.includes(client));
   return lost === undefined
     ? null
-    : `the coordinator of volume '${name}' has yet to bar the old mount of ${context.nodeName(nodeOfClient(lost))}`;
+    : `the coordinator of volume '${name}' has yet to fence the old mount of ${context.nodeName(nodeOfClient(lost))}`;
 }
 
 /** @returns whether the role leaves a node that cannot mount its volume */

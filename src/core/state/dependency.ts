@@ -132,7 +132,7 @@ export function resolveDependency(
 function refuseAcrossPrimary(state: ClusterState, provider: ResourceRecord, group: GroupId): void {
   const { groups } = state.tables;
   if (groups.get(group)?.instance?.of === provider.group)
-    throw invalid("dependency", `what only the primary has starts after '${provider.name}' anyway: leave it out`);
+    throw invalid("dependency", `the primary's resources start after '${provider.name}' anyway: leave it out`);
   if (groups.get(provider.group)?.instance?.of === group)
     throw invalid("dependency", `only the primary has '${provider.name}', and the role runs on other nodes, too`);
 }

@@ -90,7 +90,7 @@ export function findType(state: ClusterState, name: unknown, field = "type"): Re
 }
 
 export function requireText(value: unknown, field: string): string {
-  if (typeof value !== "string") throw invalid(field, "a text is required");
+  if (typeof value !== "string") throw invalid(field, "a string is required");
   return value;
 }
 
@@ -104,7 +104,7 @@ export function requireBag(value: unknown, field: string): PropertyBag {
 export function checkName(value: unknown, field = "name"): string {
   const name = requireText(value, field);
   if (name.length === 0 || name.length > NAME_LENGTH_MAX || !NAME.test(name) || name !== name.trim()) {
-    throw invalid(field, `a name has 1 to ${NAME_LENGTH_MAX} of the characters A-Z a-z 0-9 . _ - and blanks inside`);
+    throw invalid(field, `a name has 1 to ${NAME_LENGTH_MAX} of the characters A-Z a-z 0-9 . _ - and inner spaces`);
   }
   // The API could not name it: a path drops such a part.
   if (name === "." || name === "..") throw invalid(field, `'${name}' is not a name`);

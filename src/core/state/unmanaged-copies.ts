@@ -130,7 +130,7 @@ export function blockingCopy(state: ClusterState, group: GroupRecord): CopyWait 
       };
     return {
       text:
-        `${copy} ran on ${name} when that node was last heard, and may still run. ` +
+        `${copy} ran on ${name} when that node was last reachable, and may still run. ` +
         `The role starts when ${name} reports that the copy has stopped. Declare ${name} off ` +
         `only after you have checked that the machine is powered off, or the service may run twice.`,
       command: `muster node declare-off ${name}`,

@@ -59,7 +59,7 @@ function whyStop(state: ClusterState, run: UpdateRun, nodes: readonly NodeUpdate
   if (why !== null) return { cause: "failure", why };
   const stopAfterMs = numberOption(run, "StopAfter");
   const isLate = run.stop === null && stopAfterMs > 0 && tookMs > stopAfterMs;
-  return isLate ? { cause: "late", why: "The time of StopAfter was over." } : null;
+  return isLate ? { cause: "late", why: "The StopAfter limit was reached." } : null;
 }
 
 function failureIn(state: ClusterState, run: UpdateRun, nodes: readonly NodeUpdate[]): string | null {

@@ -277,7 +277,7 @@ export class CorosyncDaemon {
         "and there can be only one. If it is not needed, stop it (on Debian: systemctl disable --now corosync). " +
         "Otherwise this machine cannot be a node."
       );
-    this.#options.onNotice?.(`ending the corosync that an earlier run of this node left (process ${found.pid})`);
+    this.#options.onNotice?.(`stopping the corosync that an earlier run of this node left (process ${found.pid})`);
     for (const [signal, timeMs] of [
       ["SIGTERM", TERMINATE_MS],
       ["SIGKILL", KILL_MS],
@@ -290,7 +290,7 @@ export class CorosyncDaemon {
       if (await this.#until(() => !isCorosync(found.pid), timeMs)) return null;
       if (this.#isStopping) return null;
     }
-    return `The corosync that an earlier run of this node left (process ${found.pid}) does not end.`;
+    return `The corosync that an earlier run of this node left (process ${found.pid}) does not exit.`;
   }
 
   /** knet does not try a port again that is held when it starts. */
@@ -329,7 +329,7 @@ export class CorosyncDaemon {
       };
       child.once("error", (error) => finish(`could not be started: ${error.message}`));
       child.once("close", (code, signal) =>
-        finish(signal === null ? `ended with code ${code}` : `was ended by ${signal}`),
+        finish(signal === null ? `exited with code ${code}` : `was killed by ${signal}`),
       );
     });
   }

@@ -16,11 +16,11 @@ export interface KnownPeer {
  */
 export function peerProblem(socket: TLSSocket, { name, machine }: KnownPeer, authority: string): string | null {
   const shown = socket.getPeerX509Certificate();
-  if (shown === undefined) return "it shows no certificate";
+  if (shown === undefined) return "it presents no certificate";
   if (machine !== undefined)
     return fingerprintOfPublicKey(shown.publicKey) === machine ? null : `it does not have the key of '${name}'`;
   if (!shown.verify(new X509Certificate(authority).publicKey))
-    return "the certificate is not of this cluster's authority";
+    return "the certificate was not issued by this cluster's authority";
   const subject = /^CN=(.*)$/m.exec(shown.subject)?.[1] ?? "";
-  return subject === name ? null : `its certificate is of '${subject}', not of '${name}'`;
+  return subject === name ? null : `its certificate is for '${subject}', not for '${name}'`;
 }

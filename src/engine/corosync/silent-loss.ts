@@ -112,7 +112,7 @@ export class SilentLoss {
           const problem = errors.trim().split("\n")[0] || error?.message || "";
           if (error !== null && !mayFail && problem !== this.#said) {
             this.#said = problem;
-            this.#onNotice(`the loss of a link on this machine may end this node's membership: ip: ${problem}`);
+            this.#onNotice(`the loss of a link on this machine may remove this node from the cluster: ip: ${problem}`);
           }
           resolve();
         },

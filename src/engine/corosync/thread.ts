@@ -310,8 +310,8 @@ export class CorosyncThread {
     // What it did not close would keep this process in the group.
     this.#shutDown();
     if (this.#isOver) return;
-    this.#options.onNotice("the engine's thread ended. It is being restarted");
-    if (this.#session !== null) this.#becomeAlone("the engine's thread ended");
+    this.#options.onNotice("the engine's thread exited. It is being restarted");
+    if (this.#session !== null) this.#becomeAlone("the engine's thread exited");
     this.#restarting = setTimeout(() => this.#restart(), RESTART_MS);
   }
 

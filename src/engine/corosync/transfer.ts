@@ -245,7 +245,7 @@ export class Transfer {
     const { clusterId, self, protocolVersion } = this.#options;
     const greeting = type === Frame.Hello ? decodeGreeting(body) : null;
     if (greeting === null) {
-      channel.close("not a greeting of ours");
+      channel.close("invalid greeting");
       return null;
     }
     const peer = this.#options.peerOf(greeting.from.node);

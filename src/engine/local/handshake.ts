@@ -114,7 +114,7 @@ export function answer(
   channel.onFrame = (type, body) => {
     if (type === Frame.Hello && peer === null) {
       peer = decodeHead(body);
-      if (peer === null) return channel.close("not a greeting of ours");
+      if (peer === null) return channel.close("invalid greeting");
       const challenge = encodeHead(Role.member, credentials);
       said = [Buffer.from(body), challenge];
       channel.send(
@@ -123,7 +123,7 @@ export function answer(
       channel.flush();
       return;
     }
-    if (type !== Frame.Proof || peer === null) return channel.close("not a handshake of ours");
+    if (type !== Frame.Proof || peer === null) return channel.close("invalid handshake");
     if (!isProof(body, proof("caller", credentials.key, socketName, said))) return refuse(channel, Refusal.key);
     if (peer.protocolVersion !== credentials.protocolVersion) return refuse(channel, Refusal.version);
     onPeer(peer);

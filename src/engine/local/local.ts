@@ -227,7 +227,7 @@ class LocalEngine implements Engine {
       credentials: this.#credentials,
       timing: this.#timing,
       expected: this.#expected,
-      onClosed: (reason) => this.#notice(`generation ${generation}: this node's sequencer ended: ${reason}`),
+      onClosed: (reason) => this.#notice(`generation ${generation}: this node's sequencer stopped: ${reason}`),
     });
     if (sequencer === null) return false;
     if (this.#isOver) {
@@ -356,7 +356,7 @@ class LocalEngine implements Engine {
       role: Role.probe,
       onWelcome: () => {
         this.#attempts.delete(cancel);
-        this.#notice(`there is a generation ${highest}: this node's sequencer of generation ${this.#floor} ends`);
+        this.#notice(`there is a generation ${highest}: this node's sequencer of generation ${this.#floor} stops`);
         if (this.#sequencer === sequencer) void this.#closeSequencer();
       },
       onMembers: () => {},

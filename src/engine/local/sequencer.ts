@@ -86,7 +86,7 @@ export class Sequencer {
       clearInterval(this.#pinging);
     }
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    for (const channel of this.#strangers) channel.close("the sequencer ends");
+    for (const channel of this.#strangers) channel.close("the sequencer is stopping");
     for (const { channel } of [...this.#arrived.values(), ...this.#members.values()]) void channel.finish(GRACE_MS);
     return closed;
   }
@@ -116,7 +116,7 @@ export class Sequencer {
   }
 
   #admit(channel: Channel, peer: Peer): void {
-    if (this.#isClosed) return channel.close("the sequencer ends");
+    if (this.#isClosed) return channel.close("the sequencer is stopping");
     if (peer.role === Role.probe) {
       welcome(channel);
       return void channel.finish(GRACE_MS);

@@ -159,7 +159,7 @@ export class LeaseHost {
       this.#over(reason);
     };
     worker.on("error", (error) => onGone(`the lease worker failed: ${error.message}`));
-    worker.on("exit", (code) => onGone(`the lease worker ended with code ${code}`));
+    worker.on("exit", (code) => onGone(`the lease worker exited with code ${code}`));
     try {
       await started.promise;
     } catch (error) {

@@ -54,12 +54,12 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "{what} is on hold{why}.",
-    next: "End that first: {command}",
+    next: "Release it first: {command}",
   },
   MUSTER_OWNER_UNHEARD: {
     httpStatus: 409,
     exitCode: 113,
-    message: "{node} may still be running role '{name}': it has not been heard since the cluster was on hold.",
+    message: "{node} may still be running role '{name}': it has been unreachable since the cluster was on hold.",
     next: "Reconnect it. Only if the machine is powered off: muster node declare-off {node}",
   },
   MUSTER_NOT_ON_HOLD: {
@@ -77,7 +77,7 @@ export const clusterErrors = {
   MUSTER_NODE_STOPS: {
     httpStatus: 409,
     exitCode: 113,
-    message: "The service of node {name} is stopping. That cannot be taken back.",
+    message: "The service of node {name} is stopping. That cannot be cancelled.",
     next: "Start it again when it has stopped: muster node start {name}",
   },
   MUSTER_NODE_ALREADY_PAUSED: {
@@ -95,7 +95,7 @@ export const clusterErrors = {
   MUSTER_GROUP_PENDING: {
     httpStatus: 504,
     exitCode: 124,
-    message: "This is not done after {time}, and continues. {summary}",
+    message: "This is still in progress after {time}. {summary}",
     next: "Follow it: {command}",
   },
   MUSTER_NOT_AS_ASKED: {
@@ -163,7 +163,7 @@ export const clusterErrors = {
   MUSTER_NO_WITNESS_CLIENT: {
     httpStatus: 409,
     exitCode: 113,
-    message: "This cluster cannot ask a witness of the kind {kind}: {reason}.",
+    message: "This cluster cannot use a witness of type {kind}: {reason}.",
     next: "See which nodes vote: muster quorum show",
   },
   MUSTER_GROUP_LOCKED: {
@@ -229,7 +229,7 @@ export const clusterErrors = {
   MUSTER_ONLY_LINK: {
     httpStatus: 409,
     exitCode: 113,
-    message: "The nodes keep contact over '{name}' only.",
+    message: "The nodes communicate over '{name}' only.",
     next: "First let them use another network as well: muster network link NETWORK",
   },
   MUSTER_LINK_NEEDED: {
@@ -247,7 +247,7 @@ export const clusterErrors = {
   MUSTER_GROUP_SET_IN_USE: {
     httpStatus: 409,
     exitCode: 113,
-    message: "Order '{name}' cannot be deleted: {waiters} start after it.",
+    message: "Start order '{name}' cannot be deleted: {waiters} start after it.",
     next: "First change what they start after.",
   },
   MUSTER_CLUSTER_HAS_ROLES: {

@@ -141,7 +141,7 @@ export const machineErrors = {
   MUSTER_SERVICE_ENDED: {
     httpStatus: 500,
     exitCode: 1,
-    message: "{name} ended while it was starting: {problem}",
+    message: "{name} exited while it was starting: {problem}",
     next: "See its log: {path}",
   },
   MUSTER_SERVICE_RUNS: {

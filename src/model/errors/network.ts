@@ -46,8 +46,8 @@ export const networkErrors = {
   MUSTER_DNS_NO_ADDRESS: {
     httpStatus: 409,
     exitCode: 113,
-    message: "Network name '{resource}' does not need an IP Address or IPv6 Address{problem}.",
-    next: "Add the address that it is the name of: muster resource depend {resource} --needs ADDRESS",
+    message: "Network name '{resource}' does not depend on an IP Address or IPv6 Address{problem}.",
+    next: "Add the address that the name points to: muster resource depend {resource} --needs ADDRESS",
   },
   MUSTER_DNS_NAME_HELD: {
     httpStatus: 409,
@@ -84,7 +84,7 @@ export const networkErrors = {
   MUSTER_DNS_WRONG_ANSWER: {
     httpStatus: 409,
     exitCode: 1,
-    message: "{server} answers {name} with {found}. Registered was {wanted}.",
+    message: "{server} answers {name} with {found}. Muster registered {wanted}.",
     next: "Check what else changes the zone. Then: muster resource start {resource}",
   },
   MUSTER_PACKET_FILTER: {

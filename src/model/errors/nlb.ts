@@ -37,7 +37,7 @@ export const nlbErrors = {
   MUSTER_NLB_STILL: {
     httpStatus: 504,
     exitCode: 124,
-    message: "Host {host} has the command, and is still {state}. {reason}",
+    message: "Host {host} accepted the command, but is still {state}. {reason}",
     next: "See: muster nlb why {host}. To wait longer, add --timeout 10m.",
   },
   MUSTER_NLB_STOPPED: {
@@ -56,7 +56,7 @@ export const nlbErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "Load balancing cluster {cluster} serves {addresses} on hosts {hosts}.",
-    next: "See what would end: add --dry-run. To delete the cluster and end all connections, add --force.",
+    next: "For a preview, add --dry-run. To delete the cluster and close all connections, add --force.",
   },
   MUSTER_NLB_DRAINING: {
     httpStatus: 409,

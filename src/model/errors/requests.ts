@@ -66,7 +66,7 @@ export const requestsErrors = {
     httpStatus: 404,
     exitCode: 105,
     message: "Role '{role}' has no iSCSI {noun} named '{name}'.",
-    next: "See what there is: muster iscsi target list; muster iscsi disk list",
+    next: "List them: muster iscsi target list; muster iscsi disk list",
   },
   MUSTER_VOLUME_NOT_FOUND: {
     httpStatus: 404,
@@ -109,8 +109,8 @@ export const requestsErrors = {
     exitCode: 105,
     message: "No node has the OCF agent of the type '{name}'.",
     next:
-      "On Debian the package resource-agents brings most of them; install it on every node that may run the role. " +
-      "What this node has: muster resource-type list",
+      "On Debian the package resource-agents provides most of them; install it on every node that may run the role. " +
+      "Types on this node: muster resource-type list",
   },
   MUSTER_KEY_NOT_FOUND: {
     httpStatus: 404,
@@ -127,7 +127,7 @@ export const requestsErrors = {
   MUSTER_AFFINITY_RULE_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,
-    message: "There is no rule named '{name}'.",
+    message: "There is no affinity rule named '{name}'.",
     next: "Rules: muster affinity list",
   },
   MUSTER_USER_NOT_FOUND: {
@@ -145,13 +145,13 @@ export const requestsErrors = {
   MUSTER_ALERT_NOT_SENT: {
     httpStatus: 502,
     exitCode: 1,
-    message: "From {nodes} alert '{name}' did not arrive.",
+    message: "Alert '{name}' could not be delivered from {nodes}.",
     next: "See the reason above. To send it somewhere else: muster alert set NAME --to ADDRESS",
   },
   MUSTER_GROUP_SET_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,
-    message: "There is no order named '{name}'.",
+    message: "There is no start order named '{name}'.",
     next: "Orders: muster start-order list",
   },
   MUSTER_NETWORK_NOT_FOUND: {
@@ -169,7 +169,7 @@ export const requestsErrors = {
   MUSTER_HISTORY_BEFORE: {
     httpStatus: 404,
     exitCode: 105,
-    message: "No node that answers remembers {time}.",
+    message: "No reachable node has history for {time}.",
     next: "See when it starts: muster history list",
   },
   MUSTER_NAME_IN_USE: {
@@ -193,7 +193,7 @@ export const requestsErrors = {
   MUSTER_ONE_NODE_ONLY: {
     httpStatus: 409,
     exitCode: 65,
-    message: "{field}: role '{group}' is to run on several nodes, and only one node can have {resources}.",
+    message: "{field}: role '{group}' is set to run on several nodes, and only one node can have {resources}.",
     next: "Give it to the primary: create it with --primary, or take it offline and run: {command}",
   },
   MUSTER_DEPENDENCY_OUTSIDE_GROUP: {
@@ -205,7 +205,7 @@ export const requestsErrors = {
   MUSTER_GROUP_IN_ANOTHER_SET: {
     httpStatus: 409,
     exitCode: 65,
-    message: "groups: '{group}' is already in order '{set}'.",
+    message: "groups: '{group}' is already in start order '{set}'.",
     next: "A role is in one order at most. Take it out of that one first: muster start-order set {set} --roles NAMES",
   },
   MUSTER_START_ORDER_CYCLE: {
@@ -235,7 +235,7 @@ export const requestsErrors = {
   MUSTER_OTHER_SITE: {
     httpStatus: 403,
     exitCode: 77,
-    message: "The browser was made to ask by {site}.",
+    message: "Refused a cross-site request from {site}.",
     next: "Changes are made in the console itself, or with a token. Nothing was changed.",
   },
   MUSTER_TOO_MANY_ATTEMPTS: {
@@ -248,6 +248,6 @@ export const requestsErrors = {
     httpStatus: 400,
     exitCode: 127,
     message: "The program '{command}' was not found.",
-    next: "Check its name, or give its whole path.",
+    next: "Check its name, or give its absolute path.",
   },
 } as const satisfies Record<string, ErrorDefinition>;

@@ -31,8 +31,8 @@ export const toolErrors = {
     exitCode: 2,
     message: "{field} is empty. Nothing was changed.",
     next:
-      "Some tools send a text as empty when it has a comma or an & in it. With wbemcli, write &#44; for a comma and " +
-      "&amp; for an &. To empty a text on purpose, send no value or one blank.",
+      "Some tools send a string as empty if it has a comma or an & in it. With wbemcli, write &#44; for a comma and " +
+      "&amp; for an &. To empty a string on purpose, send no value or one space.",
   },
   MUSTER_CIM_MISSING: {
     httpStatus: 400,
@@ -55,14 +55,14 @@ export const toolErrors = {
   MUSTER_CIM_CONTEXT: {
     httpStatus: 500,
     exitCode: 1,
-    message: "This list has ended, or nobody has read on for {seconds} s.",
+    message: "This enumeration is complete, or expired after {seconds} s without a read.",
     next: "Ask for it again.",
   },
   MUSTER_CIM_NOTHING_NEW: {
     httpStatus: 504,
     exitCode: 1,
     message: "Nothing happened within {seconds} s.",
-    next: "Ask again: the subscription goes on.",
+    next: "Ask again: the subscription is still active.",
   },
   MUSTER_CIM_QUERY_LANGUAGE: {
     httpStatus: 400,

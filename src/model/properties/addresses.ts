@@ -20,14 +20,21 @@ export const ipAddressProperties = propertyTable([
     stored: true,
     description: "Address from DHCP, which is not used.",
   },
-  { name: "DhcpServer", type: "string", default: "", readOnly: true, stored: true, description: "Server it is from." },
+  {
+    name: "DhcpServer",
+    type: "string",
+    default: "",
+    readOnly: true,
+    stored: true,
+    description: "DHCP server that assigned the address.",
+  },
   {
     name: "DhcpSubnetMask",
     type: "string",
     default: "",
     readOnly: true,
     stored: true,
-    description: "Mask it came with.",
+    description: "Subnet mask from DHCP.",
   },
   {
     name: "EnableDhcp",
@@ -52,7 +59,7 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
-    description: "End of the lease from DHCP.",
+    description: "When the DHCP lease expires.",
   },
   {
     name: "LeaseObtainedTime",
@@ -60,7 +67,7 @@ export const ipAddressProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
-    description: "Begin of the lease from DHCP.",
+    description: "When the DHCP lease was obtained.",
   },
   {
     name: "Network",

@@ -14,7 +14,8 @@ export const clusterProperties = propertyTable([
     minimum: 1,
     maximum: 3,
     words: { low: 1, medium: 2, high: 3 },
-    description: "The balancer acts on nodes that are used to more than: 1 80 %, 2 70 %, 3 60 % of their NodeCapacity.",
+    description:
+      "The balancer acts on nodes whose load exceeds this share of NodeCapacity: 1 = 80 %, 2 = 70 %, 3 = 60 %.",
   },
   {
     name: "AutoBalancerMode",
@@ -31,7 +32,7 @@ export const clusterProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "1 = roles that share an anti-affinity class never run on one node: rather offline.",
+    description: "1 = roles that share an anti-affinity class never run on one node, even if one must stay offline.",
   },
   {
     name: "ClusterGroupWaitDelay",
@@ -48,7 +49,7 @@ export const clusterProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "1 = after the loss of a node roles without a list go by the order of nodes, not by lot.",
+    description: "1 = roles without preferred owners fail over in node order, not at random.",
   },
   {
     name: "FailbackAfterRestart",
@@ -79,7 +80,7 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 4999,
     words: PRIORITIES,
-    description: "Roles of this priority or higher are never pushed out.",
+    description: "Roles of this priority or higher are never preempted.",
   },
   {
     name: "MinimumPreemptorPriority",
@@ -88,7 +89,7 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 4999,
     words: PRIORITIES,
-    description: "Roles of this priority or higher may push out lower ones.",
+    description: "Roles of this priority or higher may preempt lower ones.",
   },
   {
     name: "PlacementMayMove",
@@ -96,7 +97,7 @@ export const clusterProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "Muster's own: 1 = others of no higher priority are moved if a role has no place otherwise.",
+    description: "Muster's own: 1 = move roles of equal or lower priority if a role cannot be placed otherwise.",
   },
   {
     name: "PlacementOptions",
@@ -138,7 +139,7 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     description:
-      "Muster's own: 1 = that the loss of one node, of the witness or of the only network may stop the cluster is " +
+      "Muster's own: 1 = the risk that losing one node, the witness or the only network stops the cluster is " +
       "not reported.",
   },
   {
@@ -159,7 +160,7 @@ export const clusterProperties = propertyTable([
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   {
     name: "AddEvictDelay",
@@ -168,7 +169,7 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 600,
     unit: "s",
-    description: "Wait after an evict before a node may be added.",
+    description: "Delay after an eviction before a node may be added.",
   },
   {
     name: API_CERTIFICATE,
@@ -260,7 +261,7 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     stored: true,
-    description: "1 = owners of shared volumes are spread by themselves.",
+    description: "1 = owners of shared volumes are rebalanced automatically.",
   },
   {
     name: "DatabaseReadWriteMode",
@@ -348,7 +349,8 @@ export const clusterProperties = propertyTable([
     minimum: 2_000,
     maximum: 3_600_000,
     unit: "ms",
-    description: "Muster's own: a node whose disk is silent for so long loses its roles, if other disks answer.",
+    description:
+      "Muster's own: a node whose disk is unresponsive for this long loses its roles, if other disks answer.",
   },
   {
     name: "QuorumArbitrationTimeMax",
@@ -357,7 +359,7 @@ export const clusterProperties = propertyTable([
     minimum: 1,
     maximum: 3600,
     unit: "s",
-    description: "Longest time to ask the witness.",
+    description: "Longest time to wait for the witness.",
   },
   {
     name: "RequestReplyTimeout",
@@ -406,8 +408,8 @@ export const clusterProperties = propertyTable([
     maximum: 2000,
     unit: "ms",
     description:
-      "Time between heartbeats in the same subnet; a silent node is missed after this, times SameSubnetThreshold. " +
-      "Both at their defaults: the profile.",
+      "Time between heartbeats in the same subnet; a silent node fails after this times SameSubnetThreshold. " +
+      "If both have their defaults, the profile applies.",
   },
   {
     name: "SameSubnetThreshold",

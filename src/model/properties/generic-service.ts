@@ -13,7 +13,7 @@ export const genericServiceProperties = propertyTable([
     type: "string",
     default: "",
     required: true,
-    description: "Its unit of systemd, as systemctl has it: redis-server, or postgresql@15-main.",
+    description: "The systemd unit, as systemctl names it: redis-server, or postgresql@15-main.",
   },
   {
     name: "StartupParameters",
@@ -26,7 +26,7 @@ export const genericServiceProperties = propertyTable([
     type: "stringList",
     default: [],
     description:
-      "NAME=VALUE pairs added to the environment of the service. What the unit reads from files counts more.",
+      "NAME=VALUE pairs added to the environment of the service. The unit's EnvironmentFile= takes precedence.",
   },
   {
     name: STOPS_OTHER_COPIES,
@@ -46,7 +46,7 @@ export const genericServiceProperties = propertyTable([
     maximum: 1,
     description:
       "1 = redis-server, cups and kea-dhcp4-server are started with what they need in a role, such as its address. " +
-      "Their own files are not changed. 0 = only what their own files say.",
+      "Their own files are not changed. 0 = only their own configuration applies.",
   },
   {
     name: DATA_DIRECTORY,
@@ -54,7 +54,7 @@ export const genericServiceProperties = propertyTable([
     default: "",
     description:
       "A directory on a disk that all nodes of the role can reach. The service keeps its data there, and not on the " +
-      "node. What the node has is copied at the first start.",
+      "node. The node's existing data is copied at the first start.",
   },
   {
     name: SERVICE_DIRECTORIES,

@@ -22,7 +22,7 @@ export const groupSetProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     unsetWord: "all",
-    description: "Roles of it that must be ready; all (4294967295) = all.",
+    description: "Number of its roles that must be ready; all (4294967295) = all.",
   },
   {
     name: "StartupDelay",
@@ -41,8 +41,8 @@ export const groupSetProperties = propertyTable([
     maximum: 4,
     words: { delay: 1, online: 2, heartbeat: 3, application: 4 },
     description:
-      "When a role of it is ready: 1 StartupDelay after its start, 2 online, 3 its guest answers, 4 its application " +
-      "says so.",
+      "When a member is ready: 1 StartupDelay after its start, 2 online, 3 its guest answers, 4 its application " +
+      "reports that it is ready.",
   },
   {
     name: "StatusInformation",

@@ -11,14 +11,14 @@ export const groupProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "Muster's own: 1 = that no other node can run it is not reported as a risk.",
+    description: "Muster's own: 1 = do not report a risk if no other node can run it.",
   },
   {
     name: "AdminExtensions",
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   {
     name: "AntiAffinityClassNames",
@@ -68,7 +68,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 86_400,
     unit: "s",
-    description: "Muster's own: a preferred node must have been up for so long before the role returns to it.",
+    description: "Muster's own: a preferred node must have been up for this long before the role returns to it.",
   },
   {
     name: "FailbackWindowEnd",
@@ -78,7 +78,7 @@ export const groupProperties = propertyTable([
     maximum: 23,
     unset: -1,
     unit: "hour",
-    description: "Hour at which failback ends; -1 = at any time: the window counts when both are set.",
+    description: "Hour at which the failback window closes; -1 = any time. The window applies when both are set.",
   },
   {
     name: "FailbackWindowStart",
@@ -97,7 +97,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 1193,
     unit: "hours",
-    description: "The window in which failovers are counted; 0 = for ever.",
+    description: "The window in which failovers are counted; 0 = forever.",
   },
   {
     name: "FailoverThreshold",
@@ -106,7 +106,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     unsetWord: "default",
-    description: "Failovers allowed inside FailoverPeriod; default (4294967295) stands for number of nodes - 1.",
+    description: "Failovers allowed inside FailoverPeriod; default (4294967295) means the number of nodes - 1.",
   },
   {
     name: "FaultDomain",
@@ -124,7 +124,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 1_800_000,
     unit: "ms",
-    description: "Wait before it is started by itself.",
+    description: "Delay before an automatic start.",
   },
   {
     name: "GroupType",
@@ -140,7 +140,7 @@ export const groupProperties = propertyTable([
     default: 1,
     minimum: 0,
     maximum: 1_000_000,
-    description: "Muster's own: what it takes of a node's NodeCapacity, and what it counts when loads are compared.",
+    description: "Muster's own: how much NodeCapacity it uses, and its weight when loads are compared.",
   },
   {
     name: "LockedFromMoving",
@@ -148,7 +148,7 @@ export const groupProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "1 = it is not moved; only a failure or its node's end moves it.",
+    description: "1 = it is not moved; only a failure or the shutdown of its node moves it.",
   },
   {
     name: "NodeRestartWait",
@@ -158,7 +158,7 @@ export const groupProperties = propertyTable([
     maximum: 86_400,
     unit: "s",
     description:
-      "Muster's own: when its node is stopped in good order, it waits so long for that node to come back, " +
+      "Muster's own: when its node is stopped gracefully, it waits this long for that node to come back, " +
       "instead of moving; 0 = it moves.",
   },
   {
@@ -175,7 +175,7 @@ export const groupProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "1 = the group shall be online; set by online, cleared by offline, untouched by a failover.",
+    description: "1 = the role is set to online; set by online, cleared by offline, untouched by a failover.",
   },
   {
     name: "PlacementOptions",
@@ -193,8 +193,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 4999,
     words: PRIORITIES,
-    description:
-      "Order of starts and who may push out whom: 3000 high, 2000 medium, 1000 low, 0 is not started by itself.",
+    description: "Start and preemption priority: 3000 high, 2000 medium, 1000 low, 0 no automatic start.",
   },
   {
     name: "ResiliencyPeriod",
@@ -213,7 +212,7 @@ export const groupProperties = propertyTable([
     maximum: 8191,
     readOnly: true,
     computed: true,
-    description: "Bits that say what is special now.",
+    description: "Bit mask of status flags.",
   },
   {
     name: "UpdateDomain",

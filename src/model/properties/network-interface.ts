@@ -31,7 +31,7 @@ export const networkInterfaceProperties = propertyTable([
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   { name: "Description", type: "string", default: "", stored: true, description: "Free text." },
   {

@@ -36,7 +36,7 @@ export const networkNameProperties = propertyTable([
     default: "",
     readOnly: true,
     stored: true,
-    description: "Suffix in Windows; here DnsZone is.",
+    description: "DNS suffix in Windows. Muster uses DnsZone.",
   },
   {
     name: "HostRecordTTL",
@@ -45,7 +45,7 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 2_147_483_647,
     unit: "s",
-    description: "How long others may remember the records.",
+    description: "How long resolvers may cache the records.",
   },
   {
     name: "LastDNSUpdateTime",
@@ -53,7 +53,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
-    description: "Last registration; the role's output has it.",
+    description: "Last registration; see the role's log.",
   },
   {
     name: "Name",
@@ -101,7 +101,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     minimum: 0,
     maximum: 1,
-    description: "1 = it is online only when it is registered; 0 = trouble with DNS is told and tried again.",
+    description: "1 = it is online only when it is registered; 0 = DNS errors are reported and retried.",
   },
   {
     name: "ResourceData",
@@ -117,7 +117,7 @@ export const networkNameProperties = propertyTable([
     default: 0,
     readOnly: true,
     stored: true,
-    description: "Last status; StatusInformation and the role's output have it.",
+    description: "Last status; see StatusInformation and the role's log.",
   },
   { name: "StatusKerberos", type: "number", default: 0, readOnly: true, stored: true, description: "Last status." },
   { name: "StatusNetBIOS", type: "number", default: 0, readOnly: true, stored: true, description: "Last status." },
@@ -128,7 +128,7 @@ export const networkNameProperties = propertyTable([
     minimum: 0,
     maximum: 2_147_483_647,
     stored: true,
-    description: "Patience of a timer.",
+    description: "Additional time allowed for a timer callback.",
   },
   {
     name: "DeregisterOnOffline",
@@ -150,13 +150,13 @@ export const networkNameProperties = propertyTable([
     type: "string",
     default: "",
     required: true,
-    description: "The zone in which the name stands, for example cluster.example.org.",
+    description: "The zone that contains the name, for example cluster.example.org.",
   },
   {
     name: "TsigKeyFile",
     type: "string",
     default: "",
     required: true,
-    description: "File on each node with the TSIG key, as tsig-keygen writes it; it says the algorithm as well.",
+    description: "File on each node with the TSIG key, as tsig-keygen writes it; it also specifies the algorithm.",
   },
 ]);

@@ -7,7 +7,7 @@ export const networkProperties = propertyTable([
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   {
     name: "Address",
@@ -17,7 +17,7 @@ export const networkProperties = propertyTable([
     computed: true,
     description: "Its first IPv4 prefix.",
   },
-  { name: "AddressMask", type: "string", default: "", readOnly: true, computed: true, description: "The mask of it." },
+  { name: "AddressMask", type: "string", default: "", readOnly: true, computed: true, description: "Its subnet mask." },
   { name: "AutoMetric", type: "number", default: 1, minimum: 0, maximum: 1, description: "1 = Metric is computed." },
   { name: "Description", type: "string", default: "", description: "Free text." },
   {
@@ -58,7 +58,7 @@ export const networkProperties = propertyTable([
     default: 100,
     minimum: 1,
     maximum: 268_435_455,
-    description: "Messages between nodes take the network with the lowest; setting it clears AutoMetric.",
+    description: "Messages between nodes use the network with the lowest metric; setting it clears AutoMetric.",
   },
   { name: "Name", type: "string", default: "", readOnly: true, computed: true, description: "Its name." },
   {

@@ -8,7 +8,7 @@ export const nodeProperties = propertyTable([
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   { name: "Description", type: "string", default: "", description: "Free text." },
   {
@@ -19,7 +19,7 @@ export const nodeProperties = propertyTable([
     maximum: UNSET,
     readOnly: true,
     computed: true,
-    description: "Number of the event that tells why the last drain failed; 0 = it did not.",
+    description: "Number of the event that explains why the last drain failed; 0 = it did not.",
   },
   {
     name: "DynamicWeight",
@@ -37,7 +37,7 @@ export const nodeProperties = propertyTable([
     default: [],
     readOnly: true,
     computed: true,
-    description: "Where it stands: Site:…, Rack:…, Chassis:….",
+    description: "Its location: Site:…, Rack:…, Chassis:….",
   },
   {
     name: "FaultDomainId",
@@ -45,7 +45,7 @@ export const nodeProperties = propertyTable([
     default: "",
     readOnly: true,
     computed: true,
-    description: "Id of the fault domain it stands in.",
+    description: "Id of its fault domain.",
   },
   {
     name: "FenceAgent",
@@ -61,14 +61,15 @@ export const nodeProperties = propertyTable([
     maximum: UNSET,
     unsetWord: "never",
     unit: "s",
-    description: "Muster's own: a node not reached for so long is reset by its FenceAgent; never (4294967295) = never.",
+    description:
+      "Muster's own: a node unreachable for this long is reset by its FenceAgent; never (4294967295) = never.",
   },
   {
     name: "FenceParameters",
     type: "stringList",
     default: [],
     secret: "byName",
-    description: "Muster's own: what FenceAgent needs, NAME=VALUE each. Passwords are encrypted, and never shown.",
+    description: "Muster's own: parameters of FenceAgent, NAME=VALUE each. Passwords are encrypted, and never shown.",
   },
   {
     name: "MemoryReserve",

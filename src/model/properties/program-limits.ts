@@ -16,7 +16,7 @@ export const programLimitProperties = propertyTable([
     maximum: 2 ** 50,
     unset: 0,
     unit: "bytes",
-    description: "Muster's own: memory that all of its processes may use together. More ends it. 0 = any.",
+    description: "Muster's own: memory limit for all its processes together; above it, it is killed. 0 = none.",
   },
   {
     name: "CPUQuota",

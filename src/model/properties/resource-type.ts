@@ -8,7 +8,7 @@ export const resourceTypeProperties = propertyTable([
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   {
     name: "DeadlockTimeout",

@@ -8,7 +8,7 @@ export const resourceProperties = propertyTable([
     type: "string",
     default: "",
     stored: true,
-    description: "Kept for tools of an administrator.",
+    description: "Stored for administration tools.",
   },
   {
     name: "CheckReadiness",
@@ -28,7 +28,7 @@ export const resourceProperties = propertyTable([
     minimum: 1000,
     maximum: UNSET,
     unit: "ms",
-    description: "Longest time one call of a resource type may take before its monitor is ended.",
+    description: "Longest time one call of a resource type may take before its monitor is killed.",
   },
   {
     name: "DebugPrefix",
@@ -111,7 +111,7 @@ export const resourceProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     stored: true,
-    description: "Free number of the type.",
+    description: "A number defined by the resource type.",
   },
   {
     name: "ResourceSpecificData2",
@@ -120,14 +120,14 @@ export const resourceProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     stored: true,
-    description: "Free number of the type.",
+    description: "A number defined by the resource type.",
   },
   {
     name: "ResourceSpecificStatus",
     type: "string",
     default: "",
     stored: true,
-    description: "What the type says of its state.",
+    description: "Status text reported by the resource type.",
   },
   {
     name: "RestartAction",
@@ -145,7 +145,7 @@ export const resourceProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     unit: "ms",
-    description: "Wait before a restart.",
+    description: "Delay before a restart.",
   },
   {
     name: "RestartPeriod",
@@ -180,7 +180,7 @@ export const resourceProperties = propertyTable([
     type: "string",
     default: "",
     description:
-      "Muster's own: a program that each instance of a role runs to say how suitable it is as the primary. It prints " +
+      "Muster's own: a program that each instance of a role runs to rate its suitability as the primary. It prints " +
       "a whole number, the higher the better, or exits with code 1 to decline.",
   },
   {
@@ -201,7 +201,7 @@ export const resourceProperties = propertyTable([
     words: { no: 0, yes: 1, afterCrash: 2 },
     description:
       "1 = a monitor process of its own, from its next start on; 2 = the same, set by the cluster because a call " +
-      "of the resource ended the monitor of others.",
+      "into the resource crashed a shared monitor.",
   },
   {
     name: "StatusInformation",
@@ -211,7 +211,7 @@ export const resourceProperties = propertyTable([
     maximum: 1023,
     readOnly: true,
     computed: true,
-    description: "Bits that say what is special now.",
+    description: "Bit mask of status flags.",
   },
   {
     name: "FailoverWhenFrozen",

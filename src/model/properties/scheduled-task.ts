@@ -17,7 +17,7 @@ export const scheduledTaskProperties = propertyTable([
     name: "TimeZone",
     type: "string",
     default: "",
-    description: "Of the schedule, such as Europe/Berlin; empty = that of the node it is on.",
+    description: "Time zone of the schedule, such as Europe/Berlin; empty = that of the node it is on.",
   },
   {
     name: "CommandLine",
@@ -34,7 +34,7 @@ export const scheduledTaskProperties = propertyTable([
     minimum: 0,
     maximum: 7 * 86_400_000,
     unit: "ms",
-    description: "A run that takes longer (30m, 2h) is ended; 0 = none is.",
+    description: "A run that takes longer (30m, 2h) is killed; 0 = no limit.",
   },
   {
     name: "CatchUp",
@@ -62,6 +62,6 @@ export const scheduledTaskProperties = propertyTable([
     minimum: 0,
     maximum: 3_600_000,
     unit: "ms",
-    description: "Time a run has to end when the task is taken offline; then it is killed.",
+    description: "Time a run has to exit when the task is taken offline; then it is killed.",
   },
 ]);

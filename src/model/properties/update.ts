@@ -26,7 +26,7 @@ export const updateProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { nofailback: 0, immediate: 1, policy: 2 },
-    description: "Whether roles return to an updated node: nofailback, immediate, or as their own policy says.",
+    description: "Whether roles return to an updated node: nofailback, immediate, or by their own policy.",
   },
   {
     name: "InstallTimeoutMinutes",
@@ -91,7 +91,7 @@ export const updateProperties = propertyTable([
     type: "string",
     default: "",
     description:
-      "When runs start by themselves, as in a crontab: '0 3 * * TUE#3' is the third Tuesday of each month at 3:00. " +
+      "When runs start automatically, as in a crontab: '0 3 * * TUE#3' is the third Tuesday of each month at 3:00. " +
       "Empty = never.",
   },
   {
@@ -111,7 +111,7 @@ export const updateProperties = propertyTable([
     name: "TimeZone",
     type: "string",
     default: "",
-    description: "Of the schedule, such as Europe/Berlin; empty = that of the nodes.",
+    description: "Time zone of the schedule, such as Europe/Berlin; empty = that of the nodes.",
   },
   {
     name: "WaitForStorageRepairTimeoutMinutes",

@@ -97,7 +97,7 @@ export const virtualMachineProperties = propertyTable([
     type: "stringList",
     default: [],
     live: true,
-    description: "Units of systemd in the guest that must be active. Needs the guest agent.",
+    description: "The systemd units in the guest that must be active. Needs the guest agent.",
   },
   {
     name: "MigrationDowntime",

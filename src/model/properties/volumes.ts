@@ -17,7 +17,7 @@ export const volumeServerProperties = propertyTable([
     type: "string",
     default: "nfs",
     oneOf: VOLUME_ENGINES,
-    description: "What carries its data.",
+    description: "The storage engine of the volume.",
   },
   { name: "CephFileSystem", type: "string", default: "", description: "With cephfs: the file system in Ceph." },
   { name: "CephUser", type: "string", default: CEPH_USER, description: "With cephfs: Ceph's user, without 'client.'." },

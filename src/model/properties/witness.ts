@@ -29,7 +29,7 @@ export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
       unit: "s",
       stored: true,
       description:
-        "In Windows: how long who asks waits for who had it before. Here who asks first has it: a claim is decided " +
+        "In Windows: how long a challenger waits for the holder. In Muster the first claim wins: it is decided " +
         "by the records, and waiting would only make failover slower.",
     },
   ],
@@ -60,7 +60,7 @@ export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
       name: "Region",
       type: "string",
       default: "us-east-1",
-      description: "Region that requests are signed for; most stores other than Amazon's take any.",
+      description: "Region that requests are signed for; most stores other than Amazon's accept any.",
     },
   ],
   daemon: [

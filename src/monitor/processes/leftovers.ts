@@ -44,7 +44,7 @@ export interface LeftoverResult {
 
 /** What is still there, in words; null = it is proven that nothing is. */
 export function leftText({ remaining, problems }: LeftoverResult): string | null {
-  const processes = remaining.length === 0 ? [] : [`processes that do not end: ${remaining.join(", ")}`];
+  const processes = remaining.length === 0 ? [] : [`processes that do not exit: ${remaining.join(", ")}`];
   return processes.length + problems.length === 0 ? null : [...processes, ...problems].join("; ");
 }
 

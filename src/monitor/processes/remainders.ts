@@ -103,7 +103,7 @@ function run({ command, words, environment, limitMs, goodCodes }: Remainder): Pr
     const line = [command, ...words].join(" ");
     const timer = setTimeout(() => {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
-      end(`'${line}' did not end within ${limitMs} ms`);
+      end(`'${line}' did not exit within ${limitMs} ms`);
     }, limitMs);
     child.once("error", (error) => end(`'${line}' could not be started: ${error.message}`));
     child.once("exit", (code) =>

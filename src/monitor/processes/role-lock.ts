@@ -151,7 +151,7 @@ function stillHeld(processIds: readonly number[]): Error {
     processIds.length === 0
       ? "unknown processes"
       : `process${processIds.length === 1 ? "" : "es"} ${processIds.join(", ")}`;
-  return new Error(`an earlier copy cannot be stopped: ${who} did not end`);
+  return new Error(`an earlier copy cannot be stopped: ${who} did not exit`);
 }
 
 /** @returns null when nothing (readable) was written yet */

@@ -278,7 +278,7 @@ export class Monitor {
   /** Why nothing may be started at this moment (docs/safety.md, rule 14); null = it may. */
   #refusal(startBeforeMs: number): string | null {
     const nowMs = monotonicMs();
-    if (this.#ended) return "not started: the monitor is ending";
+    if (this.#ended) return "not started: the monitor is stopping";
     if (nowMs > startBeforeMs) return `not started: the order was ${Math.round(nowMs - startBeforeMs)} ms too old`;
     if (this.#permitUntilMs !== null && nowMs > this.#permitUntilMs) return "not started: the node has no valid permit";
     return null;

@@ -103,7 +103,7 @@ export function resourceContext(
     setStatus: (status) => onStatus(checkStatus(status), null),
     setMemo: (text) => {
       if (typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
-        throw new Error(`setMemo: a text of at most ${MEMO_LENGTH_MAX} characters is required`);
+        throw new Error(`setMemo: a string of at most ${MEMO_LENGTH_MAX} characters is required`);
       onStatus({ memo: text }, null);
     },
     ownAddress: life.own,

@@ -219,7 +219,7 @@ export class ResourceLifecycle {
     );
     this.#lock = await this.#acquiring;
     if (this.#lock.ended.length > 0)
-      this.#output.log(`ended processes that an earlier copy left: ${this.#lock.ended.join(", ")}`);
+      this.#output.log(`killed processes that an earlier copy left: ${this.#lock.ended.join(", ")}`);
     // Taking the lock may have taken its time; and this is the last moment at which nothing has been started.
     this.#refuseStart(false);
     this.#output.log(`online, generation ${generation}: ${reason}`);
@@ -404,7 +404,7 @@ export class ResourceLifecycle {
     if (context === null) return "over";
     this.#stopping = true;
     const offline = this.#calls
-      .run("offline", this.#pending("it did not end"), () => type.offline?.(context, this.#typeState))
+      .run("offline", this.#pending("it did not stop"), () => type.offline?.(context, this.#typeState))
       .then(
         () => "done" as const,
         (error: unknown) => {

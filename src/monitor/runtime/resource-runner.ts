@@ -127,7 +127,7 @@ export class ResourceRunner {
       this.reportLevel();
       return;
     }
-    if (this.#life !== null) this.#end(false, { state: "offline", reason: "started anew", effect: null });
+    if (this.#life !== null) this.#end(false, { state: "offline", reason: "started again", effect: null });
     void this.#begin(order, this.#ended);
   }
 

@@ -126,7 +126,7 @@ export class RolePrograms {
     while (this.#tree.isUsed) {
       const { remaining } = await this.#tree.end(END_LIMIT_MS);
       if (remaining.length === 0) return;
-      onProblem(`process ${remaining.join(", ")} does not end`);
+      onProblem(`process ${remaining.join(", ")} does not exit`);
     }
   }
 

@@ -22,7 +22,7 @@ export function describeResourceTypes(directory: string, limitMs = LIMIT_MS): Pr
     const loader = fork(main, [directory], { execArgv: [], stdio: ["ignore", "ignore", "ignore", "ipc"] });
     let answer: TypeDescriptions = {
       records: [],
-      problems: [{ file: directory, problem: "the process that loads the modules ended without an answer" }],
+      problems: [{ file: directory, problem: "the process that loads the modules exited without an answer" }],
     };
     const timer = setTimeout(() => {
       answer = {

@@ -36,7 +36,7 @@ export class GateOwners<Owner> {
     this.#owned.delete(owner);
     void this.#tell().then(
       (problem) =>
-        problem !== null && this.#complain(`the gate still has addresses of a monitor that ended: ${problem}`),
+        problem !== null && this.#complain(`the gate still has addresses of a monitor that exited: ${problem}`),
     );
   }
 

@@ -123,7 +123,7 @@ class Runner {
       ...(this.#trial.type === "Scheduled Task"
         ? [["runs its program, which succeeds", () => this.#runsNow()] as const]
         : []),
-      ["goes offline in good order, and nothing is left", () => this.#end("offline")],
+      ["goes offline gracefully, and nothing is left", () => this.#end("offline")],
       ["comes online again", () => this.#online()],
       ["is terminated at once, and nothing is left", () => this.#end("terminate")],
     ];
@@ -181,7 +181,7 @@ class Runner {
     while (!isOver()) {
       if (this.#signal.aborted) return INTERRUPTED;
       if (this.#last?.state !== "online") return this.#last?.reason ?? "it is gone";
-      if (monotonicMs() > endMs) return `its program has not ended after ${this.#trial.limitMs / 1_000} s`;
+      if (monotonicMs() > endMs) return `its program has not exited after ${this.#trial.limitMs / 1_000} s`;
       await sleepMs(LOOK_MS);
     }
     return this.#last?.status?.embeddedFailure === true ? this.#last.reason : null;
@@ -203,7 +203,7 @@ class Runner {
 
   #end(kind: "offline" | "terminate"): Promise<string | null> {
     const effect = `1.${this.#generation}.1`;
-    this.#host.send({ kind, effect, generation: this.#generation, resource: ID, reason: "the trial goes on" });
+    this.#host.send({ kind, effect, generation: this.#generation, resource: ID, reason: "the trial continues" });
     return this.#until("offline", effect);
   }
 

@@ -48,7 +48,7 @@ export class ConnectionsThread {
       else log(`clients that wait during a failover will not be freed: ${message.problem}`);
     });
     worker.on("error", (error) => {
-      log(`the thread that looks after connections ended: ${error.message}`);
+      log(`the connection tracking thread exited: ${error.message}`);
       this.#worker = null;
     });
     return worker;

@@ -33,7 +33,7 @@ export class ConnectionWatch {
       send,
       log,
       onFreed: (address, connections) =>
-        log(`clients of ${address} were told that its last owner is gone (connections: ${connections})`),
+        log(`clients of ${address} were notified that its last owner is gone (connections: ${connections})`),
     });
   }
 

@@ -140,7 +140,7 @@ async function stopUnmanagedCopy(context: ResourceContext, name: AgentName, serv
   if ((context.isHandover && !context.isRestart) || hasNoProcesses(name)) return;
   const probe = await tell(context, name, service, { action: "monitor", limitMs: PROBE_LIMIT_MS, isProbe: true });
   if (probe?.code !== 0) return;
-  context.log("the agent reports that it runs already, and the cluster did not start it. It is restarted");
+  context.log("the agent reports that it is already running, and the cluster did not start it. It is restarted");
   const problem = judgeStop(await tellToStop(context, name, service));
   if (problem !== null) context.log(`it could not be stopped, and is adopted as it runs: ${problem}`);
 }
@@ -179,13 +179,13 @@ async function tellToStop(context: ResourceContext, name: AgentName, service: Se
 async function stop(context: ResourceContext, name: AgentName, service: Service): Promise<void> {
   const limitMs = Number(context.values[AgentProperty.StopTimeout]);
   service.stopped = await tellToStop(context, name, service);
-  if (service.stopped === null) throw new LimitExceededError("it did not end", "StopTimeout", limitMs);
+  if (service.stopped === null) throw new LimitExceededError("it did not stop", "StopTimeout", limitMs);
   if (judgeStop(service.stopped) !== null) throw new Error(say(service.stopped));
   const left = await service.mains.settled();
   if (left === 0) return;
   // Told to stop once more, it forgets what it remembers of them.
   service.stopped = null;
-  context.log(`the agent says that it is stopped, and ${left} of its processes still run. They are killed`);
+  context.log(`the agent reports that it is stopped, and ${left} of its processes still run. They are killed`);
 }
 
 /** All processes have ended. What else there was is taken away by the agent, and looked for without it. */
@@ -274,7 +274,7 @@ async function tell(
   const exit = isLimited === true ? await child.exited : await withinMs(child.exited, limitMs, null);
   if (exit === null) {
     child.signalGroup("SIGKILL");
-    context.log(`${action}: the agent did not answer within ${limitMs} ms and was ended`);
+    context.log(`${action}: the agent did not answer within ${limitMs} ms and was killed`);
     return null;
   }
   if (!isCheck) return { ...exit, reason: reasonIn(context.lastOutputLine("ocf-exit-reason:") ?? "") };

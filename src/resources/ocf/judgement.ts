@@ -84,7 +84,7 @@ export interface Verdict {
 export function judgeCheck(answer: Answer | null, { processes, wasSilent }: Evidence): Verdict {
   if (answer?.code === 0) {
     if (processes !== "gone") return { problem: null, doubt: null };
-    return { problem: "its processes are gone, although the agent says that it runs", doubt: null };
+    return { problem: "its processes are gone, although the agent reports that it runs", doubt: null };
   }
   if (processes === "all" && (answer?.code === NOT_RUNNING || (isSilent(answer) && !wasSilent)))
     return { problem: null, doubt: `${say(answer)}. But all its processes are there, so it is left alone` };

@@ -105,7 +105,7 @@ function ownProperties(checkMs: number, stopMs: number): readonly PropertyDefini
       type: "stringList",
       default: [],
       secret: "byName",
-      description: "NAME=VALUE of parameters that the agent obeys and does not describe. They are passed unchecked.",
+      description: "NAME=VALUE of parameters that the agent accepts but does not describe. They are passed unchecked.",
     },
     {
       name: AgentProperty.CheckLevel,
@@ -113,7 +113,8 @@ function ownProperties(checkMs: number, stopMs: number): readonly PropertyDefini
       default: 0,
       minimum: 0,
       maximum: 100,
-      description: "How thoroughly IsAlive asks the agent (OCF_CHECK_LEVEL); its own description says what it knows.",
+      description:
+        "How thoroughly IsAlive asks the agent (OCF_CHECK_LEVEL); see the agent's description for its levels.",
     },
     { ...limit, name: AgentProperty.CheckTimeout, default: checkMs, description: "Longest time a check may take." },
     {

@@ -60,5 +60,5 @@ async function validate(name: AgentName, parameters: PropertyBag, limitMs: numbe
   const { answer } = await ask(name, "validate-all", parameters, limitMs);
   if (answer === null) return null;
   // Other complaints may be about what comes with the role: a disk, an address.
-  return /command: ?\S+|not installed/.test(answer.reason ?? "") ? `the agent says: ${answer.reason}` : null;
+  return /command: ?\S+|not installed/.test(answer.reason ?? "") ? `the agent reports: ${answer.reason}` : null;
 }

@@ -104,7 +104,7 @@ export const genericScript = defineResourceType<Script>({
     const done = terminate(context, script).catch((error: unknown) => String(error));
     // Bounded by itself: a PendingTimeout that is shorter would have it done again and again.
     const progress = setInterval(() => context.progress(), PROGRESS_MS);
-    const problem = await withinMs(done, TERMINATE_LIMIT_MS, "it did not end in time");
+    const problem = await withinMs(done, TERMINATE_LIMIT_MS, "it did not finish in time");
     clearInterval(progress);
     if (problem !== null) context.log(`Terminate: ${problem}`);
     return null;

@@ -55,7 +55,7 @@ export class ScriptChannel {
   /** @throws Error with what the script threw, or that its process has ended */
   async call(entry: ScriptEntry): Promise<boolean | number | null> {
     const socket = this.#socket;
-    if (socket === null) throw new Error("the process of the script has ended");
+    if (socket === null) throw new Error("the process of the script has exited");
     const id = ++this.#last;
     return new Promise((resolve, reject) => {
       this.#calls.set(id, { resolve, reject });
@@ -64,7 +64,7 @@ export class ScriptChannel {
   }
 
   close(): void {
-    this.#end(new Error("the script is being ended"));
+    this.#end(new Error("the script is being stopped"));
     this.#forgetPlace();
   }
 
@@ -83,7 +83,7 @@ export class ScriptChannel {
       this.#hear(socket, message);
     });
     socket.on("close", () => {
-      if (this.#socket === socket) this.#end(new Error("the process of the script has ended"));
+      if (this.#socket === socket) this.#end(new Error("the process of the script has exited"));
     });
   }
 

@@ -177,13 +177,13 @@ async function stopUnits(context: ResourceContext, manager: UnitManager, units: 
   while (!views.every(isDown) && !context.signal.aborted) {
     const { name } = views.find((view) => !isDown(view))!;
     const result = await manager.stop(name);
-    if (result !== "done" && result !== "lost") context.log(`systemd says '${result}' of stopping ${name}`);
+    if (result !== "done" && result !== "lost") context.log(`systemd reports '${result}' for stopping ${name}`);
     views = await viewAll();
     if (!views.every(isDown)) await sleepMs(LOOK_MS, context.signal);
   }
   for (const { name, result } of views)
     if (result === "timeout")
-      context.log(`${name} did not end within the time that its unit allows (TimeoutStopSec=), and was killed`);
+      context.log(`${name} did not stop within the time that its unit allows (TimeoutStopSec=), and was killed`);
 }
 
 /** Root's systemctl talks to systemd directly, so it works while D-Bus restarts or after it has been stopped. */
@@ -211,7 +211,7 @@ async function stopUnmanagedCopy(
   const names = [...running, ...daemons.map(({ processId }) => `process ${processId}`)];
   if (names.length === 0) return;
   context.mayStart();
-  context.log(`${names.join(", ")} runs already, and the cluster did not start it. It is restarted`);
+  context.log(`${names.join(", ")} is already running, and the cluster did not start it. It is restarted`);
   const waits = setInterval(() => context.stillWaiting(`an earlier copy of ${main.name} is stopping`), WAITS_MS);
   const stops = [stopUnits(context, manager, running), ...daemons.map((copy) => stopCopy(copy, context.signal))];
   await Promise.all(stops).finally(() => clearInterval(waits));
@@ -235,11 +235,11 @@ async function claim(
   });
   service.lifeline = holder;
   void holder.exited.then(() => {
-    const reason = `the process that ties ${service.unit} to the cluster was ended`;
+    const reason = `the process that ties ${service.unit} to the cluster was killed`;
     if (!service.isStopping) context.signalFailure({ reason, isFinal: true });
   });
   const made = await manager.createScope(lifeline, holder.processId, `${service.unit} in the role ${groupName}`);
-  if (made !== "done") throw new Error(`systemd did not make ${lifeline} (${made})`);
+  if (made !== "done") throw new Error(`systemd did not create ${lifeline} (${made})`);
   const claimed: RoleUnit = { unit: service.unit, lifeline, token };
   const settings = [
     ...environmentLines(values["Environment"] as readonly string[]),
@@ -268,7 +268,7 @@ async function start(
   // Reading the units took its time, and systemd knows nothing of permits.
   context.mayStart();
   context.log(`${unit}: systemd starts it, with the token ${formatRoleToken(claimOf(unit)!.token)}`);
-  const waits = setInterval(() => context.stillWaiting(`${unit} has not said yet that it is ready`), WAITS_MS);
+  const waits = setInterval(() => context.stillWaiting(`${unit} has not yet reported that it is ready`), WAITS_MS);
   const units = [unit, ...service.parts.filter((part) => pulledIn.includes(part))];
   const viewAll = (): Promise<UnitView[]> => Promise.all(units.map((one) => manager.view(one)));
   try {
@@ -397,9 +397,9 @@ function mayComeBack(context: ResourceContext, service: Service): boolean {
 function tellStrays({ clusterId, resource, log }: ResourceContext, { lifeline, unit }: Service): void {
   const strays = findRoleProcesses(clusterId, resource.id).filter(({ processId }) => processId !== lifeline?.processId);
   if (strays.length === 0) return;
-  log(`processes that ${unit} left when it stopped are ended: ${strays.map(({ processId }) => processId).join(", ")}`);
+  log(`processes that ${unit} left when it stopped are killed: ${strays.map(({ processId }) => processId).join(", ")}`);
 }
 
 function reasonOf(health: Health): string {
-  return typeof health === "object" ? health.reason : "it has ended";
+  return typeof health === "object" ? health.reason : "it has stopped";
 }

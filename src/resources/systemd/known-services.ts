@@ -77,7 +77,7 @@ function adaptCups(text: string, addresses: readonly RoleAddress[]): string {
     "ServerAlias *",
     "# Jobs are on the disk at once, and not up to 30 s later.",
     "DirtyCleanInterval 0",
-    "# It does not end by itself when nobody prints.",
+    "# It does not exit when it is idle.",
     "IdleExitTimeout 0",
     "",
   ].join("\n");

@@ -34,7 +34,7 @@ export function validateRoleSettings(values: PrivateValues): void {
   for (const name of [DATA_DIRECTORY, SERVICE_DIRECTORIES])
     for (const path of [values[name] ?? []].flat())
       if (path !== "" && !/^\/[^:\s]+$/.test(String(path)))
-        throw invalid(name, `'${String(path)}' is not the path of a directory, from / on, without spaces and colons`);
+        throw invalid(name, `'${String(path)}' is not an absolute directory path without spaces or colons`);
 }
 
 /** @param user whose the service's processes are; "" = root's. @returns lines for `[Service]` */
@@ -64,7 +64,7 @@ async function dataDirectories(
   const named = values[SERVICE_DIRECTORIES] as readonly string[];
   const directories = named.length > 0 ? named : (known?.directories ?? []);
   if (directories.length === 0)
-    throw new Error(`${SERVICE_DIRECTORIES}: say which directories of the service are to be in ${disk}`);
+    throw new Error(`${SERVICE_DIRECTORIES}: specify which directories of the service to keep in ${disk}`);
   for (const path of directories) {
     const here = join(disk, path);
     found.set(path, here);

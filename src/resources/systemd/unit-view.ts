@@ -92,9 +92,9 @@ const RESULTS: Readonly<Record<string, string>> = {
   timeout: "it did not start or stop within the time that the unit allows",
   watchdog: "it did not report to systemd in time (WatchdogSec=)",
   "start-limit-hit": "it was started too often in a short time",
-  "oom-kill": "the kernel ended it, because memory ran out",
-  resources: "systemd could not start it for want of resources",
-  protocol: "it did not tell systemd that it is ready, as its Type= promises",
+  "oom-kill": "the kernel killed it, because memory ran out",
+  resources: "systemd could not start it for lack of resources",
+  protocol: "it did not notify systemd that it is ready, as its Type= promises",
 };
 
 export function judgeUnit(view: UnitView): UnitJudgement {
@@ -123,12 +123,12 @@ function endOf({ name, active, result, exitStatus, endedByItself, isSkipped }: U
   if (result === "exit-code" && exitStatus === 0) return `${name} failed: one of its commands exited with an error`;
   if (result === "exit-code") {
     const before = BEFORE_PROGRAM[exitStatus];
-    return `${name} ended with code ${exitStatus}${before === undefined ? "" : ` (${before})`}`;
+    return `${name} exited with code ${exitStatus}${before === undefined ? "" : ` (${before})`}`;
   }
-  if (result === "signal" || result === "core-dump") return `${name} was ended by signal ${exitStatus}`;
+  if (result === "signal" || result === "core-dump") return `${name} was killed by signal ${exitStatus}`;
   if (result !== "success") return `${name} failed: ${RESULTS[result] ?? result}`;
   if (active === "failed") return `${name} failed`;
-  return endedByItself ? `${name} ended by itself, with code 0` : `${name} was stopped, and not by the cluster`;
+  return endedByItself ? `${name} exited by itself, with code 0` : `${name} was stopped, and not by the cluster`;
 }
 
 /** Why a unit cannot be a part of a role on this node, as a clause with the command that helps; null = it can. */
@@ -146,7 +146,7 @@ export function whyNoPart(wanted: string, view: UnitView): string | null {
 
 /** As it is written, `redis` means `redis.service`. @returns null when the name is valid, else what is wrong with it */
 export function unitNameProblem(name: string): string | null {
-  if (!/^[A-Za-z0-9:_.\\@-]{1,247}\.service$/.test(name)) return `'${name}' is not the name of a service of systemd`;
+  if (!/^[A-Za-z0-9:_.\\@-]{1,247}\.service$/.test(name)) return `'${name}' is not the name of a systemd service`;
   if (!name.includes("@.")) return null;
   return `${name} is a template. Name one instance of it, for example ${name.replace("@.", "@main.")}`;
 }

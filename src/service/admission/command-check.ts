@@ -223,9 +223,9 @@ function checkBucket({ endpoint, bucket, account, key }: BucketAddress): void {
     throw refuse("EndpointInfo", (error as Error).message);
   }
   if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket))
-    throw refuse("ContainerName", "the name of a bucket: 3 to 63 small letters, digits, - and .");
+    throw refuse("ContainerName", "the name of a bucket: 3 to 63 lower-case letters, digits, - and .");
   if (account === "" || key === "")
-    throw refuse(account === "" ? "AccountName" : "PrimaryKey", "the store signs nobody in without it");
+    throw refuse(account === "" ? "AccountName" : "PrimaryKey", "it is required to sign in to the object store");
 }
 
 /**

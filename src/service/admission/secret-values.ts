@@ -46,8 +46,7 @@ function mapGivenSecrets(
   const open = (text: string, name: string): string => {
     if (text.startsWith(SECRET_MARK)) return text.slice(SECRET_MARK.length);
     const meant = text === HIDDEN ? known.get(name) : text;
-    if (meant === undefined)
-      throw invalid(name, `${HIDDEN} stands for the one that is there, and there is none. Give its value`);
+    if (meant === undefined) throw invalid(name, `${HIDDEN} keeps the stored value, but there is none. Give its value`);
     const opened = secrets.read(meant);
     if (isSealed(opened)) throw invalid(name, "another cluster encrypted it; give its value");
     return opened;

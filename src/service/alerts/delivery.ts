@@ -77,13 +77,13 @@ function run(line: string, message: AlertMessage): Promise<string | null> {
     }, PROGRAM_LIMIT_MS);
     const end = (problem: string | null): void => {
       clearTimeout(timer);
-      resolve(isLate ? `${name} did not end within ${PROGRAM_LIMIT_MS / 1_000} s` : problem);
+      resolve(isLate ? `${name} did not exit within ${PROGRAM_LIMIT_MS / 1_000} s` : problem);
     };
     program.on("error", (error: NodeJS.ErrnoException) =>
-      end(error.code === "ENOENT" ? `${name} is not there` : `${name} cannot be started: ${error.code}`),
+      end(error.code === "ENOENT" ? `${name} does not exist` : `${name} cannot be started: ${error.code}`),
     );
     program.on("exit", (code, signal) =>
-      end(code === 0 ? null : `${name} ended with ${code === null ? signal : `exit code ${code}`}`),
+      end(code === 0 ? null : `${name} failed with ${code === null ? signal : `exit code ${code}`}`),
     );
     program.stdin.on("error", () => undefined);
     program.stdin.end(`${JSON.stringify(message)}\n`);

@@ -92,7 +92,7 @@ export function reportOfEnd(known: readonly Incident[], isOver: (one: Incident) 
     if (first === undefined) continue;
     const isOneSettling = over.some((one) => overdueMs(one) < 0 && overdueMs(one) >= -SETTLE_MS);
     if (isOneSettling && due.every((one) => overdueMs(one) < SETTLE_MS)) continue;
-    const [text = "", ...others] = new Set(due.map((one) => one.end?.text ?? `This is over: ${one.text}`));
+    const [text = "", ...others] = new Set(due.map((one) => one.end?.text ?? `Resolved: ${one.text}`));
     const rest = all.filter((one) => !due.includes(one));
     const event: ClusterEvent = {
       id: first.end?.id ?? `${id}.${first.changedMs}`,
@@ -107,7 +107,7 @@ export function reportOfEnd(known: readonly Incident[], isOver: (one: Incident) 
       text,
       next: null,
     };
-    const standing = (one: Incident): string => (over.includes(one) ? "Over, unless it recurs" : "Still open");
+    const standing = (one: Incident): string => (over.includes(one) ? "Resolved, unless it recurs" : "Still open");
     const more = [...limited(others), ...limited(rest.map((one) => `${standing(one)}: ${one.text}`))];
     return {
       report: { event, status: rest.length === 0 ? "resolved" : "update", incident: id, more },

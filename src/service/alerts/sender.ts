@@ -142,7 +142,7 @@ export class AlertSender {
       node,
       group: null,
       resource: null,
-      text: `This is a trial of alert '${alert.name}'. ${node} can reach you.`,
+      text: `This is a test of alert '${alert.name}'. ${node} can reach you.`,
       next: null,
     };
     const { subscription } = alert;

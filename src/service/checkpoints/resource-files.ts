@@ -79,7 +79,7 @@ export class ResourceFiles {
     if (files === null) {
       const by = state().tables.nodes.get(String(saved.node))?.name ?? `node ${saved.node}`;
       throw new Error(
-        `no node that is here has the files that ${by} saved last. Start ${by}. To go on with the files as they are ` +
+        `no reachable node has the files that ${by} saved last. Start ${by}. To continue with the files as they are ` +
           `here, run: muster resource set ${quoteWord(name)} --checkpoints none`,
       );
     }

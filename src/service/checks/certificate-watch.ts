@@ -30,7 +30,7 @@ export class CertificateWatch {
     if (this.#untilMs - nowMs > SOON_MS) return null;
     const day = new Date(this.#untilMs).toISOString().slice(0, 10);
     return this.#untilMs > nowMs
-      ? `The certificate that the API shows to browsers ends on ${day}.`
-      : `The certificate that the API shows to browsers ended on ${day}: they refuse to connect.`;
+      ? `The certificate that the API shows to browsers expires on ${day}.`
+      : `The certificate that the API shows to browsers expired on ${day}: they refuse to connect.`;
   }
 }

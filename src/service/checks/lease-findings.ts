@@ -20,9 +20,9 @@ export function leaseFindings(
     findings.push({
       code: "lease",
       text:
-        `The lease of ${name} is renewed late again and again, and has ${worst.leftMs > 0 ? "nearly " : ""}run out. ` +
-        `While it has run out, clients do not reach the roles of ${name}. The machine or its network is overloaded. ` +
-        "If that cannot be changed, have failures detected later.",
+        `The lease of ${name} is repeatedly renewed late, and has ${worst.leftMs > 0 ? "nearly " : ""}expired. ` +
+        `While it is expired, clients do not reach the roles of ${name}. The machine or its network is overloaded. ` +
+        "If that cannot be changed, increase the failure detection time.",
       command: detectLater(worst.leaseMs / LEASE_PER_TOKEN, nodes),
     });
   const problem = realTimeProblem(lease.realTimeProblem, isEngineRealTime);

@@ -64,7 +64,7 @@ export class LossWatch {
       this.#nextMs = nowMs + (1 + PAUSES) * (clock() - nowMs);
     } catch (error) {
       // A forecast that fails ends no node. It stays unknown until something changes.
-      this.#log(`what the next loss would do could not be worked out: ${String(error)}`);
+      this.#log(`the effect of the next failure could not be computed: ${String(error)}`);
       this.#nextMs = Number.POSITIVE_INFINITY;
     }
   }

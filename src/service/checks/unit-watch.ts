@@ -178,7 +178,7 @@ export class UnitWatch {
         if (sighting.beside === null) this.#problems.delete(unit);
         else this.#problems.set(unit, `On ${self.name}, ${sighting.beside.text}.`);
       } catch (error) {
-        this.#problems.set(unit, `On ${self.name}, systemd does not say how ${unit} is: ${messageOf(error)}.`);
+        this.#problems.set(unit, `On ${self.name}, systemd does not report the state of ${unit}: ${messageOf(error)}.`);
       }
     }
   }

@@ -168,7 +168,7 @@ export class HostEngines implements EngineSource {
     const name = this.#members.nodes.find((node) => node.id === by)?.name ?? `node ${by}`;
     return (
       `according to ${name}, this machine was evicted from the cluster` +
-      `${successor === null ? "" : `, and ${successor} has its place`}. To let it join again: ` +
+      `${successor === null ? "" : `, and ${successor} has replaced it`}. To let it join again: ` +
       "muster node reset --force, then muster node join TOKEN with a new token"
     );
   }

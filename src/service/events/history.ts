@@ -96,7 +96,7 @@ export class ServiceHistory {
     const { name } = this.#options.self();
     return finding(
       "history",
-      `The history of ${name} was damaged and begins anew. Check its disk, then delete the damaged files on ${name}: ` +
+      `The history of ${name} was damaged and was reset. Check its disk, then delete the damaged files on ${name}: ` +
         `rm ${paths.join(" ")}`,
     );
   }

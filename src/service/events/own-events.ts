@@ -48,7 +48,7 @@ export class OwnEvents {
     const codes = [EventCatalogue.ServiceStarted.code, EventCatalogue.ServiceStopped.code];
     const last = await Promise.all(codes.map((code) => this.#events.known({ code, node: this.#name, limit: 1 })));
     const [startedMs = 0, stoppedMs = 0] = last.map(([event]) => event?.wallTimeMs ?? 0);
-    const crashed = startedMs > stoppedMs ? " Before that it had ended without being stopped." : "";
+    const crashed = startedMs > stoppedMs ? " Before that it had exited unexpectedly." : "";
     this.#events.own("ServiceStarted", `The service of ${this.#name} was started.${crashed}`);
   }
 
@@ -62,7 +62,7 @@ export class OwnEvents {
   missed({ silence, node }: Listening, status: LogStatus, nameOf: (id: NodeId) => string): void {
     const { nodeRuntime } = node.machine.state.tables;
     for (const { node: id, atMs, silentMs } of silence.onStatus(status, (one) => isLeaving(nodeRuntime, one))) {
-      const text = `Nothing had come from ${nameOf(id)} for ${silentMs} ms when ${this.#name} missed it.`;
+      const text = `${nameOf(id)} had been silent for ${silentMs} ms when ${this.#name} detected its loss.`;
       const lasted = { fromMs: atMs - silentMs, untilMs: atMs };
       // It bears the time at which it is written down: who follows events would miss what lies in the past.
       this.#events.own("NodeSilent", text, { node: nameOf(id), lasted });
@@ -86,7 +86,7 @@ export class OwnEvents {
   #waits(reason: string, running: readonly string[]): void {
     if (this.#waiting !== null || this.#hasTold) return;
     const atMs = Date.now();
-    const ends = running.length === 0 ? "" : ` It ends: ${running.join(", ")}.`;
+    const ends = running.length === 0 ? "" : ` It stops: ${running.join(", ")}.`;
     this.#waiting = setTimeout(
       () => {
         this.#hasTold = true;

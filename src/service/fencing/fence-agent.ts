@@ -106,7 +106,7 @@ function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): 
         error.code === "ENOENT" ? "it is not installed here. To install it: apt install fence-agents" : error.message,
       ),
     );
-    agent.on("close", (code) => end(code, lastLine(complaint) ?? `it ended with code ${code}`));
+    agent.on("close", (code) => end(code, lastLine(complaint) ?? `it exited with code ${code}`));
     agent.stdin.on("error", () => undefined);
     agent.stdin.end([...parameters, `action=${action}`, ""].join("\n"));
   });

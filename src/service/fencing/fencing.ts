@@ -200,7 +200,7 @@ export class Fencing {
       return onOff(lost.member);
     }
     if (!mayReset || this.#isMember(id) || hears(id)) return;
-    log(`${name} is not reached: ${agent.name} switches it off and on`);
+    log(`${name} is unreachable: ${agent.name} switches it off and on`);
     await switchMachine(agent, "off");
     known.lost = null;
     onOff(lost.member);

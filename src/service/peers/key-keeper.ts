@@ -143,7 +143,7 @@ export class KeyKeeper {
     if (isNode() && (isCovered || isActive())) return offer;
     throw isActive()
       ? new MusterError("MUSTER_UNAUTHORIZED")
-      : new MusterError("MUSTER_NO_QUORUM", { reason: "this node is in no view" });
+      : new MusterError("MUSTER_NO_QUORUM", { reason: "this node is not in a view" });
   }
 
   #run(task: Task, action: () => Promise<string | null | void>): void {
@@ -278,7 +278,7 @@ export class KeyKeeper {
     const newest = choose(answers);
     if (newest === "conflict")
       throw new MusterError("MUSTER_KEYS_UNAVAILABLE", {
-        problem: "other machines offer different new keys, so one of them is not a node of this cluster any more",
+        problem: "other machines offer different new keys, so one of them is no longer a node of this cluster",
         next: "Switch off the machines that were removed from the cluster, then start this node again.",
       });
     if (newest !== null) {

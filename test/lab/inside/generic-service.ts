@@ -128,7 +128,7 @@ describe("a service of systemd in a role", () => {
   test("a program that is missing is a failure, although systemd answers 0", async () => {
     unit("missing", "ExecStart=/usr/bin/no-such-program");
     const reason = await start(service("missing"));
-    assert.match(reason ?? "", /missing\.service ended with code 203 \(its program is missing or cannot be run\)/);
+    assert.match(reason ?? "", /missing\.service exited with code 203 \(its program is missing or cannot be run\)/);
   });
 
   test("each refusal of systemd has its own words", async () => {
@@ -164,7 +164,7 @@ describe("when it ends, or somebody else has a hand in it", () => {
     const resource = service(unit("again", "Restart=always", "RestartSec=0"));
     assert.equal(await start(resource), null);
     process.kill(mainProcess("again"), "SIGKILL");
-    assert.match(await failure(resource), /again\.service was ended by signal 9/);
+    assert.match(await failure(resource), /again\.service was killed by signal 9/);
     await sleepMs(300);
     assert.equal(stateOf("again"), "inactive");
   });
@@ -172,7 +172,7 @@ describe("when it ends, or somebody else has a hand in it", () => {
   test("an end with code 0, and a stop by hand, are failures that say so", async () => {
     const ends = service(unit("ends", "ExecStart=/bin/sleep 2"));
     assert.equal(await start(ends), null);
-    assert.match(await failure(ends), /ends\.service ended by itself, with code 0/);
+    assert.match(await failure(ends), /ends\.service exited by itself, with code 0/);
     const stopped = service(unit("stopped"));
     assert.equal(await start(stopped), null);
     sh("systemctl stop stopped");
@@ -251,7 +251,7 @@ describe("a service whose work other units do", () => {
     assert.equal(await start(resource), null);
     assert.match(readFileSync(`/proc/${mainProcess(instance)}/environ`, "latin1"), /\0B=b\0/);
     process.kill(mainProcess(instance), "SIGKILL");
-    assert.match(await failure(resource), /group@a\.service was ended by signal 9/);
+    assert.match(await failure(resource), /group@a\.service was killed by signal 9/);
     emptyUnit("broken", "ExecStart=/bin/false", "Type=forking");
     assert.match((await start(service("broken"))) ?? "", /broken@a\.service failed: one of its commands/);
   });

@@ -97,8 +97,8 @@ describe("the certificate that browsers and tools see", () => {
     const ApiCertificate = publicCertificate(directory, 90);
     driver.do(sealCommand(driver.state, secrets, { verb: "cluster.set", properties: { ApiCertificate } }));
     assert.equal(problemIn(70), null);
-    assert.match(problemIn(80)!, /ends on \d{4}-/);
-    assert.match(problemIn(91)!, /ended on .*refuse/);
+    assert.match(problemIn(80)!, /expires on \d{4}-/);
+    assert.match(problemIn(91)!, /expired on .*refuse/);
   });
 
   test("is read in any order, and refused with what is wrong", () => {

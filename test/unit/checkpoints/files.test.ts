@@ -140,7 +140,7 @@ describe("reading", () => {
     put("zlarge", "x".repeat(CHECKPOINT_BYTES_MAX));
     await assert.rejects(readFiles([top]), (error: Error) => {
       assert.ok(error instanceof CannotFollow);
-      assert.match(error.message, /larger than 4M, with .*zlarge/);
+      assert.match(error.message, /larger than 4M, including .*zlarge/);
       return true;
     });
   });
@@ -221,6 +221,6 @@ describe("what a node keeps", () => {
 
   test("a name from another node leads nowhere else", async () => {
     const store = new CheckpointStore(directory);
-    await assert.rejects(store.read("../../etc/passwd", digest("a")), /names no files/);
+    await assert.rejects(store.read("../../etc/passwd", digest("a")), /is not the name of a checkpoint/);
   });
 });

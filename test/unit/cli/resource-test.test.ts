@@ -86,7 +86,7 @@ describe("resource test: a resource is tried without a cluster", () => {
       /begins with '#!\/bin\/bsah', and there is no program '\/bin\/bsah'/,
     );
     assert.match(said(script("b", "#!/usr/bin/env pyhton3\n")), /there is no program 'pyhton3'/);
-    assert.match(said(script("c", "#!/bin/sh\r\nexit 0\r\n")), /line ends of Windows.*sed -i/);
+    assert.match(said(script("c", "#!/bin/sh\r\nexit 0\r\n")), /Windows line endings.*sed -i/);
   });
 
   test("a module cannot have the name of a type that comes with Muster", () => {

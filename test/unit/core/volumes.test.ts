@@ -54,7 +54,10 @@ test("a role starts elsewhere only when the coordinator has confirmed the bar of
   driver.wait(60_000);
   follow(driver, [3]);
   assert.equal(placeOf(driver), "Offline node3");
-  assert.match(core.describeResource(driver.state, "web volume data").reason.text, /yet to bar the old mount of node2/);
+  assert.match(
+    core.describeResource(driver.state, "web volume data").reason.text,
+    /yet to fence the old mount of node2/,
+  );
   assert.deepEqual(dutyOf(driver, 1).serving!.clients, ["1.0", "3.0"]);
   follow(driver, [1]);
   assert.equal(placeOf(driver), "Online node3");
@@ -147,7 +150,7 @@ test("why names the volume that a role waits for, and what ends the wait", () =>
   follow(driver);
   assert.match(
     why(),
-    /waits: volume 'data' is in maintenance[^]*maintenance of volume 'data' ends[^]*volume resume data$/,
+    /waits: volume 'data' is in maintenance[^]*volume 'data' leaves maintenance[^]*volume resume data$/,
   );
   driver.do({ verb: "group.online", group: "data volume" });
   assert.match(why(), /waits: volume 'data' is unavailable on node2[^]*is active on its node[^]*volume show data$/);

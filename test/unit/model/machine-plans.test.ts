@@ -62,7 +62,7 @@ test("only the disks that Muster named count as the machine's own", () => {
 
 test("requests that cannot work are refused", () => {
   assert.throws(() => plan({}), /nothing to boot/);
-  assert.throws(() => plan({ sizeBytes: 2 ** 30 }, null), /say where new disks are kept/);
+  assert.throws(() => plan({ sizeBytes: 2 ** 30 }, null), /specify where new disks are kept/);
   assert.throws(() => plan({ rbdPool: "p", sizeBytes: 2 ** 30, uefi: true }, null), /variables need a directory/);
   assert.throws(() => plan({ disks: ["/srv/a", "/srv/a"] }), /already/);
   assert.throws(() => plan({ disks: ["/srv/../a"] }), /without '\.'/);

@@ -18,7 +18,7 @@ test("who begins many lists, or long ones, pushes out the oldest; and each ends 
   assert.deepEqual([lists.has("short 39"), lists.has("a"), lists.has("b")], [false, false, true]);
   lists.keep("huge", listOf(30_000), 1_000);
   assert.equal((lists.take("huge", 60_000) as List).objects.length, 30_000);
-  assert.throws(() => lists.take("huge", 60_000), /This list has ended/);
+  assert.throws(() => lists.take("huge", 60_000), /This enumeration is complete/);
   lists.keep("late", listOf(1), 1_000);
-  assert.throws(() => lists.take("late", 121_000), /This list has ended/);
+  assert.throws(() => lists.take("late", 121_000), /This enumeration is complete/);
 });

@@ -97,7 +97,10 @@ describe("WS-Management", () => {
     assert.equal(child(begun, "Items"), undefined);
     const page = (await post(pulling(contextIn(begun))))!;
     assert.deepEqual([itemsIn(page).length, contextIn(page)], [1, ""]);
-    assert.match(await faultOf(pulling(contextIn(begun))), /wsen:InvalidEnumerationContext: This list has ended/);
+    assert.match(
+      await faultOf(pulling(contextIn(begun))),
+      /wsen:InvalidEnumerationContext: This enumeration is complete/,
+    );
     const none = (await post(enumerating(OPTIMIZED + WHERE.replace("ROLE-000", "x"))))!;
     assert.deepEqual(
       [itemsIn(none).length, contextIn(none), child(none, "EndOfSequence")?.name],

@@ -73,7 +73,7 @@ describe("command lines", () => {
     assert.throws(() => parseCommandLine('a "b', "HealthCheckCommand"), {
       message: 'HealthCheckCommand: the quote " at character 3 is not closed',
     });
-    assert.throws(() => parseCommandLine("a\\"), { message: "CommandLine: it ends with a backslash" });
+    assert.throws(() => parseCommandLine("a\\"), { message: "CommandLine: it has a trailing backslash" });
     assert.throws(() => parseCommandLine("a\0b"), { message: "CommandLine: it holds a NUL character" });
   });
 

@@ -69,7 +69,7 @@ const JUDGEMENTS: readonly (readonly [
     "ended",
     /signal 9, and systemd starts it again by itself/,
   ],
-  ["it ended with 0", { ...dead, endedByItself: true }, "ended", /ended by itself, with code 0/],
+  ["it ended with 0", { ...dead, endedByItself: true }, "ended", /exited by itself, with code 0/],
   ["somebody stopped it", dead, "ended", /was stopped, and not by the cluster.*journalctl -u web\.service/],
   ["its program is missing", { ...failed, result: "exit-code", exitStatus: 203 }, "ended", /program is missing/],
   ["its user is missing", { ...failed, result: "exit-code", exitStatus: 217 }, "ended", /user does not exist/],
@@ -103,8 +103,8 @@ describe("how a unit of systemd is", () => {
     assert.equal(unitNameOf("postgresql@15-main"), "postgresql@15-main.service");
     assert.equal(unitNameOf("cups.socket"), "cups.socket");
     assert.equal(unitNameProblem("postgresql@15-main.service"), null);
-    assert.match(unitNameProblem("cups.socket") ?? "", /not the name of a service/);
-    assert.match(unitNameProblem("../x.service") ?? "", /not the name of a service/);
+    assert.match(unitNameProblem("cups.socket") ?? "", /not the name of a systemd service/);
+    assert.match(unitNameProblem("../x.service") ?? "", /not the name of a systemd service/);
     assert.match(unitNameProblem("postgresql@.service") ?? "", /is a template.*postgresql@main\.service/);
   });
 

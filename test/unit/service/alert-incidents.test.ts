@@ -162,7 +162,7 @@ test("the end of what a node without a majority has reported itself is reported 
   cluster.own.push({ ...of, id: `0.2.${Date.now()}`, code, level, wallTimeMs: Date.now(), text: "No majority." });
   assert.deepEqual(brief(await cluster.wait(10 * MINUTE_MS)), [
     "problem: No majority.",
-    "resolved: This is over: No majority.",
+    "resolved: Resolved: No majority.",
   ]);
 });
 
@@ -175,7 +175,7 @@ test("two problems of one node are two incidents", async (context) => {
   };
   assert.deepEqual(brief(await find("witness")), ["problem: witness."]);
   assert.deepEqual(brief(await find("witness", "alerts")), ["problem: alerts."]);
-  assert.deepEqual(brief(await find("alerts")), ["resolved: This is over on node2: witness."]);
+  assert.deepEqual(brief(await find("alerts")), ["resolved: Resolved on node2: witness."]);
 });
 
 test("an alert of level information gets every event", async (context) => {

@@ -119,10 +119,10 @@ test("what is wrong with a receiver or a program is said without what may be sec
   assert.equal(await deliver(address, message), `127.0.0.1:${port} cannot be reached: ECONNREFUSED`);
 
   const program = join(directory, "tell");
-  assert.equal(await deliver(`${program} secret`, message), `${program} is not there`);
+  assert.equal(await deliver(`${program} secret`, message), `${program} does not exist`);
   writeFileSync(program, `#!/bin/sh\ncat > ${directory}/told; echo "$MUSTER_EVENT" >> ${directory}/told; exit $1\n`);
   chmodSync(program, 0o755);
-  assert.equal(await deliver(`${program} 3`, message), `${program} ended with exit code 3`);
+  assert.equal(await deliver(`${program} 3`, message), `${program} failed with exit code 3`);
   assert.equal(await deliver(`${program} 0`, message), null);
   assert.equal(readFileSync(join(directory, "told"), "utf8"), `${JSON.stringify(message)}\n${OWN.text}\n`);
   rmSync(directory, { recursive: true });

@@ -28,14 +28,14 @@ test("a lease that is renewed late has a command that gives it more time", () =>
   assert.deepEqual(finding, {
     code: "lease",
     text:
-      "The lease of n3 is renewed late again and again, and has nearly run out. While it has run out, clients do not " +
-      "reach the roles of n3. The machine or its network is overloaded. If that cannot be changed, have failures " +
-      "detected later.",
+      "The lease of n3 is repeatedly renewed late, and has nearly expired. While it is expired, clients do not " +
+      "reach the roles of n3. The machine or its network is overloaded. If that cannot be changed, increase the " +
+      "failure detection time.",
     command: "muster cluster set SameSubnetDelay=250ms SameSubnetThreshold=10 --dry-run",
   });
   assert.equal(more, undefined);
   const [ranOut] = leaseFindings("n3", { late: lateBy(-40), realTimeProblem: null }, true, 3, 2 * MINUTE_MS);
-  assert.match(ranOut!.text, /again and again, and has run out\./);
+  assert.match(ranOut!.text, /renewed late, and has expired\./);
 });
 
 test("real-time priority that was refused is said of what asked for it", () => {

@@ -43,6 +43,7 @@ test("reasons quote the output of programs only on request", () => {
     "it ended, last output: hush",
     `'check' ${describeExit(1, null)} (hush)`,
     `its run ${describeExit(null, "SIGKILL")} (hush)`,
+    "'check' did not exit within 50 ms (hush)",
     "'check' did not end within 50 ms (hush)",
   ]) {
     assert.equal(new Redaction([], false).text(`${text}\nnext`), `${text.split("hush")[0]}…\nnext`);

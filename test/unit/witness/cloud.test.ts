@@ -214,7 +214,7 @@ describe("what a store may do", () => {
       status: 200,
       body: "<IsTruncated>true</IsTruncated><NextContinuationToken>1</NextContinuationToken>",
     });
-    await assert.rejects(cloudStore(bucket(), "f").list(), /end/);
+    await assert.rejects(cloudStore(bucket(), "f").list(), /too many pages/);
   });
 
   test("an answer is read up to a limit", async () => {

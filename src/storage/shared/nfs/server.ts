@@ -208,5 +208,5 @@ export async function admitClients(names: NfsNames, clients: readonly string[]):
 }
 
 export async function endGrace({ directory }: NfsNames): Promise<void> {
-  await runScript("its grace period cannot be ended", END_GRACE_SCRIPT, [directory], LIMIT_MS);
+  await runScript("its grace period cannot be lifted", END_GRACE_SCRIPT, [directory], LIMIT_MS);
 }

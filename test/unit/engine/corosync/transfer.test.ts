@@ -193,7 +193,7 @@ test("a node cannot speak for another one, nor with another version, nor for ano
         "MUSTER_NOT_REACHABLE",
         /node 3 is not known/,
       ],
-      [transfer(ONE, credentials, { addresses: ["127.8.0.6"] }), "MUSTER_NOT_REACHABLE", /'two', not of 'one'/],
+      [transfer(ONE, credentials, { addresses: ["127.8.0.6"] }), "MUSTER_NOT_REACHABLE", /'two', not for 'one'/],
       [
         transfer(TWO, credentials, { addresses: ["127.8.0.4"], protocolVersion: 2 }),
         "MUSTER_VERSION_MISMATCH",
