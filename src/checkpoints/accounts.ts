@@ -13,7 +13,7 @@ interface Names {
   idOf(name: string): number | null;
 }
 
-/** Those that services run as stand in these files; others are written as numbers. */
+/** Service accounts are listed in these files. Other owners are stored as numbers. */
 export async function readAccounts(): Promise<Accounts> {
   const [users, groups] = await Promise.all(["/etc/passwd", "/etc/group"].map(readNames));
   return { users: users!, groups: groups! };

@@ -1,7 +1,7 @@
 /** Files as they follow a resource. */
 
 export interface FileSet {
-  /** What was read: of a path that is not among them, nothing is known. */
+  /** The paths that were read. Nothing is known about any other path. */
   readonly paths: readonly string[];
   /** Sorted by path, so that a directory stands before what is in it. */
   readonly files: readonly FollowedFile[];
@@ -40,7 +40,7 @@ export function unfinishedName(path: string, random: string): string {
   return `${path}.muster-new-${random}`;
 }
 
-/** In UTC, so that they stand in order. */
+/** In UTC, so that the names sort by time. */
 export function keptName(path: string, at: Date): string {
   const [day = "", time = ""] = at.toISOString().replaceAll(/[-:]/g, "").split(/[T.]/);
   return `${path}.muster-${day}-${time}`;

@@ -17,7 +17,7 @@ export class CannotFollow extends Error {}
 const SETTLED_MS = 100;
 const ATTEMPTS_MAX = 40;
 const ATTEMPT_PAUSE_MS = 50;
-/** One that is written without a pause is taken if it stood still while it was read. */
+/** A file that is written continuously is accepted if it did not change while it was read. */
 const SETTLED_ATTEMPTS = 20;
 const PERMISSIONS = 0o7777;
 
@@ -71,7 +71,7 @@ async function readOne(path: string, accounts: Accounts, bytesMax: number): Prom
   throw new CannotFollow(`${path} keeps changing.`);
 }
 
-/** @returns null when it is gone, or is not a file any more */
+/** @returns null when it is gone, or is no longer a file */
 async function readWhole(path: string, bytesMax: number): Promise<Buffer | null> {
   // Neither a link nor a pipe that took its place meanwhile is waited for or followed.
   const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK).catch(ifGone);

@@ -15,8 +15,8 @@ const TAG_BYTES = 16;
 const TEXT_BYTES_MAX = 4 * CHECKPOINT_BYTES_MAX;
 
 /**
- * All files that follow a resource are encrypted wherever they lie outside their own places, and all in the same way:
- * nobody has to know which of them are secret. The key comes from the cluster's own, which only root of a node reads.
+ * All checkpointed files are encrypted in the same way wherever they are stored outside their original paths, so there
+ * is no need to know which are secret. The key is derived from the cluster key, which only root on a node can read.
  */
 export class Sealing {
   readonly #keys: () => readonly { readonly contents: Buffer; readonly digests: Buffer }[];
@@ -29,7 +29,7 @@ export class Sealing {
     });
   }
 
-  /** The same for the same files, and without the key it says nothing of them. */
+  /** The same for the same files, and without the key it reveals nothing about them. */
   digest(files: FileSet): string {
     return hash(this.#keys()[0]!.digests, JSON.stringify(files));
   }
@@ -44,7 +44,7 @@ export class Sealing {
     return digest !== undefined && this.#keys().some(({ digests }) => hash(digests, contentOf(file)) === digest);
   }
 
-  /** @param digest whoever opens it must name it, so that no other files can take their place */
+  /** @param digest is required for decryption, so that no other files can take their place */
   async seal(files: FileSet, digest: string): Promise<Buffer> {
     return this.#encrypt(await promisify(gzip)(JSON.stringify(files)), digest);
   }

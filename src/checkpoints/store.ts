@@ -9,7 +9,7 @@ export type KnownFiles = Readonly<Record<string, string>>;
 
 const KNOWN = "known.json";
 const SAVED = /^(.+)\.([0-9a-f]{64})$/;
-/** What was just written is named by the cluster a moment later. */
+/** The cluster refers to newly written contents only a moment later. */
 const UNNAMED_MS = 10 * 60_000;
 
 /** What one node keeps of the files that follow resources: their encrypted contents, and how it had them itself. */
@@ -66,7 +66,7 @@ export class CheckpointStore {
   }
 
   /**
-   * Takes away what no resource needs any more.
+   * Removes contents that no resource still needs.
    *
    * @param needed the digests of all versions, by resource
    * @returns the needed contents that are missing, as resource and digest
@@ -97,7 +97,7 @@ function nameOf(resource: ResourceId, digest: string): string {
   return name;
 }
 
-/** One that cannot be read costs nothing but that local files are kept once more. */
+/** If the record cannot be read, the only cost is that local files are kept once more. */
 function readKnown(path: string): Readonly<Record<ResourceId, KnownFiles>> {
   try {
     return JSON.parse(readFileSync(path, "utf8")) as Readonly<Record<ResourceId, KnownFiles>>;

@@ -6,7 +6,7 @@ import { isOwnFile } from "./files.ts";
 /** Beyond it, changes are found by looking from time to time. */
 const DIRECTORIES_MAX = 256;
 
-/** Says when something in some directories may have changed. */
+/** Reports when something in some directories may have changed. */
 export class FileWatch {
   readonly #onChange: () => void;
   readonly #watchers = new Map<string, FSWatcher>();
@@ -15,7 +15,7 @@ export class FileWatch {
     this.#onChange = onChange;
   }
 
-  /** @param paths what shall be watched, in whatever place of it something changes @param directories in them */
+  /** @param paths the paths to watch, including everything below them @param directories in them */
   follow(paths: readonly string[], directories: readonly string[]): void {
     // A file that is replaced as a whole is another one: only its directory knows.
     const parents = new Map<string, string[]>();

@@ -14,7 +14,7 @@ const KEPT_MAX = 5;
 export interface WriteOptions {
   /** Of these alone, whatever else was saved. */
   readonly paths: readonly string[];
-  /** Whether this node had the file so when it last had the files: then nobody has changed it here since. */
+  /** Whether the file is as it was when this node last had the files, which means that it has no local changes. */
   readonly isKnown: (file: FollowedFile) => boolean;
   readonly now: () => Date;
 }
@@ -37,7 +37,7 @@ export async function writeFiles(saved: FileSet, { paths, isKnown, now }: WriteO
     if (isKnown(file)) await rm(file.path, { force: true });
     else kept.push(await keep(file.path, now()));
   };
-  // What is in a directory goes before the directory.
+  // A directory's contents are removed before the directory.
   for (const file of here.files.toReversed()) {
     if (names.has(file.path)) continue;
     if (file.kind === "directory") await removeEmpty(file.path);
@@ -69,7 +69,7 @@ async function create(file: FollowedFile, accounts: Accounts): Promise<void> {
   try {
     if (file.kind === "link") await symlink(file.target, unfinished);
     else {
-      // Nobody else may read it before it has its own permissions.
+      // No other user may read the file before it has its final permissions.
       const handle = await open(unfinished, "wx", 0o600);
       try {
         await handle.writeFile(Buffer.from(file.content, "base64"));

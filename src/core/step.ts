@@ -39,7 +39,7 @@ export interface StepOutcome {
   readonly error: ErrorBody | null;
   /** The request was handled before: nothing happened, and `error` is the answer of that time. */
   readonly duplicate: boolean;
-  /** A remark for the one who asked: "nothing to do", "used next time". */
+  /** A remark for the caller: "nothing to do", "used next time". */
   readonly note: string | null;
 }
 
@@ -214,17 +214,14 @@ function react(
   };
 }
 
-/** Ends the second half of a step: the state stands at this entry. */
+/** Commits the second half of a step, and advances the state to this entry. */
 function finish(state: ClusterState, stamp: Stamp): void {
   const { epoch, index, wallTimeMs } = stamp;
   state.tables.position.put(ONLY, { epoch, index, clusterTimeMs: clusterTimeAt(state, stamp), wallTimeMs });
   state.commit();
 }
 
-/**
- * What one role gives up another may take, and so on: each round places or stops something, and there is an end to
- * that.
- */
+/** One role may take what another releases. Each round places or stops something, so the loop terminates. */
 function serveAll(context: StepContext): void {
   for (let round = 0; round < SERVE_ROUNDS_MAX; round++) {
     serveTouched(context);
@@ -239,8 +236,8 @@ function repetition(state: ClusterState, requestId: RequestId): StepOutcome | nu
   const row = state.tables.requests.get(String(requestId.node));
   if (row === undefined || requestId.incarnation > row.incarnation) return null;
   if (requestId.incarnation < row.incarnation) {
-    // Nobody waits for a former incarnation; but a clock that was set back makes the present one look like it, and it
-    // must not be told that all is done.
+    // No caller waits for a former incarnation. But after a clock was set back, the current one looks like a former
+    // one, and must not get a false success.
     const refusal = new MusterError("MUSTER_NO_QUORUM", {
       reason:
         "a later start of this node is already known. If its clock was set back, correct it and restart the service",

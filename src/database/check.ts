@@ -20,7 +20,7 @@ import {
  * (a page that fell back to an older version has good checksums of its own), and counters that fit the log.
  */
 
-/** The file cannot be trusted; the message says why. */
+/** The file cannot be trusted; the message explains why. */
 export class Damage extends Error {
   override readonly name = "Damage";
 
@@ -75,7 +75,7 @@ export function load(database: DatabaseSync, path: string): Loaded {
   return { state, counters };
 }
 
-/** Comes before the tables are looked at: those of a newer release may be others. */
+/** Runs before the tables are checked, because a newer release may have different ones. */
 function assertFormat(database: DatabaseSync, path: string): void {
   const found = database.prepare("SELECT value, checksum FROM meta WHERE key = ?").get(META.format) as
     | { value?: string; checksum?: number }

@@ -19,7 +19,7 @@ export interface DurableChange {
   readonly value: string | null;
 }
 
-/** What is found when the file is opened. */
+/** The contents found when the file is opened. */
 export interface DurableState {
   readonly storeId: string;
   /** True when the copy was created again (first start, or set aside as damaged): it has no vote until re-admitted. */

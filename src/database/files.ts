@@ -101,7 +101,7 @@ export function publish(unfinished: string, path: string): void {
   syncFile(dirname(path));
 }
 
-/** True if a write-ahead log lies there without its store: what it holds can no longer be used. */
+/** True if a write-ahead log exists without its store: what it holds can no longer be used. */
 export function hasOrphanedLog(path: string): boolean {
   return !existsSync(path) && COMPANIONS.some((suffix) => existsSync(path + suffix));
 }

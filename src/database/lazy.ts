@@ -1,12 +1,12 @@
 import type { DurableChange, DurableWrite } from "./contract.ts";
 
-/** What is held at most: handing it over is not to hold the main loop up. */
+/** The maximum to buffer, so that handing it over does not stall the main loop. */
 const CHANGES_MAX = 1_024;
 const CHARACTERS_MAX = 1024 * 1024;
 
 /**
- * Lazy writes that wait, as one: a row that many of them change is written once. They say what is known of entries that
- * are in the log already, so that it makes no difference whether new entries come to the disk before or after them.
+ * Merges pending lazy writes: a row that many of them change is written once. They describe entries that are in the log
+ * already, so that it makes no difference whether new entries come to the disk before or after them.
  */
 export class LazyWrites {
   #committed = 0;

@@ -1,7 +1,7 @@
 import type { ErrorBody } from "../model/errors.ts";
 import type { DurableState, DurableWrite } from "./contract.ts";
 
-/** What the main thread and the database thread say to each other. Numbers of writes start at 1 and have no holes. */
+/** Messages between the main thread and the database thread. Numbers of writes start at 1 and have no holes. */
 
 /** Handed to the thread when it starts. */
 export interface WorkerOptions {

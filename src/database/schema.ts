@@ -5,7 +5,7 @@ import { emptyCounters } from "./rules.ts";
 
 /** The layout of a store. */
 
-/** Says in the header of the file whose it is: "MUST". */
+/** Identifies the application in the file header: "MUST". */
 export const APPLICATION_ID = 0x4d555354;
 /** Raised when the layout changes in a way an older release cannot read. */
 export const FORMAT = 1;

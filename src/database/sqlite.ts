@@ -22,7 +22,7 @@ export interface SqliteDatabaseOptions {
 const LAZY_MS = 50;
 /** When it has waited for so long it goes with the next write: no sync is made for it then. */
 const RIPE_MS = 25;
-/** A thread that does not end within this time is ended. */
+/** A thread that does not exit within this time is terminated. */
 const CLOSE_MS = 10_000;
 /** Most characters that may wait, unless a single write has more. */
 const QUEUE_CHARACTERS_MAX = 128 * 1024 * 1024;
@@ -111,7 +111,7 @@ class SqliteDatabase implements Database {
     this.#enqueue(write, done);
     if (this.#failure === null && !this.#isSending) {
       this.#isSending = true;
-      // What is written in one turn of the event loop goes over together.
+      // The writes of one turn of the event loop are sent together.
       queueMicrotask(() => this.#send());
     }
   }

@@ -37,7 +37,7 @@ const SQLITE_IOERR_SHORT_READ = 522;
 
 /** A checkpoint is made when the write-ahead log has about this many pages of 4 KiB. */
 const CHECKPOINT_PAGES = 1000;
-/** How many commits go by between two looks at the length of the log. */
+/** The number of commits between two checks of the log's length. */
 const CHECKPOINT_LOOK_COMMITS = 64;
 
 /** A damaged file, and a race with another process over it, and one more. */
@@ -73,7 +73,7 @@ export class Store {
     const { path } = options;
     assertWritable(path);
     let damage: DurableState["damage"] = null;
-    // What was created again and is damaged again is a broken disk, not a broken file.
+    // If a recreated file is damaged again, the disk is broken, not the file.
     for (let attempt = 1; attempt <= OPEN_ATTEMPTS; attempt++) {
       try {
         if (!existsSync(path) && !hasOrphanedLog(path)) create(path, damage);
@@ -339,7 +339,7 @@ function identityOf(path: string): number | null {
   return statSync(path, { throwIfNoEntry: false })?.ino ?? null;
 }
 
-/** What SQLite says of a file that was meant to be a store and is not. */
+/** SQLite's errors for a file that is not a valid store. */
 function damageOf(error: unknown): unknown {
   if (error instanceof Damage || error instanceof MusterError) return error;
   // A number beyond what JavaScript holds, or counters that are no JSON.

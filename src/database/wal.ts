@@ -1,12 +1,12 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 
 /**
- * Tells a torn end of SQLite's write-ahead log from damage in its middle (format: sqlite.org/fileformat2, 4).
+ * Distinguishes a torn end of SQLite's write-ahead log from damage in its middle (format: sqlite.org/fileformat2, 4).
  *
- * SQLite takes the log up to the first frame whose checksum is wrong and forgets the rest. That is right for
- * the end of a log whose last transaction was being written at a crash. But every commit is synced before the
- * next begins, so at most one transaction can be unfinished: when whole transactions follow the bad frame,
- * frames were lost that had been acknowledged.
+ * SQLite takes the log up to the first frame whose checksum is wrong and forgets the rest. That is right for the end of
+ * a log whose last transaction was being written at a crash. But every commit is synced before the next begins, so at
+ * most one transaction can be unfinished: when whole transactions follow the bad frame, frames were lost that had been
+ * acknowledged.
  */
 
 const HEADER_BYTES = 32;

@@ -11,7 +11,7 @@ import type { Program, ProgramResult } from "./programs.ts";
 export class Session {
   readonly domain: string;
   readonly controller: Controller;
-  /** Deleted when the session ends. */
+  /** Deleted when the session is closed. */
   readonly directory: string;
   #user = "";
 
@@ -36,7 +36,7 @@ export class Session {
     }
   }
 
-  /** Who is logged on. */
+  /** The user who is logged on. */
   get user(): string {
     return this.#user;
   }

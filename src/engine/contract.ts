@@ -1,9 +1,9 @@
 import type { Member, Recipients } from "../model/identifiers.ts";
 
 /**
- * Who is here, and messages between them (docs/architecture.md, docs/safety.md, "The log" "Engine contract").
- * Promised: the current members; FIFO per sender; delivery to self.
- * Not promised: the same last messages everywhere, no delivery in minorities, atomic changes.
+ * Membership, and messages between members (docs/architecture.md, docs/safety.md, "The log" "Engine contract").
+ * Promised: the current members; FIFO per sender; delivery to self. Not promised: the same last messages everywhere, no
+ * delivery in minorities, atomic changes.
  */
 export interface Engine {
   readonly self: Member;

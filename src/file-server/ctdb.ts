@@ -37,7 +37,7 @@ const TUNABLES = "KeepaliveLimit=1000000\nEnableBans=0\nRerecoveryTimeout=1\nMon
  * CTDB's protocol for a lock program: print 0 and stay while the lock is held, or print 1. A second program on the
  * holder's node must be refused too. Its command line must be the same on all nodes, or ctdbd exits.
  *
- * A leader that loses the lock stays the leader, and no recovery succeeds any more. So the program makes it resign.
+ * A leader that loses the lock stays the leader, and every later recovery fails. So the program makes it resign.
  */
 const LOCK_SCRIPT = `exec 9> "$0.held"
 if [ ! -e ${LEADER_FILE} ] || ! flock --nonblock 9; then printf 1; exit 0; fi

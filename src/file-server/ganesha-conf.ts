@@ -4,7 +4,10 @@ import { parseSubnet } from "../model/subnets.ts";
 /** The configuration of nfs-ganesha, as text. Pure. */
 
 export const NFS_PORT = 2049;
-/** The grace period ends earlier when all clients have reclaimed their state. It must not be shorter than the lease. */
+/**
+ * The grace period is lifted earlier when all clients have reclaimed their state. It must not be shorter than the
+ * lease.
+ */
 const LEASE_S = 30;
 const GRACE_S = 60;
 

@@ -47,7 +47,7 @@ export class Ganesha {
     this.#written = text;
     if (this.#daemon !== null) {
       this.#daemon.signal("SIGHUP");
-      // It reloads in the background, and does not say when that is done.
+      // It reloads in the background, and does not report when that is done.
       const untilMs = monotonicMs() + RELOAD_LIMIT_MS;
       do await sleepMs(RELOAD_POLL_MS);
       while ((await this.missing(shares)).length > 0 && monotonicMs() < untilMs);

@@ -129,7 +129,7 @@ export class Samba {
     if (reduced.length > 0) await this.#logOut(reduced.map(({ id }) => SHARE_GROUP_ID + id));
   }
 
-  /** By number, because a user who was removed has no name any more. */
+  /** By number, because a user who was removed no longer has a name. */
   async #logOut(userIds: readonly number[]): Promise<void> {
     const { sessions } = await readStatus(this.#site.layout);
     for (const { uid, server_id } of Object.values(sessions))

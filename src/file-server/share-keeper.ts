@@ -55,7 +55,7 @@ export class ShareKeeper {
     if (this.#applied?.values !== this.#context.values) this.check();
   }
 
-  /** Begins to look at the directories again. */
+  /** Begins to check the directories again. */
   check(): void {
     if (this.#isClosed || this.#isBusy) return;
     this.#isBusy = true;

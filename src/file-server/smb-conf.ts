@@ -31,7 +31,7 @@ const DEFAULTS: SambaOptions = {
   "log level": "0",
   // Otherwise a client without an account can list the shares and their paths.
   "restrict anonymous": "2",
-  // Every user of a share can change every file in it, until the modes or ACLs of a directory say otherwise.
+  // Every user of a share can change every file in it, until the modes or ACLs of a directory specify otherwise.
   "force group": SHARE_GROUP,
   "inherit permissions": "yes",
   // Without the execute bit, Samba refuses a client that opens an existing file with full access.

@@ -1,6 +1,6 @@
 import type { ResourceContext } from "../monitor/resource-type.ts";
 
-/** What is wrong with a running server, and would not be fixed by a restart. It is shown for as long as it lasts. */
+/** Problems of a running server that a restart would not fix. Each is shown for as long as it lasts. */
 export class Warnings {
   readonly #context: Pick<ResourceContext, "signalEmbeddedFailure">;
   readonly #texts = new Map<string, string>();

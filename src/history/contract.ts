@@ -6,8 +6,8 @@ import type { EventQuery } from "./events.ts";
 import type { FailoverQuery } from "./waterfall.ts";
 
 /**
- * What a node remembers of what it was told and what it decided, so that a decision of last night can be explained
- * today (docs/architecture.md "History"). Each node keeps its own; it is not part of the Cluster Database and protects
+ * A node's record of its inputs and decisions, so that a decision of last night can be explained today
+ * (docs/architecture.md "History"). Each node keeps its own; it is not part of the Cluster Database and protects
  * nothing.
  */
 
@@ -22,14 +22,14 @@ export interface HistoryQuery {
   readonly limit: number;
 }
 
-/** From where a moment can be played again: a state, and what was handled since. */
+/** The starting point for replaying a moment: a state, and the entries handled since. */
 export interface Replayable {
   readonly snapshot: string;
   readonly entries: readonly { readonly stamp: Stamp; readonly input: string }[];
 }
 
 export interface HistoryLimits {
-  /** Of the file; the oldest goes first. */
+  /** The size limit of the file. The oldest data is dropped first. */
   readonly bytesMax: number;
   readonly ageMsMax: number;
 }
@@ -37,7 +37,7 @@ export interface HistoryLimits {
 export const HISTORY_LIMITS: HistoryLimits = { bytesMax: 64 * 1_024 * 1_024, ageMsMax: 30 * 86_400_000 };
 /** Events are few and small, and looked for the longest. */
 export const EVENT_LIMITS: HistoryLimits = { bytesMax: 64 * 1_024 * 1_024, ageMsMax: 92 * 86_400_000 };
-/** A larger input is told of, but not kept. */
+/** A larger input is listed, but not kept. */
 export const INPUT_LENGTH_MAX = 256 * 1_024;
 export const LINES_MAX = 1_000;
 /** Entries that may wait for the history thread; beyond, the oldest of them are given up. */

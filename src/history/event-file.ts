@@ -29,7 +29,7 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS byRole ON events (role, wall, epoch, place, number);
   CREATE INDEX IF NOT EXISTS byResource ON events (resource, wall, epoch, place, number);
 `;
-/** Looking at the size costs a little: not after every event. */
+/** Checking the size has a cost, so it is not done after every event. */
 const PRUNE_EVERY = 500;
 /** The share of the events that goes when the file is too large. */
 const PRUNE_PART = 10;

@@ -3,8 +3,8 @@ import type { ClusterEvent, EventLevel } from "../model/events.ts";
 import { compareOrdinalIds } from "../model/identifiers.ts";
 
 /**
- * Which events are asked for, and in which order they are told: the same in the file of a node, in what several nodes
- * know together, and while they happen.
+ * Filters and orders events in the same way for a node's file, for merged results of several nodes, and for live
+ * streams.
  */
 
 /** Where an event stands among all others. */
@@ -31,7 +31,7 @@ export interface EventQuery {
   readonly limit: number;
 }
 
-/** Of a node's own event: it stands in no log, so its epoch is 0, then come the node and the time. */
+/** The id of a local event. It is not in the log, so its epoch is 0, followed by the node and the time. */
 export function ownEventId(node: number, wallTimeMs: number): string {
   return `0.${node}.${wallTimeMs}`;
 }

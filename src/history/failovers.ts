@@ -10,19 +10,19 @@ import type { HistoryFile } from "./file.ts";
 import { waterfall } from "./waterfall.ts";
 import type { FailoverQuery } from "./waterfall.ts";
 
-/** Of a role that has not been online again, the orders of this time are enough to see why. */
+/** For a role that has not been online again, the orders of this time are enough to see why. */
 const WATCHED_MS = 600_000;
 const EVENTS_MAX = 500;
 /** A node that was left out is in a view without it within this time, or nothing was measured. */
 const SILENCE_BEFORE_MS = 600_000;
-/** The log tells of the loss first. */
+/** The log records the loss first. */
 const WRITTEN_WITHIN_MS = 10_000;
 const SILENCES_MAX = 10;
 
 const { GroupFailover, GroupMoving, GroupOnline, NodeDown, NodeSilent } = EventCatalogue;
 const DECISIONS = [GroupFailover.code, GroupMoving.code];
 
-/** What the files of this node say of changes of owner, oldest first. */
+/** The changes of owner that this node's files record, oldest first. */
 export function readFailovers(
   { events, history }: { readonly events: EventFile; readonly history: HistoryFile },
   { limit, id, ...range }: FailoverQuery,
@@ -58,7 +58,7 @@ interface Span {
   readonly group: string;
   readonly sinceMs: number;
   readonly untilMs: number;
-  /** Of the role, until it was online or something else was decided. */
+  /** Covers the role, until it was online or something else was decided. */
   readonly events: readonly ClusterEvent[];
 }
 
@@ -96,7 +96,7 @@ function viewOf(entry: HistoryEntry | null): ViewOfDecision {
 
 interface Cause {
   readonly cause: ClusterEvent | null;
-  /** Of a node that was lost: for how long nothing had come from it. */
+  /** How long a lost node had been silent. */
   readonly silence: ClusterEvent | null;
 }
 

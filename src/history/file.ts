@@ -19,16 +19,16 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS entriesByWall ON entries (wall);
   CREATE TABLE IF NOT EXISTS states (after INTEGER PRIMARY KEY, wall INTEGER NOT NULL, state BLOB NOT NULL) STRICT;
 `;
-/** Looking at the size costs a little: not after every entry. */
+/** Checking the size has a cost, so it is not done after every entry. */
 const PRUNE_EVERY = 200;
 /** The share of the entries that goes when the file is too large. */
 const PRUNE_PART = 10;
-/** As it stands in the body of an entry: JSON in JSON. */
+/** As it appears in the body of an entry: JSON in JSON. */
 const COMMAND = '{\\"kind\\":\\"command\\"';
 
 /** Entries with orders that are read for one time. */
 const ORDERS_MAX = 20_000;
-/** As they stand in the body of an entry that has some. */
+/** As they appear in the body of an entry that has some. */
 const ORDERS = '"orders":[{';
 
 interface InTime {

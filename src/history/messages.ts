@@ -6,7 +6,7 @@ import type { HistoryLimits, HistoryQuery, Replayable } from "./contract.ts";
 import type { EventQuery } from "./events.ts";
 import type { FailoverQuery } from "./waterfall.ts";
 
-/** What the main thread and the history thread say to each other. */
+/** Messages between the main thread and the history thread. */
 
 export interface WorkerOptions {
   readonly path: string;

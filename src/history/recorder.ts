@@ -10,7 +10,7 @@ const STATE_EVERY = 500;
 /** So many records of the state weigh as much as one entry. */
 const RECORDS_PER_ENTRY = 4;
 
-/** Decides what is kept of each entry, and when a state is, from which the entries after it can be played again. */
+/** Decides what is kept of each entry, and when a state is, from which the entries after it can be replayed. */
 export class HistoryRecorder {
   readonly #store: HistoryStore;
   #state: ClusterState | null = null;
@@ -46,7 +46,7 @@ export class HistoryRecorder {
       names: namesIn(input, state),
     });
     this.#sinceState += 1;
-    // What was fetched from another node, or begun again, does not follow from the entries before it.
+    // A state that was fetched from another node, or begun again, does not follow from the entries before it.
     if (isNewState || this.#sinceState >= Math.max(STATE_EVERY, Math.ceil(state.recordCount / RECORDS_PER_ENTRY))) {
       this.#sinceState = 0;
       this.#store.keepState(snapshotOf());

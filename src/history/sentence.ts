@@ -22,7 +22,7 @@ export function sentenceOf(entry: HistoryEntry): string {
   const input = JSON.parse(entry.input) as CoreInput;
   if (input.kind === "command" && input.command.verb !== "core.record" && refusal !== null)
     return `${typed(input.command)} was refused: ${refusal}.`;
-  // Who is in a view says more than its first event.
+  // The members of a view are more informative than its first event.
   const nameOf = (id: number | string): string => entry.names?.[id] ?? (typeof id === "number" ? `node ${id}` : id);
   if (input.kind === "view") {
     const members = input.members.map(({ node }) => nameOf(node));

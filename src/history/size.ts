@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 
-/** What is in a file, without the pages that are free. */
+/** The size of a file without its free pages. */
 export function bytesUsed(database: DatabaseSync): number {
   const row = database
     .prepare(

@@ -21,7 +21,7 @@ export interface HistoryOptions {
   readonly onFailure: (problem: string) => void;
   /** After a failure, such as a full disk, it is tried again. */
   readonly retryMs?: number;
-  /** After so long without work its thread ends, until there is some again. */
+  /** The thread exits after this much idle time, and is restarted on demand. */
   readonly restMs?: number;
 }
 
@@ -144,7 +144,7 @@ class ThreadedHistory implements HistoryStore {
   recordEvents(events: readonly ClusterEvent[]): void {
     if (this.#isDown()) return;
     this.#unsentEvents.push(...events);
-    // Who did what is known to no other node: it does not wait for more.
+    // No other node has this audit event, so it is written without waiting for more.
     if (this.#thread?.isAwake === false && events.some(({ level }) => level === "audit")) this.#send(null);
     else this.#sendSoon();
   }

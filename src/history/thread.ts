@@ -4,10 +4,10 @@ import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 
 export interface HistoryThreadOptions {
   readonly worker: WorkerOptions;
-  /** After so long without work it ends. */
+  /** The thread exits after this much idle time. */
   readonly restMs: number;
   readonly onMessage: (message: FromWorker) => void;
-  /** It ended although it was not told to. */
+  /** The thread exited unexpectedly. */
   readonly onFailure: (problem: string) => void;
 }
 
@@ -20,7 +20,7 @@ const CLOSE_MS = 2_000;
 export class HistoryThread {
   readonly #options: HistoryThreadOptions;
   #worker: Worker | null = null;
-  /** For the next thread; null = the present one has not been told to close. */
+  /** For the next thread; null = the present one has not been asked to close. */
   #waiting: ToWorker[] | null = null;
   #rest: NodeJS.Timeout | undefined;
   #exited: Promise<void> = Promise.resolve();
@@ -45,7 +45,7 @@ export class HistoryThread {
     else this.#waiting.push(message);
   }
 
-  /** What was posted is written first, unless that takes too long. */
+  /** Posted messages are written first, unless that takes too long. */
   async close(): Promise<void> {
     const limit = setTimeout(() => void this.terminate(), CLOSE_MS);
     while (this.#worker !== null) {
@@ -55,7 +55,7 @@ export class HistoryThread {
     clearTimeout(limit);
   }
 
-  /** What was posted is lost. */
+  /** Posted messages are lost. */
   async terminate(): Promise<void> {
     if (this.#worker === null) return;
     this.#waiting = [];

@@ -21,11 +21,11 @@ export interface FailoverTraces {
   readonly decision: ClusterEvent;
   /** What it followed from; null = nothing, or it is no longer known. */
   readonly cause: ClusterEvent | null;
-  /** How long the lost node had been silent; null = nobody who answers measured it. */
+  /** How long the lost node had been silent; null = no reachable node measured it. */
   readonly silence: ClusterEvent | null;
   /** The role was online last: there. */
   readonly before: ClusterEvent | null;
-  /** Of the role, until it was online or something else was decided. */
+  /** Covers the role, until it was online or something else was decided. */
   readonly events: readonly ClusterEvent[];
   /** Entries with orders to the role; null = they are no longer kept. */
   readonly entries: readonly OrdersOfEntry[] | null;
@@ -125,14 +125,14 @@ function answerAlone({ resource, wallTimeMs }: ClusterEvent): FailoverStep {
   return { what: "start", resource, fromMs: null, untilMs: wallTimeMs };
 }
 
-/** Between the end of the old copy and the first order to start, somebody may have had to wait. */
+/** Between the stop of the old copy and the first order to start, the role may have had to wait. */
 function waitBefore(
   { decision, cause, entries, hasTakeoverWaits }: FailoverTraces,
   stops: readonly FailoverStep[],
   starts: readonly FailoverStep[],
 ): FailoverStep[] {
   const isLoss = cause?.code === NodeDown.code;
-  // Nothing says since when it was started.
+  // There is no record of when its start began.
   if (entries === null) return isLoss ? [{ what: "lease", resource: null, fromMs: null, untilMs: null }] : [];
   const untilMs = starts[0]?.fromMs ?? null;
   const fromMs = Math.max(decision.wallTimeMs, ...stops.map((stop) => stop.untilMs ?? 0));

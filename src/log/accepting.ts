@@ -4,8 +4,8 @@ import type { LogState, Installing } from "./state.ts";
 import type { LogWrite } from "./types.ts";
 
 /**
- * Part 2: how long those that the view leaves out may still be serving, as far as this node can tell. Asked when the
- * base is in the log, also when no member is left out: the ACCEPT acknowledges the base, and with it the weights in it.
+ * Part 2: how long those that the view leaves out may still be serving, as far as this node knows. Asked when the base
+ * is in the log, also when no member is left out: the ACCEPT acknowledges the base, and with it the weights in it.
  */
 export function askForTakeoverWaits(state: LogState, installing: Installing): void {
   const { install } = installing;

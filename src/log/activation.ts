@@ -126,7 +126,7 @@ export function tryActivate(state: LogState): void {
   resubmitRequests(state);
 }
 
-/** Who was in the last view known here and is not in this one may not return with the same incarnation. */
+/** A node that was in the last view known here and is not in this one may not return with the same incarnation. */
 function noteGone(state: LogState, install: Install): void {
   for (const member of state.lastMembers) if (!includes(install.members, member)) exclude(state, member, install.epoch);
   state.excluded = state.excluded.filter((one) => !includes(install.members, one.member));

@@ -7,7 +7,7 @@ import { send } from "./state.ts";
 
 export function onClaimed(state: LogState, epoch: number, outcome: ClaimOutcome): void {
   const { ballot } = state;
-  // Something else has come between: what was won for this epoch is used for no other.
+  // Another event has intervened: a claim won for this epoch is never used for another.
   if (ballot === null || ballot.epoch !== epoch || ballot.claiming === null) return;
   const { claiming } = ballot;
   const retryMs = state.options.claimRetryMs;

@@ -21,7 +21,7 @@ export function payloadOf(body: EntryBody): string {
   return body.type === "input" ? body.payload : JSON.stringify({ kind: "weights", weights: body.weights });
 }
 
-/** The form in which a durable entry lies in the database. */
+/** The form in which a durable entry is stored in the database. */
 export function encodeEntry(entry: LogEntry): { sequence: number; epoch: number; payload: string } {
   const { index, clusterTimeMs, wallTimeMs, origin, body } = entry;
   return {

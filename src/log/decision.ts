@@ -6,7 +6,7 @@ import type { Ballot, LogState } from "./state.ts";
 import { assertRule, send } from "./state.ts";
 import type { Exclusion, Install, MemberState } from "./types.ts";
 
-/** What the proposer makes of the STATEs it got (docs/safety.md, rules 4 to 6): continue, ask the witness, or wait. */
+/** The proposer's decision on the STATEs it got (docs/safety.md, rules 4 to 6): continue, ask the witness, or wait. */
 
 /** Whether those that answered could continue alone, if need be with the witness. */
 export function mayGoOn(states: readonly MemberState[]): boolean {

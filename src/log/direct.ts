@@ -7,10 +7,9 @@ import type { LogEntry, LogMessage } from "./types.ts";
 import { ENTRIES_BYTES_MAX, ENTRIES_PER_MESSAGE_MAX } from "./types.ts";
 
 /**
- * How the orderer's entries travel (docs/safety.md, "Messages outside of the group's order"). An entry is told from
- * every other by its epoch and index, and an acknowledgement is true for ever: neither needs the order of the group. So
- * durable entries go to each member as datagrams, which wait for no token, and the group carries only what did not
- * arrive.
+ * How the orderer's entries travel (docs/safety.md, "Messages outside of the group's order"). An entry is identified by
+ * its epoch and index, and an acknowledgement is true for ever: neither needs the order of the group. So durable
+ * entries go to each member as datagrams, which wait for no token, and the group carries only what did not arrive.
  */
 
 /**
@@ -20,8 +19,8 @@ import { ENTRIES_BYTES_MAX, ENTRIES_PER_MESSAGE_MAX } from "./types.ts";
 const RESEND_MS = 200;
 
 /**
- * After so many that arrived, one that did not is sent again and no reason to lose the next: a member stood still, or
- * the network had a bad moment.
+ * After this many datagrams have arrived, a lost one is resent without abandoning datagrams: a member stalled, or the
+ * network failed briefly.
  */
 const PROVEN_ENTRIES = 256;
 
@@ -147,14 +146,14 @@ export function confirm(state: LogState, view: View, node: NodeId): void {
     direct.backOffMs = BACK_OFF_MIN_MS;
 }
 
-/** An acknowledgement of this member has arrived, whatever it says. */
+/** An acknowledgement of this member has arrived, whatever its content. */
 export function noteAnswer(view: View, node: NodeId): void {
   view.direct.unanswered.delete(node);
 }
 
 /**
- * Before what a tick says is noted: when acknowledgements of a member do not arrive here, a writer that waits for one
- * waits for its ticks.
+ * Called before a tick's content is recorded: when acknowledgements of a member do not arrive here, a writer that waits
+ * for one waits for its ticks.
  */
 export function noteToldByTick(state: LogState, view: View, node: NodeId, index: number): void {
   const { direct } = view;
@@ -203,7 +202,7 @@ function mayGoDirectly(state: LogState, view: View, entries: readonly LogEntry[]
   )
     return false;
   if (state.clock.nowMs < direct.multicastUntilMs) return false;
-  // What lives in memory is not acknowledged: no member would know that it was lost. Votes are rare, and ride with the
+  // Volatile entries are not acknowledged: no member would know that one was lost. Votes are rare, and ride with the
   // group.
   if (
     !entries.every(
@@ -215,7 +214,7 @@ function mayGoDirectly(state: LogState, view: View, entries: readonly LogEntry[]
   return install.members.every((member) => view.acknowledged.has(member.node));
 }
 
-/** @param isTelling they say what is committed, too */
+/** @param isTelling they also carry the commit index */
 function messagesOf(view: View, entries: readonly LogEntry[], isTelling = false): LogMessage[] {
   const told = isTelling ? { committed: view.committedIndex } : {};
   let hash = view.newestHash;

@@ -1,10 +1,7 @@
 import type { Weights } from "../model/votes.ts";
 import type { LogEntry, LogRecovery, LogTag } from "./types.ts";
 
-/**
- * The durable entries of this node, as far as they are kept in memory, and the vote
- * weights that stand in them.
- */
+/** The durable entries of this node, as far as they are kept in memory, and the vote weights stored in them. */
 export class EntryStore {
   #entries: LogEntry[];
   /** Sequence and epoch of the entry before the first kept one. */
@@ -105,8 +102,8 @@ export class EntryStore {
 
   #noteWeights(entry: LogEntry): void {
     const newest = this.#weights.at(-1)!;
-    // A forced start begins with newer votes than its log ends with: entries fetched behind a copy must not bring the
-    // old ones back.
+    // A forced start begins with newer votes than the last ones in its log: entries fetched behind a copy must not
+    // bring the old ones back.
     if (
       entry.body.type === "weights" &&
       entry.sequence! > newest.sequence &&

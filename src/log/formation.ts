@@ -28,7 +28,7 @@ import type { FetchedLog, Install, LogMessage, MemberState, RuntimePosition } fr
  * log, INSTALL, ACCEPT.
  */
 
-/** Lengths of silence between two messages of who waits. */
+/** The interval between two messages of a waiting node, in silence periods. */
 const PRESENT_EVERY = 4;
 
 /** Asks for rows and entries, whatever of them is here already. */
@@ -264,7 +264,7 @@ function alignRuntimeWithCopy(state: LogState, installing: Installing, upTo: num
 export function onStateFetched(state: LogState, epoch: number, position: RuntimePosition, applied: number): void {
   const installing = state.installing;
   if (installing === null || installing.install.epoch !== epoch || installing.position !== null) return;
-  // A copy of the log may begin after this state ends; one taken inside the epoch will do.
+  // A copy of the log may begin after the position of this state; one taken inside the epoch will do.
   if (applied < state.entries.first - 1) {
     installing.retryState = true;
     return;

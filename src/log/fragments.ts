@@ -38,7 +38,7 @@ export class Fragmenter {
   }
 }
 
-/** Tells one incarnation of a node from the others. */
+/** Distinguishes one incarnation of a node from the others. */
 export function senderOf(member: Member): string {
   return `${member.node}.${member.incarnation}`;
 }

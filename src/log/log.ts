@@ -229,7 +229,7 @@ function onMessage(state: LogState, from: Member, message: LogMessage): void {
     case "tick":
       return onTick(state, from, message, "group");
     case "read":
-      // Who asks may be one of those who get entries late.
+      // The requester may be one of the members that get entries late.
       sendOwed(state);
       return onRead(state, from, message);
     case "readAt":

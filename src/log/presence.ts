@@ -38,9 +38,9 @@ export function presenceTick(state: LogState): void {
   }
   const { view } = state;
   if (view === null) return;
-  // Who was paused itself knows nothing of the others' silence.
+  // A node that was itself paused cannot judge the silence of others.
   if (pausedMs > detectionMs / 2) for (const node of view.heardAtMs.keys()) view.heardAtMs.set(node, nowMs);
-  // The loop may come round more often; a quarter is room for its being late.
+  // The loop may run more often. A quarter is the margin for its being late.
   if (nowMs - view.tickedAtMs >= 0.75 * tickMs) {
     view.tickedAtMs = nowMs;
     sendTick(state, view, "period");
@@ -54,7 +54,7 @@ export function presenceTick(state: LogState): void {
   }
 }
 
-/** One storage below all machines stands still: no disk has more than this one, and leaving would help nobody. */
+/** Storage shared by all machines has stalled: no disk is ahead of this one, and leaving would not help. */
 function isSameForAll({ view, options }: LogState): boolean {
   if (view === null || view.install.members.length === 1) return false;
   const others = [...view.acknowledged].filter(([node]) => node !== options.self.node);
@@ -199,7 +199,7 @@ export function onRead(state: LogState, from: Member, message: Extract<LogMessag
 
 function waitForEvidence(state: LogState, view: View, from: Member, id: number): void {
   // All members see the acknowledgements: another node may have answered for an entry that this one does not know
-  // committed. What was answered before the question has been numbered before it.
+  // committed. What was answered before the read has been numbered before it.
   view.readsWaiting.push({ from, id, index: view.nextIndex - 1, tickNumber: view.tickNumber + 1 });
   sendTick(state, view, "question");
 }

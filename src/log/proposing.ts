@@ -10,7 +10,7 @@ export const FAILED_FETCHES_MAX = 3;
 /** As long as the others give a new incarnation to copy everything. */
 export const NEWCOMER_PATIENCE_MS = 60_000;
 
-/** Ends the epoch; the lowest candidate proposes at once, the others when no other node did. */
+/** Closes the epoch; the lowest candidate proposes at once, the others when no other node did. */
 export function startForming(state: LogState, reason: string): void {
   const tookPart = state.view !== null || state.installing !== null;
   endEpoch(state, reason);
@@ -51,8 +51,8 @@ export function sayHow(state: LogState, how: PresentState): void {
 }
 
 /**
- * Whether this node fetches what it lacks and asks the others for patience. Who has not been in a view yet
- * runs nothing, and may take its time. Who has must be back while its roles may still run.
+ * Whether this node fetches what it lacks and asks the others for patience. A node that has not been in a view yet runs
+ * nothing, and may take its time. One that has been in a view must be back while its roles may still run.
  */
 export function fetchesWhatItLacks(state: LogState): boolean {
   const { installing, lastMembers, clock } = state;

@@ -2,7 +2,7 @@ import { sameMember } from "../model/identifiers.ts";
 import { isOrderer, send } from "./state.ts";
 import type { LogState, View } from "./state.ts";
 
-/** The question or its answer was lost. */
+/** The request or its answer was lost. */
 export function askAgain(state: LogState, view: View): void {
   if (isOrderer(state)) return;
   for (const [id, index] of state.reads) if (index === null) send(state, { kind: "read", epoch: view.epoch, id });

@@ -18,13 +18,13 @@ import { PENDING_ENTRIES_MAX } from "./types.ts";
 
 const HASHES_KEPT = 512;
 
-/** Entries are dropped when so many more than must be are kept: this part of those. */
+/** Entries are dropped once the surplus exceeds this fraction of the required number. */
 const COMPACT_PART = 8;
 
 /** A request that was not seen in an entry for that long is sent again. */
 const RESUBMIT_MS = 1_000;
 
-/** What a tick looks after while a view is active. */
+/** The periodic work of a tick in an active view. */
 export function replicationTick(state: LogState): void {
   const { view } = state;
   if (view === null) return;
@@ -72,7 +72,7 @@ export function onRequest(state: LogState, message: Extract<LogMessage, { kind: 
 function order(state: LogState, view: View, durable: boolean, origin: Origin, lowest: number, payload: string): void {
   if (durable) {
     const key = `${origin.node}.${origin.incarnation}`;
-    // Each origin's requests are ordered one after the other: the core tells a repeated one by its number.
+    // Each origin's requests are ordered one after the other: the core recognizes a repeated one by its number.
     const expected = Math.max((view.ordered.get(key) ?? 0) + 1, lowest);
     if (origin.number !== expected) return;
     view.ordered.set(key, origin.number);
@@ -100,7 +100,7 @@ function number(state: LogState, view: View, durable: boolean, origin: Origin | 
 // ---- entries ---------------------------------------------------------------
 
 /**
- * Appends entries of the active epoch in index order; a hole in what the group carries ends the epoch here (rule 8).
+ * Appends entries of the active epoch in index order; a hole in what the group carries closes the epoch here (rule 8).
  */
 export function receive(state: LogState, view: View, entries: readonly LogEntry[], way: Way): void {
   const durable: LogEntry[] = [];
@@ -213,9 +213,10 @@ export function confirmView(state: LogState, view: View): void {
 }
 
 /**
- * Rule 9: committed is what a quorum has on its disks. All members see the acknowledgements, so each can tell.
+ * Rule 9: committed is what a quorum has on its disks. All members see the acknowledgements, so each can determine
+ * that.
  *
- * @param told by the orderer, which has seen them first
+ * `told` comes from the orderer, which has seen them first.
  */
 export function advanceCommit(state: LogState, view: View, told = -1): void {
   const weights = state.entries.weightsInForce(state.committed);

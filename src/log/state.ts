@@ -27,7 +27,7 @@ export interface LogState {
   promised: number;
   accepted: number;
   /**
-   * Whom the view of the accepted epoch was to have: an incarnation that is not among them is left out for good (rule
+   * The intended members of the accepted epoch's view: an incarnation that is not among them is left out for good (rule
    * 3).
    */
   acceptedMembers: readonly Member[];
@@ -58,7 +58,7 @@ export interface LogState {
   suspects: Member[];
   /** Members of the last view that reported a divergence before they left. */
   readonly diverged: Map<NodeId, Divergence>;
-  /** Members that said why they leave, until a view has reported it. */
+  /** Members that announced why they leave, until a view has reported it. */
   readonly departures: Map<NodeId, { readonly member: Member; readonly reason: string }>;
 
   status: LogStatus;
@@ -66,7 +66,7 @@ export interface LogState {
   highestSeen: number;
   /** When this node proposes, if no other node got further. */
   proposeAtMs: number | null;
-  /** When this node says again that it is here although it has no view. */
+  /** When this node announces again that it is here although it has no view. */
   presentAtMs: number;
   ballot: Ballot | null;
   /** This node's proposal was refused since the membership last changed. */
@@ -80,7 +80,7 @@ export interface LogState {
   readonly tickets: Map<number, { readonly sinceMs: number; readonly proceed: () => void }>;
   nextTicket: number;
   lastTickMs: number | null;
-  /** Between the last two looks at the time: much more than usual when this node stood still. */
+  /** Time between the last two clock readings. It is much longer than usual after this node has stalled. */
   sinceTickMs: number;
   resubmitAtMs: number;
 
@@ -117,7 +117,7 @@ export interface Installing {
   state: "own" | "empty" | "fetched";
   /** ACCEPTs seen, for the orderer. */
   readonly accepts: Set<NodeId>;
-  /** Newest takeover waits that the ACCEPTs told, the longest of each node. */
+  /** Newest takeover waits that the ACCEPTs reported, the longest of each node. */
   waits: readonly TakeoverWait[];
   /** What this node knows of those that were left out; null = it has been asked, and has not answered. */
   ownWaits: readonly TakeoverWait[] | null;
@@ -336,11 +336,11 @@ export function clusterNowMs(state: LogState, view: View): number {
   return Math.max(state.clusterTimeMs, view.clusterBaseMs + Math.floor(state.clock.nowMs - view.activeSinceMs));
 }
 
-/** Ends the epoch at this node (rule 1): nothing more is appended, acknowledged or stepped in it. */
+/** Closes the epoch at this node (rule 1): nothing more is appended, acknowledged or stepped in it. */
 export function endEpoch(state: LogState, reason: string): void {
   if (state.view !== null) {
     state.effects.push({ kind: "deactivate", reason });
-    // The next view goes on from here: also an hour without entries is one that roles have waited.
+    // The next view continues from this time: an hour without entries also counts as time that roles have waited.
     state.clusterTimeMs = clusterNowMs(state, state.view);
     state.view = null;
   }
@@ -359,9 +359,9 @@ export function assertRule(holds: boolean, rule: string): asserts holds {
 export interface Ticking {
   /** The members but this one. */
   readonly others: readonly NodeId[];
-  /** Of each member: the newest that came past the group. */
+  /** The newest tick of each member that arrived outside the group. */
   readonly newest: Map<NodeId, number>;
-  /** And when. */
+  /** When each of those arrived. */
   readonly heardAtMs: Map<NodeId, number>;
   /** Numbers of the last two that this node sent, without those in between. */
   own: readonly [number, number];
@@ -381,11 +381,11 @@ export interface Direct {
   unconfirmedBytes: number;
   /** When each member last acknowledged something new. */
   readonly progressAtMs: Map<NodeId, number>;
-  /** This node stood still and looks again after it has heard what came meanwhile. */
+  /** This node has stalled, and checks again after reading the messages that arrived meanwhile. */
   isHearing: boolean;
   /** Entries that have come to all members past the group, and were acknowledged, since one was lost. */
   arrived: number;
-  /** How often in a row a tick, and no acknowledgement, told what a member has. */
+  /** How often in a row a tick, rather than an acknowledgement, reported what a member has. */
   readonly unanswered: Map<NodeId, number>;
   /** Until then the group carries everything: datagrams did not arrive. */
   multicastUntilMs: number;
@@ -393,15 +393,15 @@ export interface Direct {
   readonly thrift: Thrift;
 }
 
-/** The orderer's own: who gets a stream of entries at once. */
+/** Orderer only: the members that get a stream of entries immediately. */
 export interface Thrift {
-  /** That have followed each other closely. */
+  /** The number of rounds that have followed each other closely. */
   rounds: number;
   /** The members of the last quorum, and the orderer. The same array for as long as they are the same. */
   quick: readonly NodeId[];
   /** What the other members have not been sent yet. */
   owed: { readonly sentTo: readonly NodeId[]; readonly entries: LogEntry[] } | null;
-  /** When entries last said what is committed. */
+  /** When entries last carried the commit index. */
   toldAtMs: number;
 }
 

@@ -8,11 +8,13 @@ import type { LogEntry } from "./types.ts";
  * once. What counts as committed does not change.
  */
 
-/** So often the others get their entries, and all members are told what is committed. */
+/** The interval at which the other members get their entries, and all members get the commit index. */
 const PERIOD_MS = 20;
 /** If no round comes to take them along. A writer waits so long when one of the quick members stalls. */
 const OWED_MS = 25;
-/** So many rounds in a row, each soon after the one before, are a stream. Single commands always go to everybody. */
+/**
+ * This many rounds in a row, each soon after the one before, are a stream. Single commands always go to all members.
+ */
 export const STREAM_ROUNDS = 8;
 
 export function createThrift(): Thrift {
@@ -32,7 +34,7 @@ export function noteQuorum({ install, acknowledged, round, direct: { thrift } }:
   if (quick.length !== thrift.quick.length || !thrift.quick.every(isQuick)) thrift.quick = quick;
 }
 
-/** Who gets these entries at once; null = everybody. */
+/** The members that get these entries immediately; null = all. */
 export function quickFor(
   { install, direct: { thrift } }: View,
   entries: readonly LogEntry[],
@@ -44,7 +46,7 @@ export function quickFor(
   return entries.every(({ origin }) => origin === null || quick.includes(origin.node)) ? quick : null;
 }
 
-/** Whether this round brings everybody up to date. All at once, so that the rounds in between are not disturbed. */
+/** Whether this round brings all members up to date. All at once, so that the rounds in between are not disturbed. */
 export function takeTurnToTell({ clock }: LogState, { direct: { thrift } }: View): boolean {
   if (clock.nowMs - thrift.toldAtMs < PERIOD_MS) return false;
   thrift.toldAtMs = clock.nowMs;

@@ -7,11 +7,11 @@ import type { LogMessage } from "./types.ts";
 
 /**
  * How ticks travel (docs/safety.md, "Messages outside of the group's order"). Each one in the group wakes the token on
- * all nodes, and needs neither its order nor its care: the next one says all of it again. So members send them as
- * datagrams, and the group carries those that may not arrive.
+ * all nodes, and needs neither its order nor its reliability: the next one repeats all its content. So members send
+ * them as datagrams, and the group carries those that may not arrive.
  */
 
-/** Who has sent none past the group for longer may not hear those of this node either. */
+/** A member that has sent none past the group for longer may not hear those of this node either. */
 const QUIET_TICKS = 1.5;
 /** After ticks that did not come back, the group carries all of them for so long. */
 const BY_GROUP_MS = 10_000;
@@ -32,7 +32,7 @@ export function createTicking(members: readonly Member[], self: Member): Ticking
   };
 }
 
-/** @param isPeriodic it is the one of its period, and neither an answer nor a question */
+/** @param isPeriodic it is the one of its period, and neither an answer nor a request */
 export function spreadTick(
   state: LogState,
   view: View,
@@ -51,7 +51,7 @@ export function spreadTick(
   send(state, tick);
 }
 
-/** While anything is out of the ordinary, everybody in the group hears the ticks in its order. */
+/** While anything is out of the ordinary, every member of the group receives the ticks in its order. */
 function mayGoDirectly(state: LogState, view: View): boolean {
   const { members, learners } = view.install;
   return (
@@ -76,7 +76,7 @@ function needsGroup(state: LogState, view: View): boolean {
   return isOrderer(state) && (nowMs - direct.multicastAtMs < TOLD_MS || nowMs - ticking.groupAtMs >= TOLD_AGAIN_MS);
 }
 
-/** @returns false for one that was overtaken: a newer one of the same member has said all of it */
+/** @returns false for one that was overtaken: a newer one of the same member supersedes it */
 export function noteDirectTick(
   { clock }: LogState,
   view: View,
@@ -90,7 +90,7 @@ export function noteDirectTick(
   return true;
 }
 
-/** Until the next tick is due, while the view has nothing under way and everybody is heard. */
+/** Until the next tick is due, while the view has nothing under way and every member is heard. */
 export function restMs(state: LogState): number {
   const { view, requests, reads, tickets, clock } = state;
   if (view === null || requests.size + reads.size + tickets.size + view.outbox.length > 0) return 0;

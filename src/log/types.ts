@@ -4,7 +4,7 @@ import type { TakeoverWait, Voter, Weights, WeightsInForce, WitnessVote } from "
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome } from "../quorum/witness.ts";
 
-/** Place of run-time state: the epoch it was active in and the index of the last entry stepped. */
+/** Position of run-time state: the epoch it was active in and the index of the last entry stepped. */
 export interface RuntimePosition {
   readonly epoch: number;
   readonly index: number;
@@ -37,16 +37,16 @@ export interface LogEntry {
 export interface LogTag {
   readonly accepted: number;
   readonly sequence: number;
-  /** Epoch of the entry at `sequence`: with it, equal ends mean equal logs. 0 for an empty log. */
+  /** Epoch of the entry at `sequence`: with it, equal last entries mean equal logs. 0 for an empty log. */
   readonly lastEntryEpoch: number;
 }
 
-/** What a member says of itself in a formation (rule 2). */
+/** What a member reports about itself in a formation (rule 2). */
 export interface MemberState {
   readonly member: Member;
   readonly store: string;
   readonly tag: LogTag;
-  /** Whom the view of the accepted epoch was to have. */
+  /** The intended members of the accepted epoch's view. */
   readonly acceptedMembers: readonly Member[];
   /** This incarnation has been in a view: it may be serving something. */
   readonly hasServed: boolean;
@@ -88,7 +88,8 @@ export type LogMessage =
       /** Try again after that long; null = when the membership changes. */ readonly retryMs: number | null;
     }
   /**
-   * Said by who has no view: that it is here, the epoch it promised and what that has come to, and who may not return.
+   * Sent by a node without a view: its presence, the epoch that it promised and that epoch's state, and the
+   * incarnations that may not return.
    */
   | {
       readonly kind: "present";
@@ -179,7 +180,7 @@ export interface Install {
   readonly orderer: Member;
   /** Position of the run-time state all continue from; null = it starts empty. */
   readonly runtime: RuntimePosition | null;
-  /** Who stood behind the claim that decided the view; null = the votes of its nodes did. */
+  /** The voters behind the claim that decided the view; null = the votes of its nodes did. */
   readonly claim: readonly Voter[] | null;
   readonly lineage: number;
   readonly forcedFrom: ForcedFrom | null;
@@ -219,7 +220,7 @@ export type LogInput =
   | { readonly kind: "fetchFailed"; readonly epoch: number; readonly what: "log" | "state" }
   /** The core of the orderer would have these votes; numbered when it may be (rule 10). */
   | { readonly kind: "weightsWanted"; readonly weights: Weights }
-  /** What came of asking the witness; counts for this epoch alone. */
+  /** The outcome of the claim on the witness. It counts only for this epoch. */
   | { readonly kind: "claimed"; readonly epoch: number; readonly outcome: ClaimOutcome }
   /** How long each of those that `askTakeoverWaits` names may still be serving. */
   | { readonly kind: "takeoverWaits"; readonly epoch: number; readonly waits: readonly TakeoverWait[] }
@@ -263,7 +264,7 @@ export interface Lineage {
 
 export type LogEffect =
   | { readonly kind: "send"; readonly message: LogMessage }
-  /** Past the group's order, also to this member; only where {@link LogOptions.direct} says that there is a way. */
+  /** Past the group's order, also to this member; only where {@link LogOptions.direct} allows it. */
   | { readonly kind: "sendDirectly"; readonly message: LogMessage; readonly to: Recipients }
   /** For what cannot wait for a tick: the log is to get this input after a time. */
   | { readonly kind: "remind"; readonly afterMs: number; readonly input: LogInput }
@@ -348,7 +349,7 @@ export interface LogOptions {
   readonly build?: string;
   /** Silence after which a formation continues without a member (T of docs/safety.md). */
   readonly silenceMs: number;
-  /** Between two ticks that are not answers; how often the log is told of the time is another matter. */
+  /** Between two ticks that are not answers; how often the log gets the time is independent of this. */
   readonly tickMs: number;
   /** A member of an active view whose ticks stay away that long is treated as lost (rule 3). */
   readonly detectionMs: number;
@@ -367,7 +368,7 @@ export interface LogOptions {
    * more.
    */
   readonly takeoverWaitMs: number;
-  /** The same for processes that only their own permit ends; absent = as long. */
+  /** The same for processes that only their own permit stops; absent = as long. */
   readonly permitWaitMs?: number;
   /** The engine can send datagrams past the group's order. */
   readonly direct?: boolean;
@@ -405,7 +406,7 @@ export interface LogRecovery {
 }
 
 export const ENTRIES_PER_MESSAGE_MAX = 64;
-/** Room for the frame around the payloads in one message of the engine. */
+/** Space for the frame around the payloads in one message of the engine. */
 export const ENTRIES_BYTES_MAX = 24 * 1024;
 export const REQUESTS_IN_FLIGHT_MAX = 128;
 export const PENDING_ENTRIES_MAX = 20_000;

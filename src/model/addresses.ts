@@ -35,7 +35,7 @@ export function addressBytes(text: string, field = "Address"): Uint8Array {
   return Uint8Array.from(address.toByteArray());
 }
 
-/** Of a text that is known to be an address. Node's `isIPv6` compiles a pattern first, for milliseconds. */
+/** For a text that is known to be an address. Node's `isIPv6` compiles a pattern first, for milliseconds. */
 export function isVersion6(address: string): boolean {
   return address.includes(":");
 }

@@ -16,7 +16,7 @@ export interface Subscription {
   readonly query: string;
 }
 
-/** Where events go, so that people are told: a web address, or a program on the nodes. */
+/** The target of an alert: a URL, or a program on the nodes. */
 export interface AlertRecord {
   readonly id: string;
   readonly name: string;
@@ -24,13 +24,13 @@ export interface AlertRecord {
   readonly to: string;
   /** Events of this level and worse. */
   readonly level: EventLevel;
-  /** What nodes wrote down for themselves before is not sent. */
+  /** Local events that nodes recorded before this are not sent. */
   readonly sinceWallMs: number;
   /** The last event that was sent, by its {@link sourceOf}. */
   readonly sent: Readonly<Record<string, EventId>>;
   /** What was reported and is open, or may return; absent = nothing. */
   readonly incidents?: readonly Incident[];
-  /** Absent = people or programs are told. */
+  /** Absent = an ordinary alert, not the subscription of a management tool. */
   readonly subscription?: Subscription;
 }
 
@@ -45,7 +45,7 @@ export interface AlertView {
   /** Without what may be secret in it. */
   readonly to: string;
   readonly level: EventLevel;
-  /** null = people or programs are told. */
+  /** null = an ordinary alert, not the subscription of a management tool. */
   readonly subscription: Subscription | null;
 }
 
@@ -55,7 +55,7 @@ export function sourceOf(event: EventId): string {
   return epoch === "0" ? node : "log";
 }
 
-/** How trying an alert went on one node. */
+/** The result of testing an alert on one node. */
 export interface AlertTrial {
   readonly node: string;
   /** null = it was sent. */
@@ -66,7 +66,7 @@ export function isWebAddress(to: string): boolean {
   return /^https?:\/\//i.test(to);
 }
 
-/** Of an address the host can be seen, of a command line the program: all else often holds a key. */
+/** Shows only the host of a URL or the program of a command line, because the rest often holds a key. */
 const ADDRESS = /^(https?:\/\/)(?:([^/?#@]*)@)?([^/?#]*[/?]?)([^]*)$/i;
 const PROGRAM = /^((?:"[^"]*"|'[^']*'|[^\s"'])+\s+)([^]+)$/;
 

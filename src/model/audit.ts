@@ -34,7 +34,7 @@ export interface AuditQuery {
   readonly role?: string | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
-  /** The newest so many. */
+  /** Return at most this many of the newest entries. */
   readonly limit: number;
 }
 

@@ -14,7 +14,7 @@ export interface ClusterBackup {
   readonly document: ClusterDocument;
   /** The names of all its nodes; absent in older backups. */
   readonly nodes?: readonly string[];
-  /** The free part of the database. */
+  /** The key-value store. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }
 
@@ -35,5 +35,5 @@ export interface RestorePlan extends DocumentChanges {
 
 export const BACKUP_FORMAT = 1;
 
-/** What Muster itself keeps among the free keys is worth nothing later. */
+/** Muster's internal keys in the key-value store are useless after a restore. */
 export const OWN_KEYS = "muster/";

@@ -6,7 +6,7 @@ export interface CallFigures {
   /** "online", "isAlive" … */
   readonly entry: string;
   readonly calls: number;
-  /** Threw, or said that the resource is not alive. */
+  /** Threw, or reported that the resource is not alive. */
   readonly failed: number;
   /** Did not answer within their time limit. */
   readonly late: number;
@@ -14,7 +14,7 @@ export interface CallFigures {
   readonly longestMs: number;
 }
 
-/** A type, with how its calls went on each node that answers, since its service was started. */
+/** A type, with its call statistics from each reachable node since that node's service started. */
 export interface ResourceTypeAnswer extends ResourceTypeView {
   readonly calls: readonly (CallFigures & { readonly node: string })[];
 }

@@ -1,4 +1,6 @@
-/** What programs are told of changes (Windows: notifications). Beside events, which are for people, it is complete. */
+/**
+ * Change notifications for programs (Windows: notifications). Unlike events, which are for people, they are complete.
+ */
 
 export const CHANGE_OBJECTS = [
   "cluster",
@@ -32,7 +34,7 @@ export interface ObjectChange {
 
 /** What one entry of the log changed: the same on every node. */
 export interface ClusterChange {
-  /** Its place in the log: who has lost the connection goes on after it, on any node. */
+  /** The position in the log. A client that has lost its connection resumes after it, on any node. */
   readonly id: string;
   readonly changes: readonly ObjectChange[];
   /** Some changes may be missing before this one: read again what matters. */
@@ -47,7 +49,7 @@ export interface ChangeFilter {
   readonly name?: string;
 }
 
-/** The changes that somebody has asked for. */
+/** The changes that match a client's filter. */
 export function filterChanges(changes: readonly ObjectChange[], { objects, what, name }: ChangeFilter): ObjectChange[] {
   const wanted = name?.toLowerCase();
   return changes.filter(

@@ -5,21 +5,21 @@ import type { Generation, NodeId } from "./identifiers.ts";
 /** Paths of one resource. */
 export const CHECKPOINT_PATHS_MAX = 16;
 export const CHECKPOINT_PATH_LENGTH_MAX = 1_024;
-/** What all files of one resource hold together. */
+/** The total size of one resource's files. */
 export const CHECKPOINT_BYTES_MAX = 4 * 1024 * 1024;
 /** Files, directories and links of one resource. */
 export const CHECKPOINT_FILES_MAX = 2_000;
-/** What the files of all resources of a cluster hold together: every node has them on its disk. */
+/** The total size of all checkpointed files in a cluster: every node has them on its disk. */
 export const CHECKPOINTS_BYTES_MAX = 512 * 1024 * 1024;
-/** Names of kept files that are told. */
+/** The number of kept files that are reported by name. */
 export const CHECKPOINT_KEPT_MAX = 20;
 
 /** Earlier versions that are kept: the newest ones, and beside them the newest with which the resource worked. */
 export const CHECKPOINT_VERSIONS = { newest: 5, worked: 2 } as const;
 
-/** What the cluster knows of the files of one resource. The files themselves lie on the disks of the nodes. */
+/** What the cluster knows of the files of one resource. The files themselves are stored on the disks of the nodes. */
 export interface CheckpointRecord {
-  /** Of the role, when a node last took the files: what comes from an earlier one is too late. */
+  /** The role's generation when a node last took the files. Reports of earlier generations are rejected. */
   readonly generation: Generation;
   /** The node on which the files are as the resource left them; null = none has had them yet. */
   readonly holder: NodeId | null;
@@ -34,9 +34,9 @@ export interface CheckpointRecord {
 }
 
 export interface SavedFiles {
-  /** Names the contents without telling anything of them. */
+  /** Identifies the contents without revealing them. */
   readonly digest: string;
-  /** Who saved them. */
+  /** The node that saved them. */
   readonly node: NodeId;
   readonly atWallMs: number;
   /** Files, directories and links. */
@@ -68,7 +68,7 @@ export interface CheckpointsView {
   readonly problem: string | null;
 }
 
-/** Too much would follow: directories that hold what belongs to a machine. */
+/** Directories that belong to the machine, and are too broad to checkpoint. */
 const WHOLE_DIRECTORIES: readonly string[] = [
   "/",
   "/bin",

@@ -58,7 +58,7 @@ export interface ResourceDocument {
   readonly type: string;
   /** Absent = as its role. */
   readonly online?: boolean;
-  /** Of a role on several nodes: only its primary has it. */
+  /** For a role on several nodes: only its primary has it. */
   readonly primary?: true;
   /** "[address] and ([disk] or [share])" */
   readonly needs?: string;
@@ -85,7 +85,7 @@ export interface RuleDocument {
 
 export interface UserDocument {
   readonly access: Access;
-  /** Which an operator may operate; absent = all. */
+  /** The roles that an operator may operate; absent = all. */
   readonly roles?: readonly string[];
   readonly login?: string;
   readonly certificate?: string;
@@ -100,13 +100,13 @@ export interface AlertDocument {
   readonly subscription?: Subscription;
 }
 
-/** What has to be done for a cluster to be as a document says. */
+/** The changes that make a cluster match a document. */
 export interface DocumentChanges {
   /** In the order in which they work, each also as it is typed. */
   readonly commands: readonly { readonly command: Command; readonly words: string }[];
   /** What is there and not in the document, such as "role web". It stays, unless it is to be deleted. */
   readonly others: readonly string[];
-  /** Of the roles that the document names: what is configured already, and not in force yet. */
+  /** For the roles that the document names: what is configured already, and not in force yet. */
   readonly restartPending?: readonly PendingChange[];
   /** About values that may not mean what their author thinks. */
   readonly warnings?: readonly string[];

@@ -31,7 +31,7 @@ export interface FreshCopy {
   readonly copy: string;
   /** Also if its device is not empty. */
   readonly force: boolean;
-  /** Of the ledger when it was allowed. */
+  /** The version of the ledger when it was allowed. */
   readonly version: number;
   /** The other copy has yet to show that DRBD calls it up to date. Until then this one may hold the newest data. */
   readonly isUnconfirmed?: true;
@@ -45,7 +45,7 @@ export const LEDGER_CLIENTS_MAX = 64;
 export type DriverChange =
   /** A start begins. From now on, all requests of older starts are refused. */
   | { readonly kind: "take"; readonly generation: number }
-  /** Of the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */
+  /** For the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */
   | {
       readonly kind: "client";
       readonly generation: number;
@@ -74,7 +74,7 @@ export interface LedgerSender {
   readonly lineage: number;
 }
 
-/** What came of a request, once it is committed. */
+/** The outcome of a request, once it is committed. */
 export interface LedgerAnswer {
   /** Why it was refused, as a clause; null = it was accepted. */
   readonly refusal: string | null;

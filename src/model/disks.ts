@@ -95,7 +95,7 @@ export interface DiskConsent {
 export interface DiskRecord {
   /** How many claims there have been. */
   readonly claims: number;
-  /** Of a disk without a fence: the last claim, unless that is released. Its node may be writing. */
+  /** For a disk without a fence: the last claim, unless that is released. Its node may be writing. */
   readonly holder: DiskHolder | null;
   readonly consent: DiskConsent;
   /** Absent = no driver has recorded anything. */
@@ -161,7 +161,7 @@ export interface DiskView {
   readonly mountPoint: string;
   /** The nodes that have checked within the last minute that they reach it. */
   readonly reachedBy: readonly string[];
-  /** Of a replicated disk; otherwise empty. */
+  /** The copies of a replicated disk; otherwise empty. */
   readonly copies: readonly { readonly node: string; readonly device: string; readonly isComplete: boolean }[];
   readonly reason: string;
 }

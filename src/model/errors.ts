@@ -8,9 +8,8 @@ import { toolErrors } from "./errors/tools.ts";
 import { quoteWord } from "./quote.ts";
 
 /**
- * The one error catalogue. Every error that leaves Muster has a stable code, says what
- * happened, and says what to do next. Exit codes follow sysexits and Pacemaker's table
- * where the meanings agree (reference: field 6.2).
+ * The one error catalogue. Every error that leaves Muster has a stable code, states what happened, and suggests what to
+ * do next. Exit codes follow sysexits and Pacemaker's table where the meanings agree (reference: field 6.2).
  */
 
 export const ErrorCatalogue = {
@@ -37,7 +36,7 @@ export interface ErrorBody {
   readonly details: ErrorDetails;
 }
 
-/** A refusal as it is remembered: its words are made when it is read, and may be written better at any time. */
+/** A stored refusal. Its text is generated when it is read, so the wording may change at any time. */
 export type Refusal = Pick<ErrorBody, "code" | "details">;
 
 export class MusterError extends Error {
@@ -51,7 +50,7 @@ export class MusterError extends Error {
     this.details = details;
   }
 
-  /** Who knows better than the catalogue what helps gives it as a detail: the right command depends on the case. */
+  /** A caller can override the catalogue's advice with a detail, because the right command depends on the case. */
   get next(): string {
     const { next } = this.details;
     return next === undefined ? fillCommands(ErrorCatalogue[this.code].next, this.details) : String(next);
@@ -88,7 +87,7 @@ export class MusterError extends Error {
     );
   }
 
-  /** Wraps what was not foreseen, keeping the cause. */
+  /** Wraps an unexpected error, keeping the cause. */
   static from(error: unknown): MusterError {
     if (error instanceof MusterError) return error;
     return new MusterError(

@@ -1,11 +1,11 @@
 import type { EventId } from "./identifiers.ts";
 
-/** Worst first. The last one is for who asks for it: who changed what, beside what happened. */
+/** Worst first. The last level, which records who changed what, is shown only on request. */
 export const EVENT_LEVELS = ["critical", "error", "warning", "information", "audit"] as const;
 
 export type EventLevel = (typeof EVENT_LEVELS)[number];
 
-/** One that a node wrote down for itself: it stands in no log, so its epoch is 0. */
+/** A local event of one node. It is not in the replicated log, so its epoch is 0. */
 export function isOwnEvent(id: string): boolean {
   return id.startsWith("0.");
 }
@@ -24,13 +24,13 @@ export interface ClusterEvent {
   readonly node: string | null;
   readonly group: string | null;
   readonly resource: string | null;
-  /** Which instance, interface, network or problem it is about, where the names above do not say. */
+  /** Which instance, interface, network or problem it is about, where the names above do not identify it. */
   readonly subject?: string;
   /** A whole sentence. */
   readonly text: string;
   /** The one command that helps, where something is wrong. */
   readonly next: string | null;
-  /** What was measured, and is told when it was over: from when until when (wall time). */
+  /** A measured interval in wall time, reported after it is over. */
   readonly lasted?: { readonly fromMs: number; readonly untilMs: number };
 }
 
@@ -223,7 +223,7 @@ export const EventCatalogue = {
 
 export type EventName = keyof typeof EventCatalogue;
 
-/** What a node writes down for itself: it stands in no log, so the core never makes it. */
+/** Local events of a node. They are not in the replicated log, so the core never creates them. */
 export const OWN_EVENTS = [
   "Asked",
   "MonitorDied",
@@ -238,5 +238,5 @@ export const OWN_EVENTS = [
 
 export type OwnEventName = (typeof OWN_EVENTS)[number];
 
-/** What every node finds in the log of the cluster. */
+/** Events that every node derives from the replicated log. */
 export type ClusterEventName = Exclude<EventName, OwnEventName | `Nlb${string}`>;

@@ -121,7 +121,7 @@ export interface Plan {
   readonly events: readonly ClusterEvent[];
   /** Cluster time that would pass until nothing more happens. */
   readonly durationMs: number;
-  /** In the end no set of nodes may go on: no role is served. */
+  /** No set of nodes would have a quorum afterwards, so no role is served. */
   readonly stopped: boolean;
   /** False when the plan was cut off at its limits. */
   readonly quiet: boolean;
@@ -132,17 +132,17 @@ export interface Plan {
   readonly heartbeat?: HeartbeatView;
 }
 
-/** What came of a command. */
+/** The outcome of a command. */
 export interface Done {
   /** False for a dry run. */
   readonly done: boolean;
   /** A remark: "It is there already." */
   readonly note: string | null;
-  /** Where in the log it stands. */
+  /** Its position in the log. */
   readonly at: { readonly epoch: number; readonly index: number } | null;
-  /** Of a dry run: what would happen. */
+  /** For a dry run: what would happen. */
   readonly plan: Plan | null;
-  /** Of a `set`: what differs now. */
+  /** For a `set`: what differs now. */
   readonly changes?: readonly SettingChange[];
 }
 

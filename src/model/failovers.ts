@@ -1,6 +1,6 @@
 import type { EventId } from "./identifiers.ts";
 
-/** Where the time of a change of owner goes, in the order in which it goes. */
+/** The phases of a change of owner, in order. */
 export const FAILOVER_STEPS = ["silence", "view", "stop", "lease", "wait", "start", "address"] as const;
 
 export type FailoverStepKind = (typeof FAILOVER_STEPS)[number];
@@ -21,9 +21,9 @@ export interface FailoverStep {
   readonly what: FailoverStepKind;
   /** Which resource; null = the whole role. */
   readonly resource: string | null;
-  /** null = not known: no node that answers remembers it. */
+  /** null = not known: no reachable node recorded it. */
   readonly fromMs: number | null;
-  /** null = not known, or it has not ended. */
+  /** null = not known, or it has not finished. */
   readonly untilMs: number | null;
 }
 
@@ -46,7 +46,7 @@ export interface Failover {
   readonly steps: readonly FailoverStep[];
 }
 
-/** Of one answer; each costs a few looks into the files. */
+/** The limit for one response. Each costs a few file reads. */
 export const FAILOVERS_MAX = 200;
 
 /** "web address: address taken over" */
@@ -54,7 +54,7 @@ export function stepText({ what, resource }: FailoverStep): string {
   return resource === null ? failoverStepWords[what] : `${resource}: ${failoverStepWords[what]}`;
 }
 
-/** null = not known, or it has not ended. */
+/** null = not known, or it has not finished. */
 export function stepLengthMs({ fromMs, untilMs }: FailoverStep): number | null {
   return fromMs === null || untilMs === null ? null : untilMs - fromMs;
 }

@@ -27,7 +27,7 @@ export const FINDING_CODES = [
 
 export type FindingCode = (typeof FINDING_CODES)[number];
 
-/** A node is not healthy, and says so to all others. */
+/** A problem that a node reports about itself to all others. */
 export interface NodeFinding {
   readonly code: FindingCode;
   /** Whole sentences that name the node: they are read on every node. */
@@ -41,7 +41,7 @@ export interface NodeFinding {
 /** Clocks that are further apart are reported as a fault. */
 export const CLOCK_DIFFERS_MS = 5_000;
 
-/** Texts may hold what a program or the system said. */
+/** Texts may hold output of a program or the system. */
 export const FINDING_TEXT_MAX = 1_000;
 
 /** What a node did, or would do, so that services of roles are started by the cluster alone. */

@@ -1,4 +1,4 @@
-/** How a cluster is, in three levels: the first thing that people and monitoring look at. */
+/** The health of a cluster in three levels: the first thing that administrators and monitoring check. */
 
 /** One line for people, with the one command that helps; null = there is none. */
 export interface HealthLine {
@@ -13,7 +13,7 @@ export interface RiskLine extends HealthLine {
 }
 
 /**
- * _broken_: something wanted does not run, or a node says that it is not healthy. _atRisk_: a single loss would stop
+ * _broken_: something wanted does not run, or a node reports that it is not healthy. _atRisk_: a single loss would stop
  * the cluster or leave a role without a node. _checking_: nothing is broken, and the losses are still being checked.
  */
 export const healthLevels = ["broken", "atRisk", "checking", "well"] as const;

@@ -68,9 +68,11 @@ export interface HeartbeatToken {
 
 /** What a cut of the network does to the roles of a node that hears no majority. */
 export interface CutView {
-  /** One that is shorter changes nothing. */
+  /** A shorter outage changes nothing. */
   readonly survivedMs: number;
-  /** When it lasts, the node has ended its roles so long after it began, at the latest. Others start them then. */
+  /**
+   * If the outage lasts, the node has stopped its roles at most this long after it began. Other nodes start them then.
+   */
   readonly endedMs: number;
 }
 
@@ -83,7 +85,7 @@ export interface FailoverWaits {
   readonly permitMs: number;
 }
 
-/** What the heartbeat properties come to. */
+/** The effective values of the heartbeat properties. */
 export interface HeartbeatView {
   /** The engine's token as the properties ask for it. */
   readonly tokenMs: number;
@@ -148,18 +150,18 @@ function pairToken(properties: HeartbeatProperties, pair: "SameSubnet" | Distanc
 /**
  * The token by which a node may act for itself (lease, permits): the shortest of the weights in force. An echo may have
  * been given before the newest weights were on a disk, by a node that has forgotten them since: until they are known to
- * be committed, the longer token is nobody's to use. `profileTokenMs` stands for weights that carry none.
+ * be committed, no node may use the longer token. `profileTokenMs` stands for weights that carry none.
  */
 export function actingTokenMs(weights: WeightsInForce, profileTokenMs: number): number {
   return Math.min(...tokensOf(weights, profileTokenMs));
 }
 
-/** The token by which messages are sent: the shortest of all that somebody may still expect them by. */
+/** The token by which messages are sent: the shortest of all that a node may still expect them by. */
 export function sendingTokenMs(weights: WeightsInForce, profileTokenMs: number): number {
   return Math.min(...tokensOf(weights, profileTokenMs), ...formerTokensOf(weights));
 }
 
-/** The token by which others are waited for: the longest of all that somebody may still act by. */
+/** The token by which others are waited for: the longest of all that a node may still act by. */
 export function waitingTokenMs(weights: WeightsInForce, profileTokenMs: number): number {
   return Math.max(...tokensOf(weights, profileTokenMs), ...formerTokensOf(weights));
 }

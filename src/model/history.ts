@@ -50,7 +50,7 @@ export interface HistoryLine {
 /** Why something was as it was. */
 export type PastExplanation = Explanation | ResourceExplanation | NodeExplanation | QuorumExplanation;
 
-/** A moment of the past, as the node knew it that knows most of it. */
+/** The state at a past moment, from the node with the most complete history of it. */
 export interface PastView {
   readonly atMs: number;
   readonly node: string;

@@ -9,7 +9,7 @@ export interface Member {
   readonly incarnation: number;
 }
 
-/** Who gets a datagram. With neither field, all members get it at once. */
+/** The recipients of a datagram. With neither field, all members get it at once. */
 export interface Recipients {
   /** No other member gets it. */
   readonly only?: readonly NodeId[];
@@ -28,7 +28,7 @@ export type ResourceId = string;
 export type Generation = number;
 
 /**
- * Largest index of an entry inside one epoch; the orderer ends the epoch before it is passed. Forced epochs are 64
+ * Largest index of an entry inside one epoch; the orderer closes the epoch before it is passed. Forced epochs are 64
  * times the minutes since 2020 (docs/safety.md, rule 13): with 22 bits for the index a generation stays a safe integer
  * until the year 2083.
  */
@@ -37,7 +37,7 @@ export const NODES_MAX = 64;
 /** Addresses of a node in separate networks: as many links as corosync has. */
 export const LINKS_MAX = 8;
 
-/** The place of an entry in the history of the cluster as one number: epochs order first, then indices. */
+/** The position of an entry in the history of the cluster as one number: epochs order first, then indices. */
 export function generationAt(epoch: number, index: number): Generation {
   return epoch * (INDEX_MAX + 1) + index;
 }

@@ -7,11 +7,11 @@ export interface IncidentKind {
   /** The first of these is reported. Further ones belong to the same incident. */
   readonly opens: readonly EventName[];
   readonly closes: readonly EventName[];
-  /** The fields of these events that tell one incident of this kind from another. */
+  /** The fields of these events that distinguish one incident of this kind from another. */
   readonly per: readonly ("node" | "group" | "resource" | "subject")[];
   /**
-   * The cluster's state decides when it is over, and a closing event only supplies the text. For kinds that can end
-   * without one.
+   * The cluster's state decides when it is over, and a closing event only supplies the text. For kinds that can be
+   * resolved without one.
    */
   readonly check?: "node" | "role" | "finding";
 }
@@ -25,7 +25,7 @@ const OF_ROLE = { closes: ["GroupOnline", "GroupOffline"], per: ["group", "subje
 export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
   node: { opens: ["NodeDown", "QuorumLost", "ServiceLeft"], closes: ["NodeUp"], per: ["node"], check: "node" },
   role: { opens: ["ResourceFailed", "ResourceRestart", "GroupFailover", "GroupWaiting", "GroupPreempted"], ...OF_ROLE },
-  // The cluster has given up, which is news for an administrator who was told that it is recovering.
+  // The cluster has given up, which is news for an administrator who was notified that it is recovering.
   roleFailed: { opens: ["GroupNotOnline", "FailoverThresholdExceeded"], ...OF_ROLE },
   healthCheck: {
     opens: ["HealthCheckFailed"],
@@ -61,7 +61,7 @@ export const INCIDENTS_MAX = 500;
 export const INCIDENTS_PER_NOTE = 50;
 export const INCIDENT_TEXT_MAX = 300;
 
-/** What tells one incident from another. */
+/** The fields that identify an incident. */
 export interface IncidentKey {
   /** A name in {@link INCIDENT_KINDS}; for an event without an end, its code. */
   readonly kind: string;
@@ -76,10 +76,10 @@ export interface IncidentKey {
 export interface Incident extends IncidentKey {
   /** The event that was reported first. Incidents that began together share it. */
   readonly id: EventId;
-  /** Of the event that opened it. */
+  /** Taken from the event that opened it. */
   readonly text: string;
   readonly reportedMs: number;
-  /** When it last changed. It only grows, so it also tells which of two notes is newer. */
+  /** When it last changed. It only grows, so it also shows which of two notes is newer. */
   readonly changedMs: number;
   readonly isFlapping: boolean;
   /** The event that closed it, unless another has opened it again since. */

@@ -64,13 +64,13 @@ export interface ViewInput {
   readonly ordererBuild?: string;
   /** Nodes that left the previous view because their state differed. */
   readonly diverged?: readonly Divergence[];
-  /** Nodes that said why they left, each with a clause. */
+  /** Nodes that reported why they left, each with a clause. */
   readonly departures?: readonly { readonly node: NodeId; readonly reason: string }[];
   /** Nodes that were left out and may still be serving. */
   readonly holds?: readonly TakeoverWait[];
-  /** Nobody knows what ran before: every configured node that is not here may be serving for that long. */
+  /** The previous run-time state is unknown: every configured node that is not here may be serving for that long. */
   readonly holdAbsentMs?: number;
-  /** The same for processes that only their own permit ends; absent = as long. */
+  /** The same for processes that only their own permit stops; absent = as long. */
   readonly holdAbsentPermitMs?: number;
 }
 
@@ -80,11 +80,11 @@ export interface WeightsInput {
   readonly weights: Weights;
 }
 
-/** A level: what the node that looks after the witness knows of it. */
+/** Level-triggered: the state of the witness, from the node that monitors it. */
 export interface WitnessInput {
   readonly kind: "witness";
   readonly from: Member;
-  /** Of the configuration it speaks of. */
+  /** Identifies the witness configuration that this refers to. */
   readonly witness: string;
   readonly state: "online" | "failed";
   /** For people; required when it failed. */
@@ -92,7 +92,7 @@ export interface WitnessInput {
 }
 
 /**
- * The monitor of a dead service has closed the gate and ended everything: nobody needs to wait for that incarnation
+ * The monitor of a dead service has closed the gate and stopped everything: no role needs to wait for that incarnation
  * (docs/safety.md, "The lease").
  */
 export interface ReleasedInput {
@@ -113,7 +113,7 @@ export interface ReleasedMember extends Member {
   readonly keepsMachines?: true;
 }
 
-/** A level: the interfaces of a node, and whom it hears through each (Windows: heartbeats). */
+/** Level-triggered: the interfaces of a node, and which nodes it hears through each (Windows: heartbeats). */
 export interface ConnectivityInput {
   readonly kind: "connectivity";
   readonly from: Member;
@@ -131,32 +131,32 @@ export interface ConnectivityInput {
   }[];
 }
 
-/** A level: everything that a node finds wrong with itself. */
+/** Level-triggered: everything that a node finds wrong with itself. */
 export interface FindingsInput {
   readonly kind: "findings";
   readonly from: Member;
   readonly findings: readonly NodeFinding[];
 }
 
-/** A level: which resources a node could not start. */
+/** Level-triggered: which resources a node could not start. */
 export interface ReadinessInput extends ReadinessReport {
   readonly kind: "readiness";
   readonly from: Member;
 }
 
-/** A level: the mounts of a node, and what it confirms as a coordinator. */
+/** Level-triggered: the mounts of a node, and what it confirms as a coordinator. */
 export interface VolumesInput extends VolumesReport {
   readonly kind: "volumes";
   readonly from: Member;
 }
 
-/** A level: the size and the measured load of a node. It is sent only in clusters with virtual machines. */
+/** Level-triggered: the size and the measured load of a node. It is sent only in clusters with virtual machines. */
 export interface LoadInput extends LoadReport {
   readonly kind: "load";
   readonly from: Member;
 }
 
-/** A level: which services of roles run on a node without the cluster. */
+/** Level-triggered: which services of roles run on a node without the cluster. */
 export interface CopiesInput {
   readonly kind: "copies";
   readonly from: Member;
@@ -183,14 +183,14 @@ export interface RequestId {
   readonly number: number;
 }
 
-/** A level, not an edge: what a resource is now, sent again until seen in an entry (rule 15). */
+/** Level-triggered: the current state of a resource, sent again until seen in an entry (rule 15). */
 export interface ReportInput {
   readonly kind: "report";
   readonly from: Member;
   readonly resource: ResourceId;
   readonly generation: Generation;
   /**
-   * The newest order that this is the outcome of, also when nobody ordered what has happened since (a failure); null =
+   * The newest order that this is the outcome of, also when no order caused what has happened since (a failure); null =
    * none.
    */
   readonly effect: EffectId | null;
@@ -199,15 +199,15 @@ export interface ReportInput {
   readonly reason: string;
   readonly processId: number | null;
   /**
-   * Absent = as before. What the type says beside the state (Windows: resource states and flags, restart and failover
-   * policy).
+   * Absent = as before. The status that the type reports in addition to the state (Windows: resource states and flags,
+   * restart and failover policy).
    */
   readonly status?: ReportedStatus;
   /** Offline because the permit of its node ran out: nothing was wrong with it. */
   readonly permitEnded?: true;
-  /** While it is being brought online: why it is not yet, as a clause. Only said when it takes its time. */
+  /** While it is being brought online: why it is not yet, as a clause. Only reported for a slow start. */
   readonly waits?: string;
-  /** It was ended because it took longer than this property of it allows; the reason says what did. */
+  /** It was killed because it took longer than this property of it allows; the reason names the step. */
   readonly exceeded?: ExceededLimit;
   /** Why its orderly stop failed, other than by a limit. Its processes were then stopped by signals. */
   readonly stopProblem?: string;
@@ -215,7 +215,7 @@ export interface ReportInput {
   readonly copy?: ProcessCopy;
 }
 
-/** Properties of a resource that end what takes too long or too much, and that an administrator can raise. */
+/** The time and usage limits of a resource, which an administrator can raise. */
 export type ExceededLimit = "PendingTimeout" | "StopTimeout" | ProgramLimit;
 
 /** Private properties that bound what a program takes. */
@@ -229,7 +229,7 @@ export interface ReportedStatus {
   readonly networkFailure?: boolean;
   readonly osHeartbeat?: boolean;
   readonly applicationReady?: boolean;
-  /** Work is under way that ends by itself; an end before that is told. */
+  /** Work is in progress that will finish by itself. An interruption is reported. */
   readonly busy?: boolean;
   /** It still runs, and its last health check failed. */
   readonly checkFailed?: boolean;
@@ -243,9 +243,9 @@ export interface ReportedStatus {
   readonly wantsOffline?: true;
   /** "" = its node promises to freeze it when the lease stays away. Otherwise why that is not enough, as a clause. */
   readonly freezeProblem?: string;
-  /** Of an incoming copy: what the source needs to reach it. */
+  /** For an incoming copy: what the source needs to reach it. */
   readonly ticket?: string;
-  /** Of the source of a migration. */
+  /** Reported by the source of a migration. */
   readonly sending?: SendingStatus;
 }
 
@@ -274,8 +274,8 @@ export interface ResourceWarning {
 export type ReportedState = "online" | "offline" | "failed" | "onlinePending" | "offlinePending" | "incoming";
 
 /**
- * What a node has, sent after each ACTIVE (rule 15). Resources that are offline are not listed, but for those that its
- * permit ended.
+ * What a node has, sent after each ACTIVE (rule 15). Resources that are offline are not listed, except those that were
+ * stopped because its permit expired.
  */
 export interface InventoryInput {
   readonly kind: "inventory";
@@ -293,7 +293,7 @@ export interface InventoryItem {
   readonly state: ReportedState;
   readonly effect: EffectId | null;
   readonly processId: number | null;
-  /** Absent = its type has said nothing beside the state. */
+  /** Absent = its type has reported no status. */
   readonly status?: ReportedStatus;
   readonly permitEnded?: true;
   /** Values of its start that have been changed since, for a state that is rebuilt while it runs. */

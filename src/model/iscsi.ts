@@ -108,7 +108,7 @@ function checkForm(value: unknown, form: RegExp, field: string, what: string): s
   throw invalid(field, `${typeof value === "string" ? `'${value.slice(0, 64)}' is not valid: ` : ""}${what}`);
 }
 
-/** Of a target or a virtual disk. */
+/** Checks the name of a target or a virtual disk. */
 export function checkIscsiName(value: unknown, field: string): string {
   return checkForm(value, /^[a-z\d][a-z\d-]{0,31}$/, field, "use 1 to 32 lower-case letters, digits and hyphens");
 }

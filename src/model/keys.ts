@@ -19,7 +19,7 @@ export interface KeyRotation {
   readonly phase: KeyPhase;
   /** Hash of the new keys; "" while they are requested. */
   readonly id: string;
-  /** Of the new keys; while they are requested, of those before. */
+  /** The generation of the new keys; while they are requested, of those before. */
   readonly generation: number;
   /** Nodes that have not completed the phase. When it is done: those that were down, and still have old keys. */
   readonly pending: readonly NodeId[];

@@ -24,7 +24,7 @@ export interface MachineView {
 
 /** What every request that changes a machine may have. */
 export interface MachineOptions {
-  /** Go on although some nodes could not run the machine. */
+  /** Continue although some nodes could not run the machine. */
   readonly force?: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface NewMachine extends MachineOptions {
   readonly rbdPool?: string;
   readonly cephUser?: string;
   readonly cephConf?: string;
-  /** Of the new disk. */
+  /** The size of the new disk. */
   readonly sizeBytes?: number;
   /** A cloud image on the node that answers. The new disk is a copy of it. */
   readonly image?: string;
@@ -142,7 +142,7 @@ export interface MachineFiles {
   readonly directory: string | null;
 }
 
-/** What a node can be asked about machines, and its answer. Each fails with a clause that says why. */
+/** The RPCs about machines, and their results. Each fails with a clause that explains why. */
 export interface MachineOrders {
   support(order: object): MachineSupport;
   /** Why the node could not run a machine with these values; paths in `following` need not exist yet. */

@@ -4,7 +4,7 @@ import type { PropertyBag } from "./property-definition.ts";
 import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
 import { VOLUME_ACCESS, volumesNamedIn } from "./volumes.ts";
 
-/** What a role runs beside its address: a resource to be. */
+/** The future resource that a role runs in addition to its address. */
 export interface RolePart {
   /** Its name is the role's with this word behind it. */
   readonly word: "program" | "service" | "agent" | "script" | "database" | "server" | "machine" | "resource";
@@ -22,7 +22,7 @@ export interface NewRole {
   readonly preferredOwners?: readonly string[];
   /** On how many nodes it runs; absent = on one. */
   readonly instances?: number | "all";
-  /** Of the role, without a length; null = it has none. */
+  /** The role's address, without a prefix length; null = none. */
   readonly address: string | null;
   /** Cluster disks that it takes from Available Storage. */
   readonly disks?: readonly { readonly name: string; readonly mountPoint: string }[];

@@ -46,17 +46,17 @@ export interface ClusterHold {
   /** Each hold has a higher one. */
   readonly number: number;
   readonly sinceWallMs: number;
-  /** Cluster time at which it ends by itself; null = when somebody ends it. */
+  /** Cluster time at which the hold expires; null = it lasts until it is released. */
   readonly untilMs: number | null;
-  /** Cluster time at which it has ended on a node that nobody hears, too; null = never. */
+  /** Cluster time by which it has also expired on an unreachable node; null = never. */
   readonly overEverywhereMs: number | null;
-  /** In the words of who began it; empty = nothing was said. */
+  /** The reason that the administrator gave; empty = none. */
   readonly why: string;
   /** null = it lasts. After its end: nodes that may not have heard of that. */
   readonly unheard: readonly NodeId[] | null;
 }
 
-/** What breaks a tie (Windows: witnesses). Its own properties depend on the kind. */
+/** The witness, which breaks a tie (Windows: witnesses). Its own properties depend on the kind. */
 export interface WitnessRecord {
   /** New with each configuration. */
   readonly id: string;
@@ -70,7 +70,7 @@ export interface NodeRecord {
   /** Persisted by "pause": a paused node stays paused across restarts (Windows: pause and drain). */
   readonly paused: boolean;
   readonly properties: PropertyBag;
-  /** Id of the fault domain it stands in; absent = none. */
+  /** Id of the fault domain it is in; absent = none. */
   readonly faultDomain?: string;
   /** Where the other nodes reach it, one address in each of the cluster's links; absent with the embedded engine. */
   readonly addresses?: readonly string[];
@@ -110,7 +110,7 @@ export interface GroupSetRecord {
   readonly properties: PropertyBag;
 }
 
-/** Which groups shall be together or apart (Windows: choice of a node). */
+/** Which groups must be together or apart (Windows: choice of a node). */
 export interface AffinityRuleRecord {
   readonly id: string;
   readonly name: string;
@@ -121,12 +121,12 @@ export interface AffinityRuleRecord {
   readonly soft: boolean;
 }
 
-/** Somebody who may use the cluster without being root on a node (Windows: access rights). */
+/** A user who may use the cluster without being root on a node (Windows: access rights). */
 export interface UserRecord {
   readonly id: string;
   readonly name: string;
   readonly access: Access;
-  /** Which roles one may operate who may not do everything; null = all. */
+  /** The roles that a user without full access may operate; null = all. */
   readonly roles: readonly GroupId[] | null;
   /** SHA-256 of the user's token, and until when it is valid; absent = there is none. */
   readonly token?: { readonly hash: string; readonly untilWallMs: number };
@@ -185,7 +185,7 @@ export interface ResourceRecord {
   readonly checkpoints?: readonly string[];
 }
 
-/** What a resource depends on, as whoever runs the resource is told of it. */
+/** A provider of a resource, as it is passed to the resource's monitor. */
 export interface ProviderRecord {
   readonly resource: ResourceRecord;
   readonly isOnline: boolean;
@@ -202,7 +202,7 @@ export interface ResourceTypeRecord {
   readonly protection?: ProtectionClass;
 }
 
-/** One value of the free part of the Cluster Database (Windows: registry API). */
+/** One value of the key-value store of the Cluster Database (Windows: registry API). */
 export interface DatabaseValue {
   readonly type: "string" | "number" | "binary" | "multiString";
   readonly value: string | number | readonly string[];
@@ -242,11 +242,11 @@ export interface GroupRuntime {
 export interface ResourceRuntime {
   readonly id: ResourceId;
   readonly state: ResourceState;
-  /** The order last given for this resource; its report ends it. */
+  /** The order last given for this resource; its report clears it. */
   readonly pendingEffect: EffectId | null;
   /** Failures inside RestartPeriod, cluster times in ms, oldest first; bounded. */
   readonly failuresMs: readonly number[];
-  /** Cluster time at which the restart delay or retry period ends, null = none runs. */
+  /** Cluster time at which the restart delay or retry period expires, null = none runs. */
   readonly restartAtMs: number | null;
   readonly processId: number | null;
   readonly reason: Reason;

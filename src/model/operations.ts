@@ -39,7 +39,7 @@ export interface OperationRecord {
   readonly resource: string | null;
   /** The node that does the work, and knows how far it is; null = all nodes do. */
   readonly node: string | null;
-  /** Of a migration: which one of its machine it is. */
+  /** For a migration: which one of its machine it is. */
   readonly attempt?: number;
   /** What it does, without a full stop. */
   readonly title: string;

@@ -61,7 +61,7 @@ export function portsOf(text: string, field: string): { readonly startPort: numb
   return { startPort, endPort: match[2] === undefined ? startPort : wholeNumber(match[2], field, startPort, PORT_MAX) };
 }
 
-/** Of an object whose values may be undefined, those that are not. */
+/** The entries of an object whose values are not undefined. */
 export function given<Values extends object>(
   values: Values,
 ): { [Key in keyof Values]?: Exclude<Values[Key], undefined> } {

@@ -4,13 +4,13 @@ import type { GroupState, NodeDrainStatus, NodeState } from "./states.ts";
 import type { HoldView } from "./views.ts";
 
 /**
- * Everything at one glance: where each role is and how it is. Small enough to be shown at once, and cheap enough to be
- * asked for again after each change, because then only what has changed is told.
+ * A summary of where each role runs, and its state. It is small enough to show at once, and cheap to request after each
+ * change, because only the differences are sent then.
  */
 export interface OverviewView {
-  /** The place in the log that it shows: ask for what came `since`. */
+  /** The position in the log that it shows: ask for what came `since`. */
   readonly at: string;
-  /** Cluster time now. What is since `sinceMs` has been so for the difference. */
+  /** Cluster time now. Subtract `sinceMs` to get the age of a state. */
   readonly nowMs: number;
   /** The same moment by the clock of the node that answers. */
   readonly wallTimeMs: number;
@@ -28,7 +28,7 @@ export interface OverviewView {
   readonly gone: readonly string[];
 }
 
-/** What consoles are told as it happens. */
+/** The updates that are streamed to consoles. */
 export interface OverviewNews {
   readonly overview: OverviewView;
   /** What has changed, also of objects that are not in an overview; null = anything may have. */

@@ -77,7 +77,7 @@ export function numberPropertyOf<Name extends string>(
   return Number(propertyOf(table, bag, name));
 }
 
-/** What the record itself says; undefined = it leaves the default. */
+/** The record's own value; undefined = the default applies. */
 export function ownPropertyOf<Name extends string>(
   _table: PropertyTable<Name>,
   bag: PropertyBag,

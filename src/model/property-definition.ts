@@ -19,7 +19,7 @@ export interface PropertyDefinition {
   /** Numbers that have a name: people may write it instead. */
   readonly words?: Readonly<Record<string, number>>;
   readonly readOnly?: boolean;
-  /** Not kept in the record: what it says follows from the state. */
+  /** Not kept in the record: its value follows from the state. */
   readonly computed?: boolean;
   /** Kept and shown, but nothing acts on it in this release. */
   readonly stored?: boolean;

@@ -6,7 +6,7 @@ import type { ResourceId } from "./identifiers.ts";
 export const READINESS_INTERVAL_MS = 45_000;
 /** Problems in one report. With more, the remaining resources count as not checked. */
 export const READINESS_PROBLEMS_MAX = 500;
-/** A text may contain what a program or the system said. */
+/** A text may contain output of a program or the system. */
 export const READINESS_TEXT_MAX = 400;
 
 /** Why a node could not start a resource. */

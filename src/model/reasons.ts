@@ -1,6 +1,6 @@
 /**
- * The rules that a reason can name, by what they are reasons of. Decisions compare these words; the sentence beside
- * them is for people, and may be written better at any time.
+ * The rules that a reason can name, by kind of object. Decisions compare these names. The accompanying sentence is for
+ * people, and may be reworded at any time.
  */
 export const reasonRules = {
   group: [

@@ -177,7 +177,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   {
     name: "Scheduled Task",
     description: "A program that runs at certain times, where its role is.",
-    // A run that fails is told; the next one has its chance.
+    // A failed run is reported, and the next one still starts.
     properties: { EmbeddedFailureAction: 1 },
     privateProperties: scheduledTaskProperties,
     protection: "process",

@@ -7,14 +7,14 @@ import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } fr
 import { splitKey } from "./property-lists.ts";
 
 /**
- * Passwords and the like. The node that is asked encrypts them before they reach the log, so that they lie nowhere as
- * they are; people are shown only that there is one.
+ * Passwords and the like. The node that is asked encrypts them before they reach the log, so that they are never stored
+ * in clear text; people are shown only that there is one.
  */
 
-/** What people are shown of a secret. Sent back, it means the one that is there. */
+/** The placeholder that is shown for a secret. Sending it back keeps the stored value. */
 export const HIDDEN = "(set)";
 
-/** How a secret stands in the log, the database, and backups. */
+/** How a secret is stored in the log, the database, and backups. */
 export const SEALED_PREFIX = "sealed:";
 const SEALED = /^sealed:[\w-]+$/;
 const ALL_SEALED = /\bsealed:[\w-]+/g;
@@ -97,7 +97,7 @@ export function hideSecrets(table: PropertyTable, bag: PropertyBag): PropertyBag
   return mapSecrets(table, bag, hide);
 }
 
-/** Of all kinds: a refused command may name a kind that does not exist, and is shown in the history too. */
+/** Covers all kinds: a refused command may name a kind that does not exist, and is shown in the history too. */
 const OF_WITNESSES: PropertyTable = Object.values(witnessProperties).flat();
 
 /** Where a command has what its table describes. */

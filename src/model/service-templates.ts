@@ -1,7 +1,7 @@
 import type { PropertyBag } from "./property-definition.ts";
 import { ADDRESS_REFERENCE } from "./references.ts";
 
-/** What is known of services that are often roles: for whoever makes a role from the name of a unit alone. */
+/** Defaults for commonly clustered services, used when a role is created from just a unit name. */
 export interface ServiceTemplate {
   /** As `systemctl` has it, without `.service`; other distributions may call it by another of these names. */
   readonly units: readonly string[];

@@ -1,6 +1,6 @@
 import type { Access } from "./states.ts";
 
-/** Who looks at the console, and where else it answers. */
+/** The user of the console, and the other addresses that serve it. */
 export interface SessionView {
   /** null = everything is allowed: root on a node, or the cluster's own token. */
   readonly user: string | null;
@@ -23,7 +23,7 @@ export interface ConsoleAddress {
   readonly url: string;
 }
 
-/** A link that logs somebody in, once. */
+/** A one-time login link. */
 export interface ConsoleLink {
   readonly url: string;
   readonly code: string;

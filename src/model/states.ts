@@ -75,7 +75,7 @@ export const ResourceStatus = {
   OsHeartbeat: 0x80,
   ApplicationReady: 0x100,
   OfflineNotLocalDiskOwner: 0x200,
-  /** Muster's own: work is under way that ends by itself. */
+  /** Muster's own: work is under way that finishes by itself. */
   Busy: 0x10000,
   /** Muster's own: it still runs, and its last health check failed. */
   CheckFailed: 0x20000,
@@ -112,7 +112,7 @@ export const AffinityRuleType = {
 } as const;
 export type AffinityRuleType = keyof typeof AffinityRuleType;
 
-/** What a user may do, from little to much; each may do what those before it may. */
+/** Access levels, lowest first. Each includes those before it. */
 export const Access = { Read: 0, Operate: 1, Full: 2 } as const;
 export type Access = keyof typeof Access;
 

@@ -42,7 +42,7 @@ export function isInSubnet(address: string, other: string, length: number): bool
 }
 
 /**
- * Whether an address belongs where an adapter has the subnet `prefix`. It may say that its own subnet is larger.
+ * Whether an address belongs where an adapter has the subnet `prefix`. It may specify that its own subnet is larger.
  *
  * @param length bits of its own subnet; null = it has that of the adapter
  */

@@ -10,7 +10,7 @@ export interface UsageSample {
   readonly processors: number | null;
   /** Without caches that the kernel can drop. */
   readonly memoryBytes: number | null;
-  /** Of a node: the file system of Muster's state directory. Of a role: the sum over its mounted cluster disks. */
+  /** For a node: the file system of Muster's state directory. For a role: the sum over its mounted cluster disks. */
   readonly diskUsedBytes: number | null;
   /** Read and written. */
   readonly diskBytesPerS: number | null;

@@ -1,6 +1,6 @@
 import type { Access } from "./states.ts";
 
-/** Somebody who may use the cluster without being root on a node. */
+/** A user who may use the cluster without being root on a node. */
 export interface UserView {
   readonly id: string;
   readonly name: string;

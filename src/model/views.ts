@@ -35,8 +35,7 @@ export interface ReasonView {
 }
 
 /**
- * Whose knowledge a state is, when it is not the cluster's: that of one node without a majority. Beside `null` stands
- * what the cluster knows now.
+ * Marks a state as the knowledge of one node without a majority. `null` means that it is the cluster's current state.
  */
 export interface KnownView {
   /** The node that answers. */
@@ -59,7 +58,7 @@ export interface ClusterView {
   readonly nodesUp: number;
   readonly groups: number;
   readonly groupsOnline: number;
-  /** Whole sentences about what is not as it should be; empty = healthy. */
+  /** Whole sentences about problems; empty = healthy. */
   readonly problems: readonly string[];
   /** The same with the commands that help, and what a single loss would do. */
   readonly health: HealthView;
@@ -79,16 +78,16 @@ export interface ClusterView {
 /** The cluster changes nothing by itself, or did until a moment ago. */
 export interface HoldView {
   readonly sinceWallMs: number;
-  /** In the words of who began it; empty = nothing was said. */
+  /** The reason that the administrator gave; empty = none. */
   readonly why: string;
   /**
    * beginning: what was under way comes to its end first; lasting: roles run without a lease; over: not every node has
    * heard so.
    */
   readonly phase: "beginning" | "lasting" | "over";
-  /** Until it ends by itself; null = somebody must end it, or it is over. */
+  /** Time until the hold expires; null = it must be released by hand, or it is over. */
   readonly leftMs: number | null;
-  /** Nodes that nobody hears: what they had runs nowhere else. */
+  /** Unreachable nodes. Their roles are not started elsewhere. */
   readonly unheard: readonly string[];
 }
 
@@ -96,23 +95,23 @@ export interface NodeView {
   readonly id: number;
   readonly name: string;
   readonly state: NodeState;
-  /** null = the cluster knows it now. Otherwise what stands here is all that one node can tell. */
+  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly drainStatus: NodeDrainStatus;
   readonly incarnation: number | null;
   readonly inventoryKnown: boolean;
   /** How far the roles that had left it for a drain are back. */
   readonly failbackStatus: NodeDrainStatus;
-  /** Where its roles are drained to, when somebody named a node. */
+  /** Where its roles are drained to, when an administrator named a node. */
   readonly drainTarget: string | null;
-  /** Its service is about to stop; `mayStop` when nothing is to be waited for any more. */
+  /** Its service is about to stop; `mayStop` when there is nothing left to wait for. */
   readonly stopping: boolean;
   readonly mayStop: boolean;
-  /** "Site:…", "Rack:…", "Chassis:…": where it stands, the outermost first. */
+  /** "Site:…", "Rack:…", "Chassis:…": its location, the outermost first. */
   readonly faultDomain: readonly string[];
   /**
-   * It is a member but hosts nothing: until this wall time in milliseconds, or "cleared" = until somebody does; null =
-   * it is not.
+   * It is a member but hosts nothing: until this wall time in milliseconds, or "cleared" = until an administrator
+   * clears it; null = it is not.
    */
   readonly quarantinedUntil: number | "cleared" | null;
   /** Where the other nodes reach it, one address in each of the cluster's links; empty with the embedded engine. */
@@ -138,7 +137,7 @@ export interface GroupView {
   readonly id: string;
   readonly name: string;
   readonly state: GroupState;
-  /** null = the cluster knows it now. Otherwise what stands here is all that one node can tell. */
+  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly ownerNode: string | null;
   readonly wantedState: "Online" | "Offline";
@@ -156,7 +155,7 @@ export interface GroupView {
   /** Names of the affinity rules it is in. */
   readonly affinityRules: readonly string[];
   readonly resources: readonly string[];
-  /** Of a role that runs on several nodes; empty = it runs on one. */
+  /** The instances of a role that runs on several nodes; empty = it runs on one. */
   readonly instances: readonly InstanceView[];
   /** Only in the answer about one role, and only if it would fail over in a cluster of machines. */
   readonly failoverTime?: FailoverTime;
@@ -175,7 +174,7 @@ export interface ResourceView {
   readonly group: string;
   readonly type: string;
   readonly state: ResourceState;
-  /** null = the cluster knows it now. Otherwise what stands here is all that one node can tell. */
+  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly ownerNode: string | null;
   /** All nodes that have it: several if its role has several instances. */
@@ -218,7 +217,7 @@ export interface NetworkView {
   readonly id: string;
   readonly name: string;
   readonly state: NetworkState;
-  /** null = the cluster knows it now. Otherwise what stands here is all that one node can tell. */
+  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   /** `address/length`. */
   readonly prefixes: readonly string[];
@@ -241,13 +240,13 @@ export interface NetworkInterfaceView {
   /** Names of the nodes that its node hears through it; null = not known. */
   readonly hears: readonly string[] | null;
   readonly state: NetworkInterfaceState;
-  /** null = the cluster knows it now. Otherwise what stands here is all that one node can tell. */
+  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly reason: ReasonView;
   readonly properties: Readonly<Record<string, PropertyValue>>;
 }
 
-/** Which roles shall be together or apart. */
+/** Which roles must be together or apart. */
 export interface AffinityRuleView {
   readonly id: string;
   readonly name: string;
@@ -267,7 +266,7 @@ export interface FaultDomainView {
   readonly parent: string | null;
   readonly location: string;
   readonly description: string;
-  /** Names of the domains and nodes that stand directly in it. */
+  /** Names of the domains and nodes that are directly in it. */
   readonly children: readonly string[];
 }
 
@@ -384,7 +383,7 @@ export interface NodeTypes {
   readonly problems: readonly { readonly file: string; readonly problem: string }[];
 }
 
-/** What is told of the lease of one node (docs/safety.md, "The lease"). */
+/** The status of the lease of one node (docs/safety.md, "The lease"). */
 export interface LeaseView {
   readonly node: string;
   readonly tokenMs: number;

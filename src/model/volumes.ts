@@ -46,7 +46,7 @@ export interface MountReport {
 /** What a coordinator confirms. */
 export interface ServerReport {
   readonly volume: string;
-  /** Of the server. A confirmation says nothing about another start. */
+  /** The start of the server. A confirmation implies nothing about another start. */
   readonly start: string;
   /** No other client can change anything or holds a lock. */
   readonly admitted: readonly string[];
@@ -56,7 +56,7 @@ export interface ServerReport {
   readonly problem: string | null;
 }
 
-/** A level: everything that one node has of volumes. */
+/** Level-triggered: the state of all volumes on one node. */
 export interface VolumesReport {
   readonly mounts: readonly MountReport[];
   readonly servers: readonly ServerReport[];
@@ -125,7 +125,7 @@ export function volumeSpecOf(values: PropertyBag): VolumeSpec {
   return { name: String(values["Volume"]), engine, ...(engine === "cephfs" && { ceph: cephFileSystemOf(values) }) };
 }
 
-/** Of a Volume Server or a Volume Access. */
+/** The volume name of a Volume Server or a Volume Access. */
 export function volumeNameOf({ privateProperties }: Pick<ResourceRecord, "privateProperties">): string {
   return String(privateProperties["Volume"]);
 }

@@ -17,7 +17,7 @@ export interface Weights {
    * created with.
    */
   readonly tokenMs?: number;
-  /** The token before this one, while somebody may still act by it: others are waited for by the longer of the two. */
+  /** The token before this one, while a node may still act by it: others are waited for by the longer of the two. */
   readonly formerTokenMs?: number;
 }
 
@@ -32,7 +32,7 @@ export interface WitnessVote {
   readonly id: string;
   readonly votes: number;
   /**
-   * How to reach it: a set that forms needs it before anybody has a view, and its own rows may be older than its
+   * How to reach it: a set that forms needs it before any node has a view, and its own rows may be older than its
    * weights.
    */
   readonly record?: WitnessRecord;
@@ -56,7 +56,7 @@ export interface TakeoverWait {
   readonly incarnation: number | null;
   /** For what the kernel gate protects. */
   readonly leaseMs: number;
-  /** For processes that only their own permit ends. */
+  /** For processes that only their own permit stops. */
   readonly permitMs: number;
   /** For programs that their node has promised to freeze; absent = `permitMs`, as from an earlier release. */
   readonly freezeMs?: number;

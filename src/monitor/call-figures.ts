@@ -1,6 +1,6 @@
 import type { CallFigures } from "../model/calls.ts";
 
-/** How a call into a resource type ended. */
+/** The outcome of a call into a resource type. */
 export type CallOutcome = "well" | "failed" | "late";
 
 /** How often one monitor process called each entry point of each type, and how that went. */

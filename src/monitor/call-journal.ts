@@ -9,9 +9,9 @@ export interface Call {
   readonly what: string;
 }
 
-/** What a monitor process was doing when it ended. */
+/** What a monitor process was doing when it died. */
 export interface LastCalls {
-  /** The one that ended it; null = it could not say. */
+  /** The call that caused the exit; null = the process could not record it. */
   readonly blamed: Call | null;
   /** Those that had not returned. */
   readonly open: readonly Call[];
@@ -26,8 +26,8 @@ const SLOTS_MAX = 1_024;
 const BLAMED = 0;
 
 /**
- * The calls of one monitor process, in memory that outlasts it: one that loops or is killed cannot say any more whose
- * call it was in.
+ * The calls of one monitor process, in memory that outlasts it: a process that loops or is killed can no longer report
+ * which call it was in.
  */
 export class CallJournal {
   /** The memory of the journal itself: there are hundreds of calls a second, too many for a system call each. */
@@ -51,14 +51,14 @@ export class CallJournal {
     };
   }
 
-  /** This one ends the process. */
+  /** Records this call as the cause of the process's exit. */
   blame(call: Call): void {
     this.#write(BLAMED, `${call.resource}\n${call.what}`);
   }
 
   #write(slot: number, text: string): void {
     if (this.#memory === null) return;
-    // The text ends with a zero; behind it may be the rest of a longer one.
+    // The text is NUL-terminated. The rest of a longer one may follow it.
     const start = slot * SLOT_BYTES;
     this.#memory[start + this.#memory.write(text, start, SLOT_BYTES - 1)] = 0;
   }
@@ -78,7 +78,7 @@ function mapped(descriptor: number): Buffer | null {
 /** -1, as an address. */
 const MAP_FAILED = 2n ** 64n - 1n;
 
-/** A new journal that nobody else can open; null = this machine has no memory for files. */
+/** A new journal that no other process can open; null = this machine has no memory for files. */
 export function openJournal(): number | null {
   const path = `/dev/shm/muster-calls-${process.pid}`;
   try {
@@ -92,7 +92,7 @@ export function openJournal(): number | null {
   }
 }
 
-/** What the journal of a process that has ended says; it is closed with that. */
+/** Reads and closes the journal of a process that has exited. */
 export function closeJournal(descriptor: number | null): LastCalls {
   if (descriptor === null) return { blamed: null, open: [] };
   const bytes = Buffer.alloc(SLOTS_MAX * SLOT_BYTES);

@@ -11,11 +11,11 @@ import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
 
-/** What a program of a role on several nodes is told of itself. */
+/** The instance details that are passed to a program of a role on several nodes. */
 export interface InstanceInfo {
   /** From 1 on. */
   readonly number: number;
-  /** It is with what only one instance has, or about to be, when the program starts. */
+  /** The instance is the primary, or is about to be, when the program starts. */
   readonly isPrimary: boolean;
 }
 
@@ -32,9 +32,9 @@ export interface MigrateOrder {
 }
 
 /**
- * What the Cluster Service and its Resource Monitor say to each other. The monitor has no
- * policy: it does what it is told, watches, and reports (Windows: parts of a node).
- * All times are CLOCK_MONOTONIC milliseconds (`process.hrtime`), which all processes of a machine share.
+ * The protocol between the Cluster Service and its Resource Monitor. The monitor has no policy: it follows orders,
+ * watches, and reports (Windows: parts of a node). All times are CLOCK_MONOTONIC milliseconds (`process.hrtime`), which
+ * all processes of a machine share.
  */
 export type MonitorOrder =
   | {
@@ -42,7 +42,7 @@ export type MonitorOrder =
       readonly effect: EffectId;
       readonly generation: Generation;
       readonly resource: ResourceRecord;
-      /** Of a type that is made from its description: an OCF agent's. */
+      /** For a type that is made from its description: an OCF agent's. */
       readonly type?: ResourceTypeRecord;
       /** What it depends on; absent = nothing. */
       readonly providers?: readonly ProviderRecord[];
@@ -57,7 +57,7 @@ export type MonitorOrder =
       readonly memo?: string;
       /** It is started as the paused target of a migration. The service adds the key. */
       readonly incoming?: { readonly address: string; readonly key?: string };
-      /** Of a cluster disk. */
+      /** Only for a cluster disk. */
       readonly diskConsent?: DiskConsent;
       readonly reason: string;
       /** Do not begin after this moment: the order is too old to be trusted (docs/safety.md, rule 14). */
@@ -69,7 +69,7 @@ export type MonitorOrder =
       readonly generation: Generation;
       readonly resource: ResourceId;
       readonly reason: string;
-      /** Of a virtual machine; absent = as it is configured. */
+      /** For a virtual machine; absent = as it is configured. */
       readonly stopMode?: StopMode;
     }
   /** Lets an incoming copy run: its node is the owner now. */
@@ -89,8 +89,8 @@ export type MonitorOrder =
       readonly reason: string;
     }
   /**
-   * What runs may continue running until then; without a newer permit the monitor ends everything. Of several the
-   * longest counts, but one that replaces the others.
+   * Resources may keep running until then; without a newer permit the monitor kills everything. The longest permit
+   * counts, unless one replaces the others.
    */
   | { readonly kind: "permit"; readonly untilMs: number; readonly freezeAtMs?: number; readonly replaces?: true }
   /** Only these machines may run for their periods after this permit (docs/safety.md, "Isolated machines"). */
@@ -104,17 +104,17 @@ export type MonitorOrder =
       /** To be kept for the inventory. */
       readonly startedWith?: PropertyBag;
     }
-  /** What a resource that runs depends on is not as it was. */
+  /** The providers of a running resource have changed. */
   | { readonly kind: "providers"; readonly resource: ResourceId; readonly providers: readonly ProviderRecord[] }
-  /** End everything at once, then answer `ended`. */
+  /** Terminate everything at once, then answer `ended`. */
   | { readonly kind: "endAll"; readonly graceful: boolean; readonly reason: string }
-  /** The gate is as report `number` of the owned addresses said; otherwise what went wrong. */
+  /** The gate now matches report `number` of the owned addresses; otherwise the error. */
   | { readonly kind: "addressesOwned"; readonly number: number; readonly problem: string | null }
-  /** What came of the `ledger` report with this id; a text says why that is not known. */
+  /** The outcome of the `ledger` report with this id. A string explains why the outcome is unknown. */
   | { readonly kind: "ledgerChanged"; readonly id: string; readonly answer: LedgerAnswer | string }
   /** Load the modules of users' resource types again; what runs keeps the type that it was started with. */
   | { readonly kind: "loadTypes" }
-  /** Say whether a resource could run here; answered with `examined`. */
+  /** Check whether a resource could run here; answered with `examined`. */
   | { readonly kind: "examine"; readonly number: number; readonly proposal: Proposal }
   | { readonly kind: "ping"; readonly number: number };
 
@@ -128,13 +128,13 @@ export type MonitorReport =
       readonly state: ReportedState;
       readonly reason: string;
       readonly processId: number | null;
-      /** What the type says beside the state; absent = nothing since it was started. */
+      /** The status that the type reports; absent = nothing since it was started. */
       readonly status?: ReportedStatus;
       /** Offline because the permit of its node ran out. */
       readonly permitEnded?: true;
       /** Why it is not online yet, when that takes its time. */
       readonly waits?: string;
-      /** The limit that ended it. */
+      /** The limit that it exceeded. */
       readonly exceeded?: ExceededLimit;
       /** Why its orderly stop failed, other than by a limit. */
       readonly stopProblem?: string;
@@ -162,19 +162,22 @@ export interface AddressOwner {
 
 /** The service's side of a monitor: a child process in the service, a model in the simulator. */
 export interface MonitorHost {
-  /** Starts the monitor after ending leftovers of earlier lives of this node. `report` is called for every report. */
+  /**
+   * Starts the monitor after killing leftovers of earlier incarnations of this node. `report` is called for every
+   * report.
+   */
   start(listener: MonitorListener): Promise<void>;
   send(order: MonitorOrder): void;
   /** What is not offline right now, as last reported. */
   inventory(): readonly InventoryItem[];
   processIds(): readonly number[];
-  /** How often each entry point of each type was called in this life, and how that went. */
+  /** How often each entry point of each type was called in this incarnation, and how that went. */
   callFigures(): readonly CallFigures[];
   /** Why a resource could not run here. */
   examine(proposal: Proposal): Promise<Examined>;
-  /** Another life of the service takes it over, with all that runs (docs/safety.md, "On hold"). */
+  /** Another incarnation of the service takes it over, with all that runs (docs/safety.md, "On hold"). */
   continueFor(listener: MonitorListener, addresses: AddressOwner | null): void;
-  /** Ends all resources, then the monitor. Resolves when both are gone. */
+  /** Stops all resources, then the monitor. Resolves when both are gone. */
   stop(options: MonitorStop): Promise<void>;
 }
 
@@ -187,17 +190,17 @@ export interface MonitorStop {
 
 export interface MonitorListener {
   onReport(report: MonitorReport): void;
-  /** A monitor process died or hung; its resources are proven ended, and a new one is started. */
+  /** A monitor process died or hung; its resources are proven stopped, and a new one is started. */
   onDied(reason: string, loss: MonitorLoss): void;
   /** A monitor with these resources has died, and some of their processes do not exit. `onDied` waits for that. */
   onLingering?(lost: readonly InventoryItem[]): void;
 }
 
-/** What the end of a monitor process meant. */
+/** The consequences of a monitor process's death. */
 export interface MonitorLoss {
   /** What it ran, as last reported. */
   readonly lost: readonly InventoryItem[];
-  /** Calls into resources that share it with others, and that ended it. */
+  /** The calls that crashed it, into resources that shared it with others. */
   readonly blamed: readonly Call[];
 }
 

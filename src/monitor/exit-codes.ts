@@ -1,6 +1,6 @@
-/** How a monitor process ends by itself; its host puts the name into the reason. */
+/** The exit codes of a monitor process; its host puts the name into the reason. */
 export const MonitorExitCode = {
-  /** Its service went away; every process tree was ended first. */
+  /** Its service went away; every process tree was killed first. */
   Orphaned: 0,
   /** An error that was not caught, most likely in a resource type. */
   Internal: 70,
@@ -13,13 +13,13 @@ export const MonitorExitCode = {
 } as const;
 export type MonitorExitCode = (typeof MonitorExitCode)[keyof typeof MonitorExitCode];
 
-/** The end of a process in words. */
+/** Describes how a process exited. */
 export function describeExit(code: number | null, signal: string | null): string {
   if (signal !== null) return `was killed by ${signal}`;
   return `exited with code ${code ?? "unknown"}`;
 }
 
-/** The end of a monitor process in words. */
+/** Describes how a monitor process exited. */
 export function describeMonitorExit(code: number | null, signal: string | null): string {
   if (signal !== null) return `killed by ${signal}`;
   switch (code) {

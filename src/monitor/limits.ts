@@ -15,7 +15,7 @@ export class LimitExceededError extends Error {
   readonly limit: ExceededLimit;
 
   /**
-   * @param what what did not happen in time: "it did not end"
+   * @param what what did not happen in time: "it did not stop"
    * @param details what else is known, with its punctuation
    */
   constructor(what: string, limit: ExceededLimit, limitMs: number, details = "") {

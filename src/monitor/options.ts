@@ -11,7 +11,7 @@ export interface MonitorOptions {
   readonly incarnation: number;
   /** Its name, which its guard has, too: `formatMonitorToken`. */
   readonly token: string;
-  /** The one that every node has; the others are beside it. */
+  /** This is the common monitor, which every node has. */
   readonly isCommon: boolean;
   /** It runs the virtual machines that may outlive their service (processes/kept-monitor.ts). */
   readonly keepsMachines?: true;
@@ -27,7 +27,7 @@ export interface MonitorOptions {
   readonly hasJournal: boolean;
   /**
    * How the others learn that nothing is left when the service dies: what `leasing/release.ts` takes; null = they do
-   * not needs to know.
+   * not need to know.
    */
   readonly release: unknown;
 }

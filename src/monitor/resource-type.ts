@@ -47,25 +47,25 @@ export type TypeStatus = Pick<
 /** Values of the private properties; those that were not given have their defaults. */
 export type PrivateValues = Readonly<Record<string, PropertyValue>>;
 
-/** How a process ended. */
+/** How a process exited. */
 export interface ProcessExit {
-  /** null when it was ended by a signal. */
+  /** null when it was killed by a signal. */
   readonly code: number | null;
   readonly signal: string | null;
 }
 
-/** A process of the role's tree. It ends with the resource, at the latest. */
+/** A process of the role's tree. It is killed when the resource stops, at the latest. */
 export interface RoleProcess {
   readonly processId: number;
   /** Never rejects. */
   readonly exited: Promise<ProcessExit>;
-  /** Sends a signal to the process and all others of its group; nothing happens when it has ended. */
+  /** Sends a signal to the process and all others of its group; nothing happens when it has exited. */
   signalGroup(signal: NodeJS.Signals): void;
-  /** With `capture`, once it has ended: the last line it wrote. Otherwise null. */
+  /** With `capture`, once it has exited: the last line it wrote. Otherwise null. */
   lastLine(): Promise<string | null>;
-  /** With `capture`, once it has ended: the end of what it wrote, at most 8 KiB. Otherwise empty. */
+  /** With `capture`, once it has exited: the end of what it wrote, at most 8 KiB. Otherwise empty. */
   output(): Promise<string>;
-  /** Limits that ended one of its processes, or refused it another one, since this was last asked. */
+  /** Limits that killed one of its processes, or refused it another one, since this was last asked. */
   reachedLimits(): readonly (keyof ProgramLimits)[];
 }
 
@@ -82,7 +82,10 @@ export interface SpawnOptions {
   readonly capture?: boolean;
   /** Run it as this user, with the user's groups. Only root can do that. Default: as the service. */
   readonly user?: SystemUser | null;
-  /** What it and all that it starts may take. The role's log says what this machine cannot limit. Default: anything. */
+  /**
+   * Limits for the program and its descendants. The role's log lists those that this machine cannot enforce. Default:
+   * none.
+   */
   readonly limits?: ProgramLimits;
   /** It does none of the resource's work, and is not frozen with it. */
   readonly neverFreezes?: boolean;
@@ -94,8 +97,8 @@ export interface ResourceContext {
   readonly resource: ResourceRecord;
   readonly values: PrivateValues;
   /**
-   * What the resource names in its dependency, with how it is; the service tells when that changes. `looksAlive` is a
-   * good place to look again.
+   * The resource's providers and their state, which the service keeps up to date. `looksAlive` is a good place to check
+   * them again.
    */
   readonly providers: readonly ProviderRecord[];
   readonly groupName: string;
@@ -122,7 +125,7 @@ export interface ResourceContext {
   readonly stopMode: StopMode | null;
   /** The directory Muster was started in. */
   readonly workingDirectory: string;
-  /** Aborted when the resource is to end at once: give up whatever is under way. */
+  /** Aborted when the resource must stop at once: give up whatever is under way. */
   readonly signal: AbortSignal;
   /** One line to the role's output file, with the time and node before it. */
   log(text: string): void;
@@ -130,7 +133,7 @@ export interface ResourceContext {
   warn(text: string): void;
   /**
    * Starts a program in the role's process tree: its own session, no standard input, output appended to
-   * the role's output file. All processes of the tree are ended with the resource, whatever they do.
+   * the role's output file. All processes of the tree are killed with the resource, whatever they do.
    *
    * @throws MusterError MUSTER_COMMAND_NOT_FOUND, MUSTER_INVALID_ARGUMENT (directory), or an Error when the
    *   resource may no longer start anything
@@ -150,23 +153,23 @@ export interface ResourceContext {
    */
   lastOutputLine(prefix?: string | RegExp): string | null;
   /**
-   * "I am getting on": PendingTimeout and DeadlockTimeout count from now again (the check point of Windows: resource
+   * Reports progress: PendingTimeout and DeadlockTimeout count from now again (the check point of Windows: resource
    * API).
    *
-   * @param how how far a start is, as a clause: "40 % of the journal is read". People see it. What says something new
+   * @param how how far a start is, as a clause: "40 % of the journal is read". People see it. A changed text
    *   counts for PendingTimeout, until the start has taken 20 times as long.
    */
   progress(how?: string): void;
   /**
    * Why `online` has not returned yet, as a clause: "tcp://… does not answer". `muster why` shows it, and so does the
-   * failure when PendingTimeout ends the start. DeadlockTimeout counts from now again.
+   * failure when PendingTimeout aborts the start. DeadlockTimeout counts from now again.
    */
   stillWaiting(reason: string): void;
   /**
-   * The resource has failed, noticed without a poll (Windows: restart and failover policy, asynchronous detection).
-   * On hold, a failure that is not final takes effect at the release.
+   * The resource has failed, noticed without a poll (Windows: restart and failover policy, asynchronous detection). On
+   * hold, a failure that is not final takes effect at the release.
    *
-   * @param exceeded the property of the resource that ended it: people are told how to raise it
+   * @param exceeded the property of the resource whose limit it exceeded: the event explains how to raise it
    */
   signalFailure(failure: string | Failure, exceeded?: ExceededLimit): void;
   /**
@@ -175,10 +178,10 @@ export interface ResourceContext {
    */
   reportCopy(copy: ProcessCopy): void;
   /**
-   * What is so beside the state (Windows: resource states and flags); what is not named stays as it was, and all of it
-   * ends with this start. `locked: true` asks administrators not to stop or move it now.
+   * Sets status flags (Windows: resource states and flags); omitted flags are unchanged, and all are cleared when the
+   * resource stops. `locked: true` asks administrators not to stop or move it now.
    *
-   * @throws Error naming what is not known
+   * @throws Error naming an unknown flag
    */
   setStatus(status: TypeStatus): void;
   /**
@@ -194,16 +197,19 @@ export interface ResourceContext {
    * @throws MusterError when the gate could not be changed
    */
   ownAddress(address: string): Promise<void>;
-  /** Nothing of the address passes from now on; before it is taken away. Done when this start ends at the latest. */
+  /**
+   * Blocks the traffic of the address. Call it before removing the address. It happens at the latest when the resource
+   * stops.
+   */
   disownAddress(address: string): Promise<void>;
   /**
-   * What takes away what is no process, should the monitor be killed: it is run when all processes have ended, and no
-   * other node starts the resource before it succeeds. null = nothing is left for it.
+   * The command that cleans up everything other than processes if the monitor is killed: it is run when all processes
+   * have exited, and no other node starts the resource before it succeeds. null = nothing is left for it.
    */
   noteRemainder(remedy: Remedy | null): void;
   /**
-   * The application inside has failed although the resource runs; EmbeddedFailureAction says what follows. null = it is
-   * healthy again.
+   * The application inside has failed although the resource runs; EmbeddedFailureAction decides what follows. null = it
+   * is healthy again.
    */
   signalEmbeddedFailure(reason: string | null): void;
   /** It has finished by its own decision, as a guest that powers off: the cluster sets its role to offline. */
@@ -254,7 +260,7 @@ export interface Migration<State> {
   resume(context: ResourceContext, state: State): Promise<void>;
 }
 
-/** Of a type whose work stops when its processes are frozen (docs/safety.md, "Frozen programs"). */
+/** For a type whose work stops when its processes are frozen (docs/safety.md, "Frozen programs"). */
 export interface Freezing<State> {
   /** Its start may leave only helpers behind, so the promise waits for a process that lasts. */
   readonly needsLastingProcess?: boolean;
@@ -301,9 +307,9 @@ export interface ResourceTypeDefinition<State = unknown> {
   readonly properties?: PropertyBag;
   readonly privateProperties?: PropertyTable;
   /**
-   * Who does the work, and so holds the lock that keeps a second copy from starting elsewhere.
-   * "monitor" (default): this process, and the processes it started. "processes": only the processes that
-   * were started before `online` returned; a hung monitor then does not stand in the way of a new owner.
+   * Which process does the work, and so holds the lock that keeps a second copy from starting elsewhere. "monitor"
+   * (default): this process, and the processes it started. "processes": only the processes that were started before
+   * `online` returned; a hung monitor then does not stand in the way of a new owner.
    */
   readonly lockHolder?: "monitor" | "processes";
   /** `spawn` is refused then, and a start need not search the machine for processes of an earlier copy. */
@@ -315,16 +321,16 @@ export interface ResourceTypeDefinition<State = unknown> {
   readonly stopsWhileStarting?: boolean;
   /**
    * What keeps two hosts from running it at once, where hosts are apart (docs/safety.md, "The lease"); default: its
-   * process is ended.
+   * process is killed.
    */
   readonly protection?: ProtectionClass;
   /** Its processes are frozen while the node has no lease, which shortens its takeover wait. Default: they are not. */
   readonly freezing?: Freezing<State>;
-  /** Checks what a table cannot say. @throws Error with the problem */
+  /** Checks what the property table cannot express. @throws Error with the problem */
   validate?(values: PrivateValues, surroundings: Surroundings): void;
   /**
    * Why this node cannot run it, as a clause; null = nothing is known against it. Asked on every node before a resource
-   * is created or changed, and then at least once a minute. It only looks, for a second at most.
+   * is created or changed, and then at least once a minute. It only reads, for a second at most.
    */
   whyNotHere?(values: PrivateValues, place: Examining): MaybePromise<string | null>;
   /** Longest time an IsAlive call may take, ms, when the type knows better than the monitor. */
@@ -346,9 +352,9 @@ export interface ResourceTypeDefinition<State = unknown> {
   /** Thorough; the resource fails after HealthCheckThreshold failures in a row, or one that is final. */
   isAlive?(context: ResourceContext, state: State): MaybePromise<Health>;
   /**
-   * Called when all processes have ended and `online` was: takes away what is no process, such as a mount, and may
-   * start programs for it. Returns what is still there, with what helps; it is called again then, and the resource is
-   * not offline before it returns null.
+   * Called when all processes have exited, if `online` was called: cleans up everything other than processes, such as a
+   * mount, and may start programs for it. Returns what is still there, with what helps; it is called again then, and
+   * the resource is not offline before it returns null.
    */
   clear?(context: ResourceContext, state: State): MaybePromise<string | null>;
   /** Frees what `open` made. The last call of a start. */

@@ -73,7 +73,7 @@ export async function loadResourceTypes(
   return { types, problems };
 }
 
-/** A script that was put among the modules must not end the process that looks at it. */
+/** A script that was put among the modules must not terminate the process that loads it. */
 async function withoutExit<Result>(action: () => Promise<Result>): Promise<Result> {
   const { exit } = process;
   process.exit = () => {

@@ -55,7 +55,7 @@ export function chooseAdapter(
         problem: `its mask is /${prefixLength}, and that of ${link.name} is /${near.prefixLength} (${near.address})`,
       });
     }
-    // An address that is alone in its subnet says nothing of the network it is in.
+    // An address that is alone in its subnet reveals nothing about the network it is in.
     if (match !== undefined && match.prefixLength < (isVersion6(address) ? 128 : 32))
       return checked(address, link, prefixLength ?? match.prefixLength);
   }

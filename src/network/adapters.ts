@@ -16,7 +16,7 @@ export interface Adapter {
   readonly isLocal?: boolean;
 }
 
-/** What the machine says of its adapters; a test says it instead. */
+/** The source of the machine's adapters. Tests replace it. */
 export interface AdapterReader {
   /** Sorted by name. */
   adapters(): readonly Adapter[];
@@ -24,7 +24,9 @@ export interface AdapterReader {
   glance?(): readonly Adapter[];
   /** It is there, but nothing is plugged in: such a one has no addresses to show. */
   isLinkDown(adapter: string): boolean;
-  /** Since when each adapter has had no carrier, by the clock of the node. Costs nothing: the kernel tells changes. */
+  /**
+   * Since when each adapter has had no carrier, by the clock of the node. Costs nothing: the kernel reports changes.
+   */
   withoutCarrier?(): ReadonlyMap<string, number>;
   /**
    * Whether a machine outside of the cluster answers over it: a gateway, or any neighbour. null = not known. Nothing is
@@ -41,7 +43,7 @@ export const machineAdapters: AdapterReader = {
     ),
 };
 
-/** Addresses of a link alone are left out: they say nothing of a subnet. */
+/** Link-local addresses are omitted, because they identify no subnet. */
 export function adaptersFrom(
   found: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>,
   routes: string,
@@ -102,7 +104,7 @@ function routingOf(
   return unrouted.length === 0 ? { defaultGateway } : { defaultGateway, unrouted };
 }
 
-/** One that is alone in its subnet needs no route. */
+/** An address that is alone in its subnet needs no route. */
 function isRouted(text: string, routes: readonly Route[]): boolean {
   const [address = "", length] = text.split("/");
   const bytes = address.split(".").map(Number);

@@ -43,9 +43,9 @@ interface Request {
 }
 
 /**
- * The links and addresses of this machine (more exactly: of the network name space), as the
- * kernel tells them: read once, and kept up to date by its own messages. So looking costs nothing,
- * and who waits for a change is told. Changes are made over the same socket.
+ * The links and addresses of this machine (more exactly: of the network name space), as the kernel reports them: read
+ * once, and kept up to date by its own messages. So reading costs nothing, and listeners are notified of changes.
+ * Changes are made over the same socket.
  */
 export class AddressTable {
   readonly #socket: KernelSocket;
@@ -134,7 +134,7 @@ export class AddressTable {
     return link.isUp || link.lacksCarrier === true ? null : `the adapter ${adapter} has no link`;
   }
 
-  /** @returns what ends it */
+  /** @returns a function that unsubscribes */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -195,7 +195,7 @@ export class AddressTable {
 
   /**
    * While the address is on this machine, what its programs send to the destination leaves with it as the source. The
-   * kernel ends that with the address. IPv4 only.
+   * kernel removes that route with the address. IPv4 only.
    *
    * @throws MusterError MUSTER_NEEDS_CAPABILITY, MUSTER_ADDRESS_LOST
    */

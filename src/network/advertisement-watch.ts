@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { advertisedBy } from "./frames.ts";
 import { Family, KernelSocket, SocketType } from "./sockets.ts";
 
-/** Longest wait for the advertisement whose arrival made the kernel say "duplicate": it is in a queue already. */
+/** Longest wait for the advertisement whose arrival made the kernel report "duplicate": it is in a queue already. */
 const HOLDER_WAIT_MS = 50;
 const PROTOCOL_ICMPV6 = 58;
 const ICMP6_FILTER = 1;
@@ -10,8 +10,8 @@ const FILTER_BYTES = 32;
 const ADVERTISEMENT = 136;
 
 /**
- * Listens for the neighbour advertisements of others about one address. The kernel tests an IPv6
- * address for duplicates itself, but does not say who answered.
+ * Listens for the neighbour advertisements of others about one address. The kernel tests an IPv6 address for duplicates
+ * itself, but does not report which machine answered.
  */
 export class AdvertisementWatch {
   readonly #socket: KernelSocket | null;
@@ -26,7 +26,7 @@ export class AdvertisementWatch {
     );
   }
 
-  /** The hardware address of who has it; null = not heard. */
+  /** The hardware address of the holder; null = no answer was seen. */
   async holder(): Promise<string | null> {
     if (this.#holder === null) await sleep(HOLDER_WAIT_MS);
     return this.#holder;

@@ -5,13 +5,12 @@ import { putU16, putU32 } from "./native-numbers.ts";
 import { Family, KernelSocket, SocketType, adapterIndex } from "./sockets.ts";
 
 /**
- * Tells the network who has an address: in a burst, because the first frames may be lost while
- * switches learn, then now and then, for those who were away, and against late frames of a former
- * holder.
+ * Announces the holder of an address: in a burst, because the first frames may be lost while switches learn, then now
+ * and then, for those who were away, and against late frames of a former holder.
  *
- * An advertisement leaves through a socket that is bound to the address, so it passes the gate, or
- * not. ARP frames leave below it: a process that was paused may send one late. The gate still
- * blocks everything else, and the holder's next announcement puts it right.
+ * An advertisement leaves through a socket that is bound to the address, so it passes the gate, or not. ARP frames
+ * leave below it: a process that was paused may send one late. The gate still blocks everything else, and the holder's
+ * next announcement puts it right.
  */
 const BURST_MS: readonly number[] = [0, 100, 300, 1_000, 3_000];
 const REFRESH_MS = 60_000;

@@ -16,7 +16,7 @@ export const Errno = koffi.os.errno;
 /** All answer 0 or a descriptor, or an error of the system as a negative number. */
 interface Library {
   readonly bpf_object__open_file: (path: string, options: null) => unknown;
-  /** The kernel looks at the program for a tenth of a second and more: on another thread. */
+  /** The kernel verifies the program for a tenth of a second and more: on another thread. */
   readonly bpf_object__load: {
     readonly async: (object: unknown, done: (error: Error | null, result: number) => void) => void;
   };
@@ -98,7 +98,7 @@ export function bpf(): Library {
     const calls = Object.fromEntries(
       DECLARATIONS.map((declaration) => [/(\w+)\(/.exec(declaration)![1]!, handle.func(declaration)]),
     );
-    // It would write to the log of the service whatever the kernel says of each program.
+    // libbpf would write all kernel output about each program to the service's log.
     (handle.func("void *libbpf_set_print(void *print)") as (print: null) => unknown)(null);
     loaded = { ...calls, close: koffi.load("libc.so.6").func("int close(int descriptor)") } as unknown as Library;
     return loaded;
@@ -112,7 +112,7 @@ export function bpf(): Library {
 }
 
 /**
- * Loads the programs and maps of a compiled file; who has them closes them. Does not hold up its thread.
+ * Loads the programs and maps of a compiled file; the caller closes them. Does not hold up its thread.
  *
  * @throws MusterError MUSTER_LIBRARY_MISSING, MUSTER_NEEDS_CAPABILITY, MUSTER_XDP
  */

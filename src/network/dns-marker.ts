@@ -1,8 +1,8 @@
 /**
- * Who owns a name in DNS, and since when: a TXT record beside it that says which cluster registered it, in which
- * generation of the role. A separate name, so that other TXT records at the name itself are not disturbed.
- * Changes are made only where the marker is as it was read; so a node that was cut off cannot put back its addresses
- * once a later owner has registered its own.
+ * Marks the owner of a name in DNS: a TXT record beside it that records which cluster registered it, in which
+ * generation of the role. A separate name, so that other TXT records at the name itself are not disturbed. Changes are
+ * made only where the marker is as it was read; so a node that was cut off cannot put back its addresses once a later
+ * owner has registered its own.
  */
 export interface Marker {
   readonly clusterId: string;

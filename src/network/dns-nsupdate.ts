@@ -52,7 +52,7 @@ export function runUpdate(server: ServerName, script: string, keyFile: string, s
     child.stderr.on("data", (text: string) => {
       if (errors.length < OUTPUT_BYTES_MAX) errors += text;
     });
-    // One that ends at once because of its key file does not read its script.
+    // An nsupdate that exits at once because of its key file does not read its script.
     child.stdin.on("error", () => undefined);
     child.stdin.end(script);
     child.once("error", (error: NodeJS.ErrnoException) => {

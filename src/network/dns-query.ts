@@ -111,7 +111,7 @@ export class DnsServer {
         const soa = await this.#ask(name, orNothing(newResolver(this.server, this.#signal).resolveSoa(candidate)));
         if (soa !== null) return candidate;
       } catch (error) {
-        // Who serves only its own zones refuses questions about the others.
+        // A server that serves only its own zones refuses queries about others.
         if (!(error instanceof MusterError && error.code === "MUSTER_DNS_REFUSED")) throw error;
       }
     }

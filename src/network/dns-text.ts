@@ -1,7 +1,7 @@
 import { isIP, isIPv6 } from "node:net";
 import { addressBytes } from "../model/addresses.ts";
 
-/** Names and addresses as DNS writes them: pure. What passes these tests may stand in a script of nsupdate. */
+/** Names and addresses as DNS writes them: pure. What passes these tests may appear in a script of nsupdate. */
 
 const LABEL_BYTES_MAX = 63;
 /** RFC 1035: 255 bytes, of which two are the lengths at both ends. */

@@ -3,8 +3,8 @@ import { addressType, printServer, reverseName } from "./dns-text.ts";
 import type { ServerName } from "./dns-text.ts";
 
 /**
- * Dynamic updates (RFC 2136) as scripts of nsupdate, and what nsupdate says of them: pure. Each script is one update,
- * which the server carries out as a whole or not at all; its first lines say what must hold for that.
+ * Dynamic updates (RFC 2136) as scripts of nsupdate, and its output: pure. Each script is one update, which the server
+ * carries out as a whole or not at all; its first lines state what must hold for that.
  */
 
 export interface Registration {
@@ -97,7 +97,7 @@ const CONFLICTS = ["YXDOMAIN", "YXRRSET", "NXRRSET", "NXDOMAIN"];
  * What became of an update. Of nsupdate's words only those about the server's answer are handed on: of a key file that
  * it does not understand it quotes parts.
  *
- * @param code exit code; null = it was ended because it took too long
+ * @param code exit code; null = it was killed because it took too long
  */
 export function readOutcome(code: number | null, errors: string, server: ServerName): Outcome {
   // First of all: without a key it continues, and sends the update unsigned.

@@ -67,7 +67,10 @@ export function arpProbe(own: string, address: string): Buffer {
   });
 }
 
-/** Says who has the address (RFC 5227 2.3), as a request and as an answer: some devices learn from one kind only. */
+/**
+ * Announces the holder of the address (RFC 5227 2.3), as a request and as an answer: some devices learn from one kind
+ * only.
+ */
 export function arpAnnouncements(own: string, address: string): Buffer[] {
   return [
     encodeArp({
@@ -87,12 +90,12 @@ export function arpAnnouncements(own: string, address: string): Buffer[] {
   ];
 }
 
-/** Who else has the address; null = the frame says nothing of it. */
+/** The other holder of the address; null = the frame is not about it. */
 export function holderIn(frame: ArpFrame, own: string, address: string): string | null {
   return frame.senderHardware !== own && frame.sender === address ? frame.senderHardware : null;
 }
 
-/** Who else has, or is about to take, the address; null = the frame says nothing of it (RFC 5227 2.1.1). */
+/** Which other machine has, or is about to take, the address; null = the frame is not about it (RFC 5227 2.1.1). */
 export function conflictIn(frame: ArpFrame, own: string, address: string): string | null {
   const isProbe = frame.senderHardware !== own && frame.sender === "0.0.0.0" && frame.target === address;
   return isProbe ? frame.senderHardware : holderIn(frame, own, address);

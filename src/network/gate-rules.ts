@@ -34,7 +34,7 @@ const FAMILIES: readonly SlotFamily[] = [
   { name: "inet", key: "meta nfproto", values: ["ipv4", "ipv6"] },
   { name: "arp", key: "meta protocol", values: ["arp"] },
 ];
-/** What a packet meets whose slot lives. */
+/** The verdict for a packet whose slot has not expired. */
 const OPEN = "accept";
 
 /** The name of the tables of a cluster. Letters, digits and underscores stay; others become their code. */
@@ -45,7 +45,7 @@ export function gateTable(cluster: string): string {
   return `muster_${safe}`.slice(0, TABLE_CHARACTERS_MAX);
 }
 
-/** Makes both tables again, closed, in one transaction: whatever was there before ends with it. */
+/** Makes both tables again, closed, in one transaction: whatever was there before is replaced. */
 export function installText(table: string, clustered: readonly string[], owned: readonly string[]): string {
   const fresh = FAMILIES.flatMap(({ name }) => [`add table ${name} ${table}`, `delete table ${name} ${table}`]);
   const parts = [
@@ -76,7 +76,7 @@ export function closeBatch(table: string): Buffer {
   return replaceBatch(FAMILIES.map(({ name }) => ({ family: name, table, set: "pointed", elements: [] })));
 }
 
-/** What {@link ownText} says, for {@link NftablesSocket}: clients wait for it in every failover. */
+/** The equivalent of {@link ownText}, for {@link NftablesSocket}: clients wait for it in every failover. */
 export function ownBatch(table: string, addresses: readonly string[]): Buffer {
   const all = addresses.map((address) => ({ key: addressBytes(address) }));
   const four = all.filter(({ key }) => key.length === 4);

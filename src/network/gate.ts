@@ -44,8 +44,8 @@ export class KernelGate {
   }
 
   /**
-   * Goes on with the tables of a predecessor as they are. @returns the slot that they point at; null = they are not
-   * there, or closed
+   * Adopts the tables of a predecessor as they are. @returns the slot that they point at; null = they are not there, or
+   * closed
    */
   take(): number | null {
     const state = this.#state();
@@ -99,7 +99,7 @@ export class KernelGate {
     return this.#state();
   }
 
-  /** Ends all gating. Only when no clustered address is left on this machine. */
+  /** Removes all gating. Only when no clustered address is left on this machine. */
   remove(): void {
     this.#nftables.run(removeText(this.#table));
     this.#clustered = [];
@@ -123,7 +123,7 @@ export class KernelGate {
   }
 
   #list(family: string): string | null {
-    // The list of tables is asked first: an error for one that is not there cannot be told from others.
+    // The list of tables is asked first: an error for one that is not there cannot be distinguished from others.
     const there = this.#nftables.run("list tables").split("\n").includes(`table ${family} ${this.#table}`);
     return there ? this.#nftables.run(`list table ${family} ${this.#table}`) : null;
   }

@@ -8,8 +8,8 @@ import type { KernelSocket } from "./sockets.ts";
 const ROUTES = 0x40;
 
 /**
- * The adapters of this machine, read again only after the kernel has told of a change of a link, an address or a route.
- * It stops listening at the first one, so a router whose routes change all the time does not keep it busy.
+ * The adapters of this machine, read again only after the kernel has reported a change of a link, an address or a
+ * route. It stops listening at the first one, so a router whose routes change all the time does not keep it busy.
  */
 export class KeptAdapters {
   #socket: KernelSocket | null = null;
@@ -23,7 +23,7 @@ export class KeptAdapters {
     return (this.#adapters ??= machineAdapters.adapters());
   }
 
-  /** Also before the thread ends. */
+  /** Must also be called before the thread exits. */
   forget(): void {
     this.#socket?.close();
     this.#socket = null;

@@ -3,10 +3,9 @@ import { replaceBatch } from "./nftables-batch.ts";
 import type { SetContent } from "./nftables-batch.ts";
 
 /**
- * A lease in the kernel as nftables text: pure. Slots are sets with time-outs, which every look-up
- * compares with the clock: an element ends by itself. The map `pointed` leads
- * to the chain of one slot; replacing its elements is one transaction. What asks goes to the chain
- * `lease`; while no slot is pointed at that lives, it is dropped.
+ * A lease in the kernel as nftables text: pure. Slots are sets with time-outs, which every look-up compares with the
+ * clock: an element expires by itself. The map `pointed` leads to the chain of one slot; replacing its elements is one
+ * transaction. A packet to be checked goes to the chain `lease`; while no slot is pointed at that lives, it is dropped.
  */
 
 /** As many as the leases of both kinds of cluster have; tests compare them. */

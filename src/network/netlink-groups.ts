@@ -4,7 +4,7 @@ import { Family, KernelSocket, SocketType } from "./sockets.ts";
 const NETLINK_ROUTE = 0;
 
 /**
- * A socket on which the kernel tells of changes to the network, and takes requests.
+ * A socket on which the kernel reports changes to the network, and takes requests.
  *
  * @param groups RTMGRP_… of rtnetlink(7)
  * @throws SystemCallError

@@ -26,14 +26,14 @@ const FAMILY_IPV4 = 2;
 const FAMILY_IPV6 = 10;
 const FOREVER = 0xffffffff;
 /**
- * Says who put an address there (kernel 5.18 and newer show it): what a dead process left is found
- * by it. 1 to 3 are the kernel's own.
+ * Marks the origin of an address (kernel 5.18 and newer show it): what a dead process left is found by it. 1 to 3 are
+ * the kernel's own.
  */
 export const ADDRESS_PROTOCOL = 77;
 /** The same for network load balancing: neither takes away what the other put there. */
 export const BALANCED_ADDRESS_PROTOCOL = 78;
 
-/** Links, IPv4 and IPv6 addresses are told to who is in these groups. */
+/** Members of these groups are notified of changes to links, and to IPv4 and IPv6 addresses. */
 export const WATCHED_GROUPS = 1 | 0x10 | 0x100;
 
 export interface Link {
@@ -53,7 +53,7 @@ export interface LinkAddress {
   readonly address: string;
   readonly prefixLength: number;
   readonly flags: number;
-  /** Who put it there; 0 = not said. */
+  /** The origin of the address; 0 = unspecified. */
   readonly protocol: number;
 }
 
@@ -174,7 +174,7 @@ function aligned(length: number): number {
 
 // ---- answers and news ----------------------------------------------------------
 
-/** What of one datagram is of use; a message that is cut off ends it. */
+/** The relevant messages of one datagram. Parsing stops at a truncated message. */
 export function decodeMessages(bytes: Buffer): NetlinkMessage[] {
   const messages: NetlinkMessage[] = [];
   for (let at = 0; at + HEADER_BYTES <= bytes.length;) {

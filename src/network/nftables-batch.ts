@@ -38,10 +38,7 @@ const VerdictAttribute = { code: 1, chain: 2 } as const;
 const LIST_ELEMENT = 1;
 
 export interface SetElement {
-  /**
-   * As the packet shows it: in the order of the network, or of this machine for what the kernel itself says of a
-   * packet.
-   */
+  /** As the packet shows it: in the order of the network, or of this machine for the kernel's metadata of a packet. */
   readonly key: Uint8Array;
   readonly timeoutMs?: number;
   /** In a map of verdicts: the chain that packets continue to. */
@@ -120,7 +117,7 @@ function text(value: string): Buffer {
   return Buffer.from(`${value}\0`);
 }
 
-/** Gives batches to the kernel. It belongs to one thread and must be closed before that ends. */
+/** Gives batches to the kernel. It belongs to one thread and must be closed before that exits. */
 export class NftablesSocket {
   readonly #socket = new KernelSocket(Family.netlink, SocketType.raw, NETLINK_NETFILTER);
 
@@ -139,7 +136,9 @@ export class NftablesSocket {
     });
   }
 
-  /** Whether the kernel says that it has no such chain, or no such table. @throws MusterError MUSTER_PACKET_FILTER */
+  /**
+   * Whether the kernel reports that it has no such chain, or no such table. @throws MusterError MUSTER_PACKET_FILTER
+   */
   lacksChain(family: keyof typeof TABLE_FAMILY, table: string, chain: string): boolean {
     const body = Buffer.concat([
       header(TABLE_FAMILY[family], 0),

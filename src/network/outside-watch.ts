@@ -11,7 +11,7 @@ type Outside = "gateway" | "neighbour";
 
 interface Watched {
   askedForMs: number;
-  /** Rounds without an answer since the last one with; null = none has ended yet. */
+  /** Rounds without an answer since the last one with; null = none has finished yet. */
   silentRounds: number | null;
 }
 

@@ -20,7 +20,7 @@ export interface AdapterDescription {
 
 const CLASS = "/sys/class/net";
 const ETHERNET = 1;
-/** They stand on a card, too, but who is at the other end is a matter of their configuration. */
+/** These are also based on a card, but their peer depends on their configuration. */
 const TUNNELS: readonly string[] = ["vxlan", "geneve"];
 
 /** @returns nothing when the kernel does not show it */
@@ -44,7 +44,7 @@ export function describedAdapters(directory = CLASS): AdapterDescription[] {
 
 /**
  * The adapters that lead to no other machine: bridges of containers and virtual machines without a card as a port,
- * their ends of virtual cables, tunnels, VPNs, networks inside a hypervisor.
+ * their veth devices, tunnels, VPNs, networks inside a hypervisor.
  *
  * A machine without any card is a container. What looks like a card there is the end of a cable that leads out.
  */

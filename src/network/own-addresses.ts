@@ -3,7 +3,7 @@ import type { LinkAddress } from "./netlink-messages.ts";
 
 /**
  * The addresses of this machine that no role brought: pure. They keep it reachable, whatever a role's configuration
- * says.
+ * contains.
  *
  * Kernels since 5.18 show the mark that Muster puts on the addresses of roles, and marks of their own. As long as there
  * is no mark at all, the kernel may be older, and any address may be a role's.

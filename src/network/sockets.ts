@@ -2,8 +2,8 @@ import koffi from "koffi";
 import { MusterError } from "../model/errors.ts";
 
 /**
- * Sockets that Node does not have (netlink, packets, raw ICMPv6), without blocking: the kernel's
- * own calls, and Node's loop to be told when there is something to read.
+ * Sockets that Node does not have (netlink, packets, raw ICMPv6), without blocking: the kernel's own calls, and Node's
+ * loop to be notified when there is something to read.
  */
 
 export const Family = { ipv4: 2, ipv6: 10, netlink: 16, packet: 17 } as const;
@@ -81,7 +81,7 @@ export function adapterIndex(name: string): number {
   return index;
 }
 
-/** A socket that calls back. It must be closed before its thread ends. */
+/** A socket that calls back. It must be closed before its thread exits. */
 export class KernelSocket {
   readonly #descriptor: number;
   readonly #buffer = Buffer.alloc(MESSAGE_BYTES_MAX);
@@ -129,7 +129,7 @@ export class KernelSocket {
    * @param onError ENOBUFS: messages were lost; the socket continues. Others: it is no longer of any use
    */
   listen(onMessage: (bytes: Buffer) => void, onError: (error: SystemCallError) => void): void {
-    // An exception that leaves a callback of C would end the process.
+    // An exception that leaves a callback of C would crash the process.
     const round = (): void => {
       try {
         this.#read(onMessage, onError);
@@ -145,7 +145,7 @@ export class KernelSocket {
   }
 
   /**
-   * For who asks and is answered at once: null = there is nothing (more). The bytes are used again. @throws
+   * For requests that are answered at once: null = there is nothing (more). The bytes are used again. @throws
    * SystemCallError
    */
   receive(): Buffer | null {
@@ -178,8 +178,8 @@ export class KernelSocket {
   }
 
   /**
-   * Closes it in a thread of its own: for a packet socket the kernel takes some 15 ms, until no processor uses it any
-   * more. Nothing is called back from now on.
+   * Closes it in a thread of its own: for a packet socket the kernel takes some 15 ms, until no processor still uses
+   * it. Nothing is called back from now on.
    */
   closeAside(): void {
     if (this.#isClosed) return;

@@ -4,8 +4,8 @@ import { LAST_ACTIVE_KEY, WEIGHTS_KEY } from "./recovery.ts";
 type Committed = Extract<LogEffect, { kind: "committed" }>;
 
 /**
- * What the database is told with a commit beside its place. It is the same for almost all entries, and told when it has
- * changed.
+ * The metadata that the database gets with a commit, besides its position. It rarely changes, and is sent only when it
+ * does.
  */
 export class CommitNotes {
   #told: Committed | null = null;

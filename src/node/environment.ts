@@ -43,9 +43,9 @@ export interface ReplicaEnvironment<Result> {
   onRead(id: number, ok: boolean): void;
   /** Asks the witness for its vote, once. */
   claim(witness: WitnessVote, request: ClaimRequest, done: (outcome: ClaimOutcome) => void): void;
-  /** How long each of these may still be serving, as far as this node can tell (docs/safety.md, "The lease"). */
+  /** How long each of these may still be serving, as far as this node knows (docs/safety.md, "The lease"). */
   takeoverWaitsOf(excluded: readonly Member[], install: AcceptedInstall): readonly TakeoverWait[];
-  /** Who keeps the lease is told what it is given under, before anything that follows from it is sent. */
+  /** The lease keeper gets the terms, before anything that follows from them is sent. */
   readonly lease?: LeaseKeeper;
   /** This incarnation is over. Called once; the replica does nothing afterwards. */
   onLeave(cause: LeaveCause, reason: string): void;
@@ -64,7 +64,7 @@ export interface LeaseKeeper {
   weightsCommitted(): void;
 }
 
-/** How often the witness is looked at. */
+/** How often the witness is checked. */
 export interface KeeperTimes {
   readonly probeMs: number;
   /** After a failure; null = WitnessRestartInterval. */
@@ -87,11 +87,11 @@ export interface NodeEnvironment extends Pick<
   /** A way to the witness; null = this engine has none for its kind. Absent = for no kind. */
   connectWitness?(record: WitnessRecord): Witness | null;
   readonly witnessTimes?: KeeperTimes;
-  /** What adapters this node has; absent = it tells of none. */
+  /** What adapters this node has; absent = it reports none. */
   readonly adapters?: AdapterReader;
   /** Nodes that the engine hears through the adapter with these addresses; null = it does not use it. */
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;
-  /** What this node finds wrong with itself at this moment; absent = it looks at nothing. */
+  /** This node's current local problems; absent = it checks nothing. */
   found?(): readonly NodeFinding[];
   /** This node has given up its mount of a shared volume, and the state does not show that yet. */
   isWithdrawingMount?(): boolean;
@@ -100,7 +100,7 @@ export interface NodeEnvironment extends Pick<
    * cannot.
    */
   takeoverWaitsOf?(excluded: readonly Member[], install: AcceptedInstall): readonly TakeoverWait[];
-  /** Who keeps this node's lease; then permits come from it ({@link ClusterNode.onPermit}) and not from the log. */
+  /** The keeper of this node's lease; then permits come from it ({@link ClusterNode.onPermit}) and not from the log. */
   readonly lease?: LeaseKeeper & {
     released(node: NodeId, incarnation: number): void;
     /** The gate stays open until then without evidence; null = evidence opens it again. */
@@ -111,13 +111,13 @@ export interface NodeEnvironment extends Pick<
   readonly heldUntilMs?: number;
   /** Its monitor can keep virtual machines running without a permit (docs/safety.md, "Isolated machines"). */
   readonly keepsMachines?: true;
-  /** For whoever watches: what came of asking the witness. */
+  /** For observers: the outcome of a claim on the witness. */
   onClaim?(outcome: ClaimOutcome): void;
-  /** For whoever watches the history: called after each entry was stepped. */
+  /** For observers of the history: called after each entry was stepped. */
   onEntry?(entry: LogEntry, handled: Handled, replayed: boolean): void;
 }
 
-/** How a command ended. */
+/** The outcome of a command. */
 export interface CommandOutcome {
   readonly error: ErrorBody | null;
   readonly note: string | null;

@@ -4,13 +4,13 @@ import type { Member } from "../model/identifiers.ts";
 export interface FenceSight {
   readonly isMember: boolean;
   /**
-   * With its present parameters the agent has said "on" while the node was a member. Before that, "off" may be said of
-   * another machine.
+   * With its present parameters the agent has reported "on" while the node was a member. Before that, "off" may refer
+   * to another machine.
    */
   readonly isTrusted: boolean;
-  /** The incarnation that stopped responding, and since when; null = it left in good order, or has returned. */
+  /** The incarnation that stopped responding, and since when; null = it left gracefully, or has returned. */
   readonly lost: { readonly member: Member; readonly sinceMs: number } | null;
-  /** The node says something, although it is not in the view. */
+  /** The node sends messages, although it is not in the view. */
   readonly isHeard: boolean;
   /** Other nodes wait for the hold of the lost incarnation. */
   readonly isHeld: boolean;
@@ -37,8 +37,8 @@ const ASK_ISOLATED_MS = 2_000;
 const RESET_AGAIN_MS = 30_000;
 
 /**
- * A fence agent is a second proof beside the elapsed hold, never a condition: without its answer everything is as it is
- * without an agent. A node that is heard, or left in good order, is left alone.
+ * A fence agent is a second proof beside the elapsed takeover wait, never a condition: without its answer everything is
+ * as it is without an agent. A node that is heard, or left gracefully, is left alone.
  */
 export function fenceStep(sight: FenceSight, nowMs: number): FenceStep {
   const { isMember, isTrusted, lost, isHeard, isHeld, isOrderer, askedMs, delayMs } = sight;

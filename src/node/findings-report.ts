@@ -14,17 +14,17 @@ export interface FindingsReportOptions {
   readonly say: (input: FindingsInput) => void;
 }
 
-/** It is looked this often; a level that the state does not show by the next look is told again. */
+/** The check interval. A report that the state does not show by the next check is sent again. */
 const LOOK_MS = 1_000;
 /** What comes or goes counts when it has been so for this long: a busy machine is not a broken one. */
 const SETTLE_MS = 3_000;
-/** That nobody sees the witness is for the node to say that looks after it, every ten seconds. */
+/** If no node sees the witness, the node that monitors it reports that. It checks every ten seconds. */
 const WITNESS_SETTLE_MS = 15_000;
-/** Until a new incarnation has looked at everything, what the one before found still holds. */
+/** Until a new incarnation has checked everything, what the one before found still holds. */
 const FIRST_MS = 10_000;
 
 interface Sighting {
-  /** What the cluster is told; null = nothing. */
+  /** The finding to report to the cluster; null = none. */
   told: NodeFinding | null;
   /** How it looked last, and since when. */
   seen: NodeFinding | null;
@@ -33,7 +33,7 @@ interface Sighting {
   turnedMs: number;
 }
 
-/** Tells the cluster what this node finds wrong with itself: whoever asks another node is to know it as well. */
+/** Reports this node's local problems to the cluster, so that every node can show them. */
 export class FindingsReport {
   readonly #options: FindingsReportOptions;
   readonly #sightings = new Map<FindingCode, Sighting>();
@@ -65,7 +65,7 @@ export class FindingsReport {
       if ((known.seen === null) !== (seen === null)) known.turnedMs = nowMs;
       if (known.seen?.text !== seen?.text) known.sinceMs = nowMs;
       known.seen = seen;
-      // One whose words change all the time is told nevertheless.
+      // A finding whose text keeps changing is still reported.
       const isNews = (known.told === null) !== (seen === null);
       if (nowMs - (isNews ? known.turnedMs : known.sinceMs) >= (code === "witness" ? WITNESS_SETTLE_MS : SETTLE_MS))
         known.told = seen;

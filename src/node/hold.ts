@@ -1,7 +1,7 @@
 import { holdInForceUntilMs, holdThatIsOver } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 
-/** What is forgotten ends at some time, also on a node that nobody hears. */
+/** A forgotten hold expires eventually, even on an unreachable node. */
 const LENGTH_MAX_MS = 30 * 24 * 3_600_000;
 
 interface Way {
@@ -14,7 +14,7 @@ interface Way {
   isGateHeld(): boolean;
   /** What the monitor runs may run until then; `replaces`: what was permitted before is void. */
   permit(untilMs: number, freezeAtMs: number, replaces: boolean): void;
-  /** Nothing runs here by a hold any more: the others are to hear of it. */
+  /** Nothing runs here under a hold now, and the other nodes must learn that. */
   onOver(): void;
 }
 
@@ -24,7 +24,9 @@ interface Way {
  */
 export class HoldFollower {
   readonly #way: Way;
-  /** Of the hold in force, in cluster time; null = there is none; NaN = this incarnation has not looked yet. */
+  /**
+   * The expiry of the hold in force, in cluster time; null = there is none; NaN = this incarnation has not checked yet.
+   */
   #clusterUntilMs: number | null;
   /** Roles run until then whatever becomes of the lease; null = they need one. */
   #untilMs: number | null;

@@ -55,7 +55,7 @@ export class LeveledMachine implements StateMachine<Handled> {
 
   load(rows: readonly Row[]): void {
     const level = levelOfRows(rows);
-    // Of a level that is too low as well: the node needs the names of the others while it fetches a newer copy.
+    // Also at a level that is too low: the node needs the names of the others while it fetches a newer copy.
     if (level <= PROTOCOL_VERSION) this.#own.load(rows);
     this.#choose(level, rows);
     this.#watchPrevious();

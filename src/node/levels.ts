@@ -12,7 +12,7 @@ interface Way {
   nowMs(): number;
   /** What the monitor runs now. */
   inventory(): readonly InventoryItem[];
-  /** The hold that is over, once this node runs nothing by it any more. */
+  /** The hold that is over, once this node no longer runs anything under it. */
   holdOver(): number | null;
   /** While this holds, nothing is reported about resources (docs/safety.md, "Shared volumes", rule 4). */
   isWithdrawingMount(): boolean;
@@ -21,7 +21,7 @@ interface Way {
 }
 
 /**
- * What this node reports of its roles. Each report says how something is now, and is sent again until it was seen in an
+ * What this node reports of its roles. Each report carries the current state, and is sent again until it was seen in an
  * entry: a lost view or a full queue needs no care here.
  */
 export class Levels {
@@ -74,14 +74,14 @@ export class Levels {
     return true;
   }
 
-  /** A monitor died, and with it what it had: that is told, and then all that there is now. */
+  /** A monitor died with its resources. Reports that, and then the full inventory. */
   monitorDied(reason: string, lost: readonly InventoryItem[]): void {
     // What another monitor has started since is not lost.
     const again = new Set(this.#way.inventory().map(({ resource }) => resource));
     for (const { resource, generation, effect, state } of lost) {
       if (again.has(resource)) continue;
       this.#reports.delete(resource);
-      // How an order to end it went, the inventory shows.
+      // The inventory shows the outcome of a stop order.
       if (state !== "online" && state !== "onlinePending" && state !== "incoming") continue;
       const why = `its resource monitor stopped: ${reason}`;
       this.report({ kind: "state", resource, generation, effect, state: "failed", reason: why, processId: null });
@@ -97,7 +97,7 @@ export class Levels {
     this.#inventoryWanted = true;
   }
 
-  /** One that is on its way does not say it. */
+  /** An inventory that is already in flight does not include this. */
   holdEnded(): void {
     this.#inventoryWanted = true;
     this.#inventories.outdated = this.#inventories.sent;
@@ -132,12 +132,12 @@ export class Levels {
       this.#way.submit({ kind: "released", from: this.#self, released });
   }
 
-  /** An entry was handled: what it says need not be sent again. */
+  /** An entry was handled: its content need not be sent again. */
   seen(input: CoreInput): void {
     if (input.kind === "released") this.#releases.seen(input.released);
     if (input.kind === "inventory" && sameMember(input.from, this.#self)) {
       this.#inventories.seen++;
-      // One that was sent before the monitor died does not tell what is there now.
+      // An inventory that was sent before the monitor died is out of date.
       if (this.#inventories.seen > this.#inventories.outdated) this.#inventoryWanted = false;
     }
     if (input.kind !== "report" || !sameMember(input.from, this.#self)) return;

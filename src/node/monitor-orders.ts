@@ -29,7 +29,9 @@ export class MonitorOrders {
   readonly #way: Way;
   #deferredStarts: Extract<MonitorOrder, { kind: "online" }>[] = [];
   #permitUntilMs = 0;
-  /** What the monitor was last told to be on hold; null = nothing yet, and it may be from an earlier incarnation. */
+  /**
+   * The hold state that was last sent to the monitor; null = nothing yet, and it may be from an earlier incarnation.
+   */
   #held: string | null = null;
 
   constructor(node: NodeId, way: Way) {
@@ -129,7 +131,7 @@ export class MonitorOrders {
     this.#way.order({ kind: "hold", resources });
   }
 
-  /** Health checks go on asking the port that the program was started with. */
+  /** Health checks keep using the port that the program was started with. */
   #update(resource: ResourceRecord): void {
     const startedWith = this.#way.state().tables.resourceRuntime.get(resource.id)?.startedWith;
     if (startedWith === undefined) return this.#way.order({ kind: "update", resource });

@@ -14,7 +14,7 @@ import type { Adapter, AdapterReader } from "../network/adapters.ts";
 
 /** The machine is asked this often; also when a view begins, and when a carrier comes or goes. */
 const READ_MS = 5_000;
-/** A level that the state does not show is told again after that long. */
+/** A report that the state does not show is sent again after this time. */
 const TELL_MS = 500;
 /** The roles of a node that was lost have the log and the processor first. */
 const AFTER_LOSS_MS = 250;
@@ -37,11 +37,12 @@ export interface NetworkReportOptions {
 }
 
 /**
- * Tells the cluster which adapters this node has, and whom it hears through each (Windows: heartbeats, properties of
- * nodes, networks and sets). Both are compared with what the state shows: where nothing has changed, nothing is sent.
+ * Reports to the cluster which adapters this node has, and whom it hears through each (Windows: heartbeats, properties
+ * of nodes, networks and sets). Both are compared with what the state shows: where nothing has changed, nothing is
+ * sent.
  *
- * On one machine all nodes share its adapters, and whoever is in the view is heard through each of them. An engine
- * that spans machines says what its heartbeats find on its links; of adapters beside them nobody can say more.
+ * On one machine all nodes share its adapters, and every member of the view is heard through each of them. An engine
+ * that spans machines reports what its heartbeats find on its links; nothing more is known about other adapters.
  */
 export class NetworkReport {
   readonly #options: NetworkReportOptions;
@@ -76,7 +77,7 @@ export class NetworkReport {
     this.#tell(status.members);
   }
 
-  /** When the next lost carrier is no flap any more; infinite = never. */
+  /** When the next lost carrier no longer counts as a flap; infinite = never. */
   get dueAtMs(): number {
     const { reader, flapMs } = this.#options;
     if (!this.#hasLostCarrier) return Number.POSITIVE_INFINITY;
@@ -123,7 +124,7 @@ export class NetworkReport {
     if (discoveryChanges(state(), self.node, interfaces)) send({ verb: "network.discover", node: name, interfaces });
   }
 
-  /** null = the machine does not say (a sandbox may forbid it): then what is known stays. */
+  /** null = the machine does not report them (a sandbox may forbid it): then what is known stays. */
   #read(how: "adapters" | "glance" = "adapters"): readonly Adapter[] | null {
     const { reader } = this.#options;
     try {
@@ -139,8 +140,8 @@ export class NetworkReport {
   }
 
   /**
-   * Addresses of an interface by which the engine reaches others, and which the machine does not have any more, or not
-   * with a route: that is a fault, and no other set-up.
+   * Addresses of an interface by which the engine reaches others, and which the machine no longer has, or not with a
+   * route: that is a fault, not a reconfiguration.
    */
   #lostLinks(one: NetworkInterfaceRecord, found: readonly Adapter[]): readonly string[] {
     const isThere = (address: string): boolean =>
@@ -174,7 +175,8 @@ export class NetworkReport {
   }
 
   /**
-   * One that has lost its link still is an interface, and a failed one. Loopback counts where there is nothing else.
+   * An adapter that has lost its link is still an interface, and a failed one. Loopback counts where there is nothing
+   * else.
    */
   #withUnplugged(found: readonly Adapter[]): Adapter[] {
     const outside = found.filter((one) => !one.loopback);
@@ -195,8 +197,8 @@ export class NetworkReport {
   }
 
   /**
-   * Asked where no other node is heard, or none is listened to. There it goes on all the time, and neighbours come and
-   * go: only the gateway counts.
+   * Asked where no other node is heard, or none is listened to. There it runs continuously, and neighbours come and go:
+   * only the gateway counts.
    */
   #isAnswered(adapter: string, heard: readonly NodeId[] | null): boolean | null {
     const { reader, heardThrough } = this.#options;

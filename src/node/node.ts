@@ -182,7 +182,7 @@ export class ClusterNode {
     return this.#replica;
   }
 
-  /** Cluster time now, as far as this node can tell: the newest entry's, and what has passed since. */
+  /** Cluster time now, as far as this node knows: the newest entry's, and what has passed since. */
   clusterNowMs(): number {
     const { clusterTimeMs, atMs } = this.#lastEntry;
     return clusterTimeMs + Math.max(0, Math.floor(this.#environment.clock().nowMs - atMs));
@@ -254,12 +254,14 @@ export class ClusterNode {
     return this.#commands.size + this.#queued.length;
   }
 
-  /** Whether it still waits for a view, so that nobody else has it. */
+  /** Whether it still waits for a view, so that no other node has it. */
   isQueued(ticket: number): boolean {
     return this.#queued.some((queued) => queued.ticket === ticket);
   }
 
-  /** Nobody waits for this command any more. @returns whether it was never sent, so that it has changed nothing */
+  /**
+   * The caller has stopped waiting for this command. @returns whether it was never sent, so that it has changed nothing
+   */
   forget(ticket: number): boolean {
     for (const [number, command] of this.#commands)
       if (command.ticket === ticket) this.#commands.set(number, { ticket, done: () => {} });
@@ -327,7 +329,7 @@ export class ClusterNode {
   }
 
   /**
-   * Nothing is left of an incarnation of another node: nobody needs to wait for it. Said until it is seen, because
+   * Nothing is left of an incarnation of another node: no role needs to wait for it. Repeated until it is seen, because
    * there may be no view now.
    */
   onReleased(released: ReleasedMember): void {
@@ -365,7 +367,7 @@ export class ClusterNode {
     this.#replica.flush();
   }
 
-  /** A monitor died, and with it what it had: all is told again, as it is now. */
+  /** A monitor died with its resources, so the current state of everything is reported again. */
   onMonitorDied(reason: string, lost: readonly InventoryItem[]): void {
     this.#levels.monitorDied(reason, lost);
     this.#sendLevels();
@@ -432,8 +434,8 @@ export class ClusterNode {
   }
 
   /**
-   * An incarnation whose end is known holds nobody up: it was released, or a later one of its node has said that it
-   * runs nothing.
+   * An incarnation that is known to have stopped delays nothing: it was released, or a later one of its node has
+   * reported that it runs nothing.
    */
   #tellLeaseOfReleases(input: CoreInput): void {
     const { lease } = this.#environment;
@@ -442,12 +444,12 @@ export class ClusterNode {
     if (input.kind === "inventory") lease.released(input.from.node, input.from.incarnation - 1);
   }
 
-  /** What is wanted is asked for again when nothing comes of it: a full queue or a lost view needs no care here. */
+  /** Requests without effect are repeated: a full queue or a lost view needs no care here. */
   #askFor(request: Command): void {
     if (this.commandsWaiting < REQUESTS_IN_FLIGHT_MAX) this.command(request, () => {});
   }
 
-  /** A command of this node took effect while it was catching up; its outcome stands in the state that was fetched. */
+  /** A command of this node took effect while it was catching up; its outcome is in the state that was fetched. */
   #onAppliedElsewhere(entry: LogEntry): void {
     const number = entry.origin!.number;
     const waiting = this.#commands.get(number);

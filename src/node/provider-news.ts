@@ -4,8 +4,8 @@ import type { NodeId, ResourceId } from "../model/identifiers.ts";
 import type { MonitorOrder } from "../monitor/contract.ts";
 
 /**
- * What a resource that runs on a node, or is about to, shall be told of what it depends on; null = nothing. Asked of
- * the state, not of the inventory: an order to start that was just given is in no inventory yet.
+ * The provider update for a resource that runs on a node, or is about to; null = nothing. Asked of the state, not of
+ * the inventory: an order to start that was just given is in no inventory yet.
  */
 export function providerNews(
   state: ClusterState,

@@ -7,9 +7,9 @@ import type { Weights } from "../model/votes.ts";
 export const WEIGHTS_KEY = "log.weights";
 export const LAST_ACTIVE_KEY = "log.lastActive";
 export const CONFIRMED_KEY = "log.confirmed";
-/** Sequence and epoch of the entry a fetched copy ends with. */
+/** Sequence and epoch of the last entry of a fetched copy. */
 export const COPY_KEY = "log.copy";
-/** Whom the view of the accepted epoch was to have. */
+/** The intended members of the accepted epoch's view. */
 export const ACCEPTED_MEMBERS_KEY = "log.acceptedMembers";
 /** Which forced start the log descends from. */
 export const LINEAGE_KEY = "log.lineage";

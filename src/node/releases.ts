@@ -1,24 +1,28 @@
 import type { ReleasedMember } from "../model/inputs.ts";
 
-/** After that the holds it would end have run out. */
+/** After this time, the takeover waits that it would cancel have expired. */
 const SAID_MS = 30_000;
 const RELEASES_MAX = 256;
 
 /**
- * Lives of others whose end was told here and not yet seen in an entry: said again, because there may be no view now.
+ * Incarnations of other nodes whose release was received here but not yet seen in an entry. They are resent, because
+ * there may be no view now.
  */
 export class Releases {
   readonly #self: number;
   readonly #untilMs = new Map<string, { readonly released: ReleasedMember; readonly untilMs: number }>();
-  /** By node: the incarnation whose end an entry of this view has told. Its monitor says it several times, to all. */
+  /**
+   * By node: the incarnation whose release an entry of this view has recorded. Its monitor broadcasts the release
+   * several times.
+   */
   readonly #seen = new Map<number, string>();
 
-  /** @param self the own node: of its lives nobody else knows more */
+  /** @param self this node, which knows its own incarnations best */
   constructor(self: number) {
     this.#self = self;
   }
 
-  /** @returns whether it is to be said */
+  /** @returns whether it has to be sent */
   add(released: ReleasedMember, nowMs: number): boolean {
     if (released.node === this.#self || this.#untilMs.size >= RELEASES_MAX) return false;
     if (this.#untilMs.has(keyOf(released)) || this.#seen.get(released.node) === keyOf(released)) return false;

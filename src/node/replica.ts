@@ -155,7 +155,7 @@ export class Replica<Result> {
     this.#carryOut({ kind: "send", message: { kind: "leaving", reason: reason.slice(0, REASON_LENGTH_MAX) } });
   }
 
-  /** This incarnation ends; nothing is done any more. */
+  /** This incarnation is stopping, and does no further work. */
   end(): void {
     this.#ended = true;
   }
@@ -247,7 +247,7 @@ export class Replica<Result> {
     this.#environment.datagram?.(payload, to);
   }
 
-  /** What came with an INSTALL was told with it. */
+  /** Weights that came with an INSTALL were passed on with it. */
   #tellLeaseOfWeights(write: LogWrite): void {
     if (this.#environment.lease === undefined || write.accepted !== undefined) return;
     for (const { body } of write.append ?? [])
@@ -384,7 +384,7 @@ export class Replica<Result> {
     this.flush();
   }
 
-  /** One that stays where it was is asked for again: another one may have the same moment. */
+  /** A deadline that has not moved is asked for again: another one may have the same moment. */
   #isDueAsked(deadlineMs: number): boolean {
     const asked = this.#dueAsked;
     return (

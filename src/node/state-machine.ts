@@ -29,7 +29,7 @@ export interface StateMachine<Result> {
   step(stamp: Stamp, payload: string): Stepped<Result>;
   snapshot(): string;
   restore(text: string): void;
-  /** Of the whole state. */
+  /** Covers the whole state. */
   hash(): string;
   /** Cluster time at which the state wants a "due" entry; null = never. */
   nextDeadline(): number | null;

@@ -8,7 +8,7 @@ import type { Witness } from "../quorum/witness.ts";
 import type { KeeperTimes } from "./environment.ts";
 import type { Replica } from "./replica.ts";
 
-/** A witness that works is looked at this often. */
+/** A witness that works is checked this often. */
 const PROBE_MS = 10_000;
 const MINUTE_MS = 60_000;
 const RECORDS_MISSING =
@@ -16,8 +16,8 @@ const RECORDS_MISSING =
   "If they are lost, configure it again: muster witness set --help";
 
 /**
- * The orderer looks after the witness (docs/safety.md, rule 5): writes its first record when it was configured, looks
- * whether it works, and says so to the core, which gives it a vote or takes it away.
+ * The orderer monitors the witness (docs/safety.md, rule 5): writes its first record when it was configured, checks
+ * whether it works, and reports that to the core, which gives it a vote or takes it away.
  */
 export class WitnessKeeper {
   readonly #self: Member;
@@ -90,7 +90,7 @@ export class WitnessKeeper {
     const probe = { witness: record.id, epoch, sinceMs: nowMs };
     this.#probe = probe;
     const answered = (state: "online" | "failed", reason: string): void => {
-      // Of a probe that was given up nothing is learnt.
+      // Ignore the result of an abandoned probe.
       if (this.#probe === probe) this.#learn(nowMs, state, reason);
     };
     const witness = this.#connect(record);
@@ -98,7 +98,7 @@ export class WitnessKeeper {
     witness.read((answer) => {
       if (answer.kind === "unreachable") return answered("failed", answer.reason);
       if (answer.kind === "records" && answer.records.length > 0) return answered("online", "");
-      // What once had a vote must have records: without them it cannot tell who went on.
+      // A witness that once had a vote must have records: without them it cannot know which nodes continued.
       if (this.#replica.weights.some((weights) => weights.witness?.id === record.id))
         return answered("failed", RECORDS_MISSING);
       const first: ClaimRecord = {
@@ -138,7 +138,7 @@ export class WitnessKeeper {
     if (nowMs - this.#worksSinceMs >= this.#pauseMs) this.#pauseMs = PROBE_MS;
   }
 
-  /** A level, said again until the state shows it. */
+  /** Level-triggered: repeated until the state shows it. */
   #tell(): void {
     if (this.#known === null) return;
     const shown = witnessState(this.#state());

@@ -2,7 +2,7 @@ import { getCACertificates } from "node:tls";
 
 let known: string[] | null = null;
 
-/** Whom this machine trusts, beside whom Node does: a server of one's own may have an authority of one's own. */
+/** The authorities that this machine trusts in addition to Node's: a private server may have a private authority. */
 export function authorities(): string[] {
   // Not "default": a service is started without Node's own (lean-process.ts).
   known ??= [...new Set((["bundled", "extra", "system"] as const).flatMap((kind) => getCACertificates(kind)))];

@@ -33,7 +33,7 @@ export function clampTimerMs(delayMs: number): number {
 let lastTurn: Promise<void> = Promise.resolve();
 
 /**
- * Resolves for one caller after the other, and between two of them this thread hears everybody else. For what holds it
+ * Resolves for one caller after the other, and between two of them this thread handles other events. For what holds it
  * up for a moment, such as starting a process, when hundreds want to at once.
  */
 export function ownTurn(): Promise<void> {

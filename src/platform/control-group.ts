@@ -93,7 +93,7 @@ export class ControlGroup {
     this.#counters = counters;
   }
 
-  /** Limits that ended a process of the group, or refused it another one, since this was last asked. */
+  /** Limits that killed a process of the group, or refused it another one, since this was last asked. */
   reached(): readonly (keyof GroupLimits)[] {
     return [...this.#counters].flatMap(([limit, counter]) => {
       const count = Number(new RegExp(`^${counter.word} (\\d+)$`, "m").exec(read(counter.path))?.[1] ?? 0);
@@ -103,7 +103,7 @@ export class ControlGroup {
     });
   }
 
-  /** To be called when its processes have ended. What is in it all the same is ended here. */
+  /** To be called when its processes have exited. Any that remain are killed here. */
   async remove(): Promise<void> {
     await Promise.all(this.directories.map(removeDirectory));
   }
@@ -128,7 +128,7 @@ export function unifiedHierarchy(): { readonly root: string; readonly parent: st
   return root === undefined || !isListed ? null : { root, parent: parentFor(NO_CONTROLLER).parent };
 }
 
-/** A process that is ending is in its group for a moment longer than it can be seen elsewhere. */
+/** A process that is exiting is in its group for a moment longer than it can be seen elsewhere. */
 export async function removeDirectory(directory: string): Promise<void> {
   for (let tries = 0; tries < REMOVE_TRIES; tries++) {
     try {
@@ -149,7 +149,7 @@ export function insideGroup(directories: readonly string[]): string[] {
   return ["/bin/sh", "-c", join_, "muster-limits", ...directories, "--"];
 }
 
-/** @throws Error that says why there can be no such group */
+/** @throws Error that explains why there can be no such group */
 function parentFor(controller: string): { readonly parent: string; readonly version: 1 | 2 } {
   const own = read("/proc/self/cgroup").split("\n");
   const first = own.find((line) => line.split(":")[1]?.split(",").includes(controller));
@@ -167,7 +167,7 @@ function parentFor(controller: string): { readonly parent: string; readonly vers
 function knownParent(controller: string): string[] {
   try {
     const { parent } = parentFor(controller);
-    // In a container the group may lie outside of what can be seen.
+    // In a container, the group may be outside the visible hierarchy.
     return existsSync(parent) ? [parent] : [];
   } catch {
     return [];
@@ -221,7 +221,7 @@ export function moveTo(directory: string, processId: number): void {
   try {
     writeFileSync(join(directory, "cgroup.procs"), String(processId));
   } catch {
-    // It has ended.
+    // The process has exited.
   }
 }
 
@@ -229,7 +229,7 @@ export function kill(processId: number): void {
   try {
     process.kill(processId, "SIGKILL");
   } catch {
-    // It has ended.
+    // The process has exited.
   }
 }
 

@@ -34,13 +34,13 @@ export function openDatagram(path: string): Datagram {
   return {
     send(text) {
       const data = Buffer.from(text);
-      // The listener may be gone or behind; the next message says what this one did not.
+      // The listener may be gone or behind; the next message makes up for this one.
       sendto(fd, data, data.length, MSG_DONTWAIT | MSG_NOSIGNAL, address, address.length);
     },
   };
 }
 
-/** `struct sockaddr_un`, as long as it must be: an abstract name ends where the address ends. */
+/** `struct sockaddr_un`, as long as it must be: the address length delimits an abstract name. */
 function addressOf(path: string): Buffer {
   const isAbstract = path.startsWith("@");
   const name = Buffer.from(isAbstract ? `\0${path.slice(1)}` : `${path}\0`);

@@ -3,7 +3,7 @@ import { access, open, stat, statfs } from "node:fs/promises";
 import { withinMs } from "./clock.ts";
 
 /**
- * Looks at files that may be on a file system that hangs, such as an NFS mount without its server. The calls run in
+ * Checks files that may be on a file system that hangs, such as an NFS mount without its server. The calls run in
  * Node's thread pool, one at a time, and at most two of its four threads are ever left hanging.
  */
 
@@ -22,7 +22,7 @@ export interface FileFacts {
 
 /** A call did not return. */
 export class FileSystemHangs extends Error {
-  /** Whether it is the path that was asked for; otherwise that was not looked at. */
+  /** Whether it is the path that was asked for; otherwise that was not checked. */
   readonly isOwn: boolean;
 
   constructor(path: string, isOwn: boolean) {

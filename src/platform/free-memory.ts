@@ -8,7 +8,7 @@ const THRESHOLD_BYTES = 128 * 1024;
 
 /**
  * From now on, memory that this process has freed goes back to the kernel. The C library keeps it otherwise: all that
- * the start, a compiler or a thread that has ended needed once. Without the GNU C library, this does nothing.
+ * the start, a compiler or a thread that has exited needed once. Without the GNU C library, this does nothing.
  */
 export function returnFreeMemory(): void {
   try {

@@ -34,7 +34,7 @@ export class LineWriter {
   #write(data: Buffer): void {
     this.#writingSinceMs = performance.now();
     write(this.#descriptor, data, (error, written) => {
-      // What a full disk does not take is lost: the process has more to say than its log.
+      // Lines that do not fit on a full disk are dropped: the process matters more than its log.
       const rest = error === null ? data.subarray(written) : Buffer.alloc(0);
       if (rest.length > 0) return this.#write(rest);
       this.#writingSinceMs = null;

@@ -31,14 +31,14 @@ export function processListeningOn(port: number, processIds: readonly number[]):
   return processIds.find((processId) => socketsOf(processId).some((inode) => inodes.includes(inode))) ?? null;
 }
 
-/** Those that are still open: somebody holds them, whoever that is. */
+/** The sockets that are still open in any process. */
 export function openSockets(sockets: readonly ListeningSocket[]): ListeningSocket[] {
   if (sockets.length === 0) return [];
   const open = new Set(allListening("self").map(({ inode }) => inode));
   return sockets.filter(({ inode }) => open.has(inode));
 }
 
-/** True when somebody on this machine takes datagrams at the port, whatever the address. */
+/** True when a process on this machine receives datagrams at the port, whatever the address. */
 export function takesDatagrams(port: number): boolean {
   return ["udp", "udp6"].some((table) => socketsIn("self", table, TAKES_DATAGRAMS).some((one) => one.port === port));
 }

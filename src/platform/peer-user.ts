@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { promisify } from "node:util";
 import koffi from "koffi";
 
-/** Who is at the other end of a connection through a Unix socket: the kernel says it, and nobody can lie about it. */
+/** Identifies the peer of a Unix socket. The kernel provides the identity, so it cannot be forged. */
 
 const SOL_SOCKET = 1;
 const SO_PEERCRED = 17;
@@ -15,13 +15,13 @@ const LOOK_UP_LIMIT_MS = 2_000;
 type GetOption = (descriptor: number, level: number, name: number, value: Buffer, length: number[]) => number;
 let getOption: GetOption | null = null;
 
-/** Login name of the user whose program connected; null = it cannot be told. */
+/** Login name of the user whose program connected; null = it cannot be determined. */
 export async function peerUser(socket: Socket): Promise<string | null> {
   const id = peerUserId(socket);
   if (id === null) return null;
   if (id === 0) return "root";
   try {
-    // It asks whatever this machine keeps its users in, and nobody waits for that here.
+    // This queries the machine's user database, which must not block here.
     const { stdout } = await promisify(execFile)("getent", ["passwd", String(id)], { timeout: LOOK_UP_LIMIT_MS });
     return stdout.split(":")[0] || null;
   } catch {

@@ -19,7 +19,8 @@ export function preferThisProcess(): void {
   try {
     for (const thread of readdirSync("/proc/self/task")) setPriority(Number(thread), PREFERRED);
   } catch {
-    // Without the right to it, it is late sooner on a busy machine. The lease's thread says that the right is missing.
+    // Without the right to it, it is late sooner on a busy machine. The lease's thread reports that the right is
+    // missing.
     return;
   }
   // Linux shares the processor between sessions first (autogroups): the priority alone counts within one of them.
@@ -31,7 +32,7 @@ export function becomeOrdinary(processId: number): void {
   try {
     if (getPriority(processId) < ORDINARY) setPriority(processId, ORDINARY);
   } catch {
-    // It has ended.
+    // The process has exited.
   }
 }
 

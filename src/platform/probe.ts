@@ -77,7 +77,7 @@ export class Probe {
     return null;
   }
 
-  /** For a missing interpreter, the kernel itself only says that there is no such file. */
+  /** For a missing interpreter, the kernel itself only reports that there is no such file. */
   async #whyNoInterpreter(script: string, path: string | undefined): Promise<string | null> {
     const first = (await this.once(`line ${script}`, () => probeFirstLine(script))) ?? "";
     if (!first.startsWith("#!")) return null;

@@ -8,7 +8,7 @@ export interface ProcessEntry {
   readonly parent: number;
   readonly processGroup: number;
   readonly session: number;
-  /** One letter: R, S, D, T (stopped), t (traced), Z (ended, not waited for), X. */
+  /** One letter: R, S, D, T (stopped), t (traced), Z (exited, not waited for), X. */
   readonly state: string;
   readonly threads: number;
   /** The time it has computed so far, in steps of 10 ms. */
@@ -31,7 +31,7 @@ export function readProcess(processId: number): ProcessEntry | null {
   } catch {
     return null;
   }
-  // The program's name stands in parentheses and may hold anything; the fields after the last one are safe.
+  // The program's name is in parentheses and may hold anything; the fields after the last one are safe.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   return {
     processId,
@@ -61,7 +61,7 @@ export function readProcesses(): ProcessEntry[] {
 
 /** True when the process no longer runs or holds anything: it only waits to be waited for. */
 export function hasEnded(entry: ProcessEntry): boolean {
-  // The first thread of a process may have ended while others still run and hold its files.
+  // The first thread of a process may have exited while others still run and hold its files.
   return entry.state === "X" || (entry.state === "Z" && entry.threads <= 1);
 }
 
@@ -120,7 +120,7 @@ function holdsLock(processId: number, path: string): boolean {
   return false;
 }
 
-/** This process and all it descends from: never to be ended as a leftover. */
+/** This process and all it descends from: never to be killed as a leftover. */
 export function ownLineage(): Set<number> {
   const lineage = new Set<number>([1]);
   for (let processId = process.pid; processId > 1 && !lineage.has(processId);) {

@@ -1,8 +1,8 @@
 import { fileURLToPath } from "node:url";
 
 /**
- * Files that become a process or a thread of their own, or are loaded by name: where each lies below `src/`, without
- * its ending. `scripts/build.ts` makes an entry point of each.
+ * Files that become a process or a thread of their own, or are loaded by name: where each is below `src/`, without its
+ * extension. `scripts/build.ts` makes an entry point of each.
  */
 export const programs = {
   command: "cli/main",
@@ -32,10 +32,10 @@ export const programs = {
 /** The core of the previous release in a build that carries it, from the root of the package. */
 export const PREVIOUS_CORE = "dist/previous-core.cjs";
 
-/** Sources run as they are in a clone; what was built of them lies in `dist/`. */
+/** Sources run as they are in a clone; the built files are in `dist/`. */
 export const isSource = import.meta.url.endsWith(".ts");
 
-/** Where a program lies, for threads and modules. */
+/** The location of a program, for threads and modules. */
 export function programUrl(name: keyof typeof programs): URL {
   return new URL(`../${programs[name]}${isSource ? ".ts" : ".js"}`, import.meta.url);
 }

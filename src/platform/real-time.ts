@@ -1,15 +1,15 @@
 import koffi from "koffi";
 
 /**
- * Real-time priority for a thread that renews a lease in the kernel: optional. Without it a busy machine may be
- * late with a tick, and the gate closes; it never opens wrongly. So what is not allowed here is said,
- * and nothing else. Memory is not locked: V8 gives pages back with madvise, which the kernel refuses
- * for locked ones, and V8 ends the process for that when the next thread is made.
+ * Real-time priority for a thread that renews a lease in the kernel: optional. Without it a busy machine may be late
+ * with a tick, and the gate closes; it never opens wrongly. So a refusal is only reported. Memory is not locked: V8
+ * gives pages back with madvise, which the kernel refuses for locked ones, and V8 aborts the process for that when the
+ * next thread is made.
  */
 export interface RealTimeOutcome {
   /** What the thread runs with; null = as everything else. */
   readonly priority: number | null;
-  /** What was asked for and did not work; empty = all of it did. */
+  /** The requested settings that failed; empty = none. */
   readonly problems: readonly string[];
 }
 
@@ -50,7 +50,7 @@ export function isRealTime(processId: number): boolean | null {
   return policy < 0 ? null : [SCHED_FIFO, SCHED_RR].includes(policy & ~SCHED_RESET_ON_FORK);
 }
 
-/** Ends the whole process from any thread, at once: `process.exit` of a worker ends the worker alone. */
+/** Exits the whole process from any thread, at once: `process.exit` of a worker stops the worker alone. */
 export function exitProcess(code: number): void {
   (koffi.load("libc.so.6").func("void _exit(int code)") as (code: number) => void)(code);
 }

@@ -1,4 +1,7 @@
-/** Parses the files in which the kernel accounts for processors, memory and disks. null = the text does not say. */
+/**
+ * Parses the files in which the kernel accounts for processors, memory and disks. null = the text does not have the
+ * value.
+ */
 
 const SECTOR_BYTES = 512;
 /** Whole disks. Partitions, and devices on top of disks (dm, md, DRBD, loop), would count the same bytes again. */

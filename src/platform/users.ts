@@ -16,7 +16,7 @@ const NOT_FOUND = 2;
 /**
  * @param user a name or a number
  * @returns null when there is no such user
- * @throws Error when the machine cannot tell
+ * @throws Error when the lookup fails
  */
 export async function findUser(user: string): Promise<SystemUser | null> {
   let line: string;

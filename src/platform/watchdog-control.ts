@@ -4,7 +4,7 @@ import koffi from "koffi";
 
 /** What the kernel is asked about a watchdog beside writing to its device (linux/watchdog.h). */
 export interface WatchdogControl {
-  /** Whether closing the device in good order stops it. Asked before it is opened, because that starts it. */
+  /** Whether closing the device cleanly stops it. Asked before it is opened, because that starts it. */
   canStop(device: string): boolean;
   /** @returns the seconds that the device took, or null when the file is not a watchdog */
   setTimeout(descriptor: number, seconds: number): number | null;
@@ -32,7 +32,7 @@ export const kernelWatchdog: WatchdogControl = {
     try {
       return readFileSync(`/sys/class/watchdog/${name}/nowayout`, "utf8").trim() !== "1";
     } catch {
-      // A kernel that does not say: the usual one can be stopped.
+      // If the kernel does not report it, assume the usual case: the device can be stopped.
       return true;
     }
   },

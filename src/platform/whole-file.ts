@@ -8,7 +8,7 @@ import { dirname } from "node:path";
  */
 export function writeWhole(path: string, content: string | Uint8Array, mode = 0o600): void {
   const next = `${path}.next`;
-  // One that a power cut left may have other rights.
+  // A file left by a power failure may have other permissions.
   rmSync(next, { force: true });
   writeFileSync(next, content, { mode, flag: "wx", flush: true });
   renameSync(next, path);

@@ -11,7 +11,7 @@ export function readNumber(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 }
 
-/** Whether these few bytes stand there. Not for secrets: the time that it takes tells where they differ. */
+/** Whether these few bytes are there. Not for secrets: the time that it takes reveals where they differ. */
 export function hasAt(bytes: Uint8Array, at: number, expected: Uint8Array): boolean {
   for (let place = 0; place < expected.length; place++) if (bytes[at + place] !== expected[place]) return false;
   return true;

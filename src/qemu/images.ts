@@ -56,7 +56,7 @@ async function headerOf(path: string): Promise<ImageHeader & { readonly sizeByte
   return { ...header, sizeBytes: header.sizeBytes ?? Number(await run(["stat", "-Lc%s", path])) };
 }
 
-/** Refuses qcow2 images that refer to other files, and files that do not have the format they are said to have. */
+/** Refuses qcow2 images that refer to other files, and files that do not have their declared format. */
 export async function checkDisks(disks: readonly MachineDisk[]): Promise<void> {
   for (const { source, format, kind } of disks) {
     const found = kind === "file" ? (await headerOf(source)).format : format;

@@ -5,8 +5,8 @@ import type { Vote, Weights, WitnessVote } from "../model/votes.ts";
 import { totalVotes } from "./weights.ts";
 
 /**
- * Who votes after a change of the membership or of the witness: dynamic quorum and dynamic witness (Windows: dynamic
- * quorum).
+ * Assigns the votes after a change of the membership or of the witness: dynamic quorum and dynamic witness (Windows:
+ * dynamic quorum).
  */
 
 export interface VotingNode {
@@ -17,7 +17,7 @@ export interface VotingNode {
   readonly active: boolean;
   /** NodeWeight: 0 never votes. */
   readonly weight: number;
-  /** Name of the site it stands in; null = none. */
+  /** Name of the site it is in; null = none. */
   readonly site: string | null;
 }
 
@@ -61,7 +61,7 @@ export function assignVotes(rules: VotingRules): Weights | null {
   }));
   const wanted: Weights = { version: current.version + 1, votes, witness, ...tokensIn(current) };
   if (sameVotes(wanted, current)) return null;
-  // What takes the quorum from those who are to commit it would never be committed, and would stand in the way of the
+  // A change that takes the quorum from the nodes that must commit it would never be committed, and would block the
   // next view.
   const held = votes.reduce((sum, vote) => sum + (isPresent(nodes.get(vote.node)!, vote) ? vote.votes : 0), 0);
   return 2 * held > totalVotes(wanted) ? wanted : null;
@@ -90,7 +90,7 @@ function witnessVote({ witness, dynamicQuorum, current }: VotingRules, voters: n
   return { id, votes, record };
 }
 
-/** LowerQuorumPriorityNodeID; else a node outside the preferred site; else who has none now; else a draw. */
+/** LowerQuorumPriorityNodeID; else a node outside the preferred site; else a node that has no vote now; else a draw. */
 function whoLosesTheVote(
   rules: VotingRules,
   nodes: ReadonlyMap<NodeId, VotingNode>,

@@ -17,7 +17,7 @@ export interface ClaimRecord {
   readonly voters: readonly Voter[];
 }
 
-/** What a set that needs the vote of the witness says of itself. Each of them has promised `epoch`. */
+/** The claim of a set of nodes that needs the vote of the witness. Each of them has promised `epoch`. */
 export interface ClaimRequest {
   readonly epoch: number;
   readonly lineage: number;

@@ -14,7 +14,7 @@ export function votesOf(weights: WeightsInForce, voter: Voter): number {
   return weights.length === 0 ? 0 : fewest;
 }
 
-/** Whether the copy stands in every one of the weights, with or without a vote: any other one is a learner's. */
+/** Whether the copy appears in every one of the weights, with or without a vote: any other one is a learner's. */
 export function isAdmitted(weights: WeightsInForce, voter: Voter): boolean {
   return (
     weights.length > 0 &&

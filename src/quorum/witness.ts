@@ -32,7 +32,7 @@ export type ClaimOutcome =
   | { readonly kind: "won" }
   /** Another one claimed at the same time. */
   | { readonly kind: "lost" }
-  /** Others went on without this set: it waits for one of them. */
+  /** Others continued without this set: it waits for one of them. */
   | { readonly kind: "refused"; readonly reason: string; readonly waitsFor: readonly NodeId[] }
   | { readonly kind: "outdated"; readonly epoch: number }
   | { readonly kind: "failed"; readonly reason: string };

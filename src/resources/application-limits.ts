@@ -5,7 +5,7 @@ import { monotonicMs } from "../platform/clock.ts";
 
 /** What bounds a program (MemoryMax, CPUQuota, TasksMax, LimitNOFILE), and how to see that it reached a bound. */
 
-/** How programs say it when the system refuses them more, in the order of what is most certain. */
+/** The errors that programs print when they hit a limit, the most conclusive first. */
 const COMPLAINTS: readonly (readonly [ProgramLimit, RegExp])[] = [
   ["LimitNOFILE", /too many open files|EMFILE/i],
   ["MemoryMax", /cannot allocate memory|out of memory|MemoryError|ENOMEM/i],
@@ -42,7 +42,7 @@ export class LimitWatch {
     this.#program = program;
   }
 
-  /** The program may live on when one of its processes was ended: the role's log says so, once for each limit. */
+  /** The program may survive when one of its processes was killed: the role's log notes that, once for each limit. */
   look(): void {
     const reached = this.#program.reachedLimits();
     const limit = reached.includes("memoryBytes") ? "MemoryMax" : reached.includes("tasks") ? "TasksMax" : null;
@@ -55,8 +55,8 @@ export class LimitWatch {
   }
 
   /**
-   * The limit that most likely ended the program. The kernel counts what it did for the limits of all processes
-   * together. Of those that each process has, only the program's own last words tell.
+   * The limit that most likely killed the program. The kernel counts what it did for the limits of all processes
+   * together. Per-process limits show only in the program's last output.
    */
   ended(): ReachedLimit | null {
     this.look();

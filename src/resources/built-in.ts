@@ -1,7 +1,7 @@
 import { builtInResourceTypes } from "../model/resource-types.ts";
 import type { BuiltInResourceType } from "../model/resource-types.ts";
 
-/** What the model says of a built-in type: names, defaults and ranges are written down only there. */
+/** The model's record of a built-in type: names, defaults and ranges are written down only there. */
 export function builtIn(name: string): BuiltInResourceType {
   const record = builtInResourceTypes.find((type) => type.name === name);
   if (record === undefined) throw new Error(`the model has no resource type '${name}'`);

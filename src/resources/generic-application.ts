@@ -26,13 +26,13 @@ interface Application {
   readonly health: HealthChecks;
   isStopping: boolean;
   limits: LimitWatch | null;
-  /** What ended it, most likely. */
+  /** The most likely cause of its exit. */
   reached: ReachedLimit | null;
 }
 
 /**
- * Generic Application (Windows: resource types): a program that is started, watched and ended. Its end is its failure,
- * noticed at once; a program that hangs is noticed by LooksAlive when it is stopped, and by IsAlive when it no
+ * Generic Application (Windows: resource types): a program that is started, monitored and stopped. Its exit is its
+ * failure, noticed at once; a program that hangs is noticed by LooksAlive when it is stopped, and by IsAlive when it no
  * longer answers its health check.
  */
 export const genericApplication = defineResourceType<Application>({
@@ -130,7 +130,7 @@ export const genericApplication = defineResourceType<Application>({
 async function stopByCommand(context: ResourceContext, application: Application, deadlineMs: number): Promise<boolean> {
   const line = text(context.values, "StopCommand");
   if (line === "") return false;
-  // A stopped program cannot handle anything before it goes on.
+  // A stopped program cannot handle anything before it continues.
   application.process?.signalGroup("SIGCONT");
   const problem = await application.health
     .runBeside(line, deadlineMs - monotonicMs())
@@ -141,7 +141,7 @@ async function stopByCommand(context: ResourceContext, application: Application,
 
 function signalStop(child: RoleProcess, signal: NodeJS.Signals): void {
   child.signalGroup(signal);
-  // A stopped program cannot handle a signal before it goes on.
+  // A stopped program cannot handle a signal before it continues.
   child.signalGroup("SIGCONT");
 }
 

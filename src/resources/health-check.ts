@@ -24,7 +24,7 @@ export function parseHealthCheckUrl(text: string): URL {
 
 /** Asks once. Never rejects; takes at most `limitMs`. */
 export async function checkUrl(url: URL, limitMs: number, signal: AbortSignal): Promise<CheckResult> {
-  // What a datagram should say, only its protocol knows. A server without a socket is deaf in any case.
+  // The content of a probe datagram would depend on the protocol. A server without a socket is unreachable in any case.
   if (url.protocol === "udp:") return takesDatagrams(Number(url.port)) ? null : `nothing listens at ${shown(url)}`;
   return url.protocol === "tcp:" ? checkTcp(url, limitMs, signal) : checkHttp(url, limitMs, signal);
 }

@@ -13,8 +13,8 @@ import { checkUrl, parseHealthCheckUrl } from "./health-check.ts";
  */
 const SETTLE_MS = 50;
 /**
- * One that still computes, or reads its files, gets more time: this much of the processor's, which on a busy machine
- * takes longer, but not for ever.
+ * A program that still computes, or reads its files, gets more time: this much of the processor's, which on a busy
+ * machine takes longer, but not for ever.
  */
 const SETTLE_COMPUTED_MS = 500;
 const SETTLE_MAX_MS = 5_000;
@@ -96,7 +96,7 @@ export class HealthChecks {
     return ports.length === 0 ? "" : `, and the program listens on port ${ports.join(", ")}`;
   }
 
-  /** Runs a short program beside the one that is asked. @returns what was wrong; null = it ended with code 0 */
+  /** Runs a short program beside the one that is asked. @returns what was wrong; null = it exited with code 0 */
   async runBeside(line: string, limitMs: number): Promise<string | null> {
     const [command = "", ...words] = parseCommandLine(line);
     const child = this.#context.spawn(command, words, { ...this.#place(), main: false, capture: true });
@@ -114,7 +114,7 @@ export class HealthChecks {
   }
 }
 
-/** Checks the form of what a resource says of its health checks. @throws MusterError MUSTER_INVALID_ARGUMENT */
+/** Checks the form of a resource's health check settings. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function validateHealthChecks(values: PrivateValues): void {
   parseCommandLine(text(values, "HealthCheckCommand"), "HealthCheckCommand");
   if (text(values, "HealthCheckUrl") !== "") parseHealthCheckUrl(text(values, "HealthCheckUrl"));
@@ -122,11 +122,11 @@ export function validateHealthChecks(values: PrivateValues): void {
 
 /** Longest time that {@link HealthChecks.problem} may take. */
 export function healthChecksLimitMs(values: PrivateValues): number {
-  // Both checks are bounded by themselves; a second for what lies between.
+  // Each check has its own limit. Add a second for overhead.
   return 2 * Number(values["HealthCheckTimeout"]) + 1000;
 }
 
-/** Waits until a program that has no health checks has got through its start, or has ended. */
+/** Waits until a program that has no health checks has got through its start, or has exited. */
 export async function untilSettled(
   processId: number,
   startedMs: number,
@@ -134,7 +134,7 @@ export async function untilSettled(
   hasEnded: () => boolean,
 ): Promise<void> {
   await sleepMs(SETTLE_MS, signal);
-  // What sleeps waits for work. What has ended is told in a moment.
+  // A sleeping process is waiting for work. An exit is reported in a moment.
   while (!signal.aborted && !hasEnded()) {
     const entry = readProcess(processId);
     if (entry?.state === "S" || (entry?.computedMs ?? 0) > SETTLE_COMPUTED_MS) return;

@@ -5,15 +5,14 @@ import type { ResourceContext } from "../monitor/resource-type.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 
 /**
- * An address in 127.0.0.0/8, which is on every Linux host without doing anything. What is left to do is what
- * Windows does first: see that nobody else has it. While it is online the monitor holds an abstract Unix socket
- * named after the address; the kernel lets only one process have it and frees it with that process, so no claim
- * outlives its owner.
+ * An address in 127.0.0.0/8, which is on every Linux host without doing anything. What is left to do is what Windows
+ * does first: check that it is not in use. While it is online the monitor holds an abstract Unix socket named after the
+ * address; the kernel lets only one process have it and frees it with that process, so no claim outlives its owner.
  */
 
 /**
- * A former owner that was just killed may need a moment to be taken apart by the kernel, and one that gives
- * the address up tells the service a moment before its socket is closed.
+ * A former owner that was just killed may need a moment to be taken apart by the kernel, and one that gives the address
+ * up notifies the service a moment before its socket is closed.
  */
 const CLAIM_PATIENCE_MS = 500;
 const CLAIM_RETRY_MS = 10;
@@ -32,7 +31,7 @@ export class LoopbackClaim {
     this.#server = server;
   }
 
-  /** @throws MusterError MUSTER_ADDRESS_IN_USE with who has it */
+  /** @throws MusterError MUSTER_ADDRESS_IN_USE naming the holder */
   static async take(context: ResourceContext, address: string): Promise<LoopbackClaim> {
     const deadlineMs = monotonicMs() + CLAIM_PATIENCE_MS;
     for (;;) {
@@ -66,10 +65,10 @@ function describeHolder(context: ResourceContext): string {
   return `role '${groupName}' of cluster '${clusterName}' on node ${nodeName} (process ${process.pid})`;
 }
 
-/** @returns null when somebody else has the name */
+/** @returns null when another process has the name */
 function listenOn(path: string, answer: string): Promise<Server | null> {
   return new Promise((resolve, reject) => {
-    // Whoever finds the name taken may ask by whom.
+    // A process that finds the name taken can connect to learn the holder.
     const server = createServer((socket) => {
       socket.on("error", () => undefined);
       socket.end(answer);

@@ -20,8 +20,8 @@ import { agentType } from "./ocf/index.ts";
 import { leaveServiceUnit } from "./systemd/own-scope.ts";
 
 /**
- * The Resource Monitor's process: started by the service (src/monitor/supervisor/host.ts), talks
- * to it over Node's IPC channel, and ends every role at once when that channel ends.
+ * The Resource Monitor's process: started by the service (src/monitor/supervisor/host.ts), talks to it over Node's IPC
+ * channel, and kills every role at once when that channel closes.
  */
 preferThisProcess();
 returnFreeMemory();
@@ -33,7 +33,7 @@ const guard = new Guard(options.token);
 const calls = new CallRecord(new CallJournal(options.hasJournal ? JOURNAL_DESCRIPTOR : null), (figures) =>
   send({ kind: "calls", figures }),
 );
-// Before it starts anything, so that nobody says that this node runs nothing while it does.
+// Before it starts anything, so that no monitor announces that this node runs nothing while it does.
 if (!options.isCommon) noteMonitor(options.directory, options.token);
 const types = await loadTypes();
 // Before it has children, which would stay behind.
@@ -70,7 +70,7 @@ if (options.keepsMachines === true) next = new NextService(options, monitor, end
 for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
 process.on("message", (order: MonitorOrder) => monitor.handle(order));
 process.on("disconnect", () => (next === null ? endAsOrphan() : next.await()));
-// A type may end the process itself.
+// A type may exit the process itself.
 process.on("exit", () => !ending && calls.blame());
 process.on("uncaughtException", (error) => {
   const call = calls.blame();
@@ -142,7 +142,7 @@ function closeTheGate(): void {
 }
 
 function send(report: MonitorReport): void {
-  // A channel that broke is noticed by "disconnect"; there is nobody to tell.
+  // A channel that broke is noticed by "disconnect"; the error cannot be reported anywhere.
   if (process.connected) process.send?.(report, undefined, undefined, () => undefined);
   else next?.report(report);
 }

@@ -16,14 +16,16 @@ import { monotonicMs } from "../platform/clock.ts";
 import { sharedAddressTable } from "./shared-address-table.ts";
 
 /**
- * An address on an adapter of this node (Windows: resource types): seen to be nobody else's, let through the
- * gate, put on the adapter, announced; and watched by what the kernel tells, so that a look at its
- * health costs nothing. Loaded only where nodes have gates: it needs the kernel's own sockets.
+ * An address on an adapter of this node (Windows: resource types): checked for duplicates, let through the gate, put on
+ * the adapter, announced; and watched through kernel notifications, so that a health check costs nothing. Loaded only
+ * where nodes have gates: it needs the kernel's own sockets.
  */
 
 /** The kernel's own test of an IPv6 address takes one to two seconds. */
 const DUPLICATE_TEST_LIMIT_MS = 10_000;
-/** A carrier that is back by then ends nothing. Where another node is better, the cluster moves the role sooner. */
+/**
+ * A carrier that is back by then causes no failure. Where another node is better, the cluster moves the role sooner.
+ */
 const CARRIER_LIMIT_MS = 3_000;
 /** An address that another program removes more often than this fails, so that the role can leave the node. */
 const REPAIRS_MAX = 3;
@@ -115,7 +117,7 @@ export class NetworkClaim {
     for (const destination of this.#wish.sourceFor ?? []) await this.#table.sendFrom(address, destination);
   }
 
-  /** Empty for a tunnel: it has nobody to ask, or to tell. */
+  /** Empty for a tunnel, which has no neighbours to probe or notify. */
   get #hardwareAddress(): string {
     return this.#table.link(this.#wanted.adapter)?.hardwareAddress ?? "";
   }
@@ -138,13 +140,13 @@ export class NetworkClaim {
     );
   }
 
-  /** Until the kernel has asked the network whether somebody else has the IPv6 address. */
+  /** Until the kernel has asked the network whether another machine has the IPv6 address. */
   async #untilTested(watch: AdvertisementWatch): Promise<void> {
     const { address, adapter } = this.#wanted;
     const outcome = await this.#table.waitFor(
       () => {
         const flags = this.#table.find(address)?.flags;
-        // The kernel may tell of it only when the test is done.
+        // The kernel may report it only when the test is done.
         if (flags === undefined) return null;
         if ((flags & AddressFlag.duplicate) !== 0) return "duplicate";
         return (flags & AddressFlag.tentative) === 0 ? "free" : null;
@@ -285,7 +287,7 @@ function localAdapters(): readonly string[] {
   return inwardAdapters(describedAdapters());
 }
 
-/** What is left of an earlier start here is taken away; what is not Muster's is not touched. */
+/** Remove an address left by an earlier start here, but never one that is not Muster's. */
 async function chosen(wish: Wish, table: AddressTable): Promise<{ adapter: string; prefixLength: number }> {
   const left = table.find(wish.address);
   if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(wish.address);
@@ -315,8 +317,8 @@ function forget(address: string): void {
 }
 
 /**
- * Of several IPv4 addresses in one subnet the first is the primary one, and the others go with it unless this says
- * that the next one takes its place. Best effort: without it the watch notices what happened.
+ * Of several IPv4 addresses in one subnet the first is the primary one, and the others go with it unless this setting
+ * promotes the next one. Best effort: without it the watch notices what happened.
  */
 function keepOtherAddresses(adapter: string): void {
   const path = `/proc/sys/net/ipv4/conf/${adapter}/promote_secondaries`;

@@ -14,7 +14,7 @@ import type { NameConfiguration } from "./network-name-values.ts";
  * method throws MUSTER_DNS_* or MUSTER_PROGRAM_MISSING, and an Error when its signal was aborted.
  */
 
-/** Somebody else may change the zone between a look and an update; more often than that is not believed. */
+/** Another client may change the zone between a query and an update. Give up after this many attempts. */
 const ATTEMPTS_MAX = 3;
 const KEY_FILE_BYTES_MAX = 64 * 1024;
 const GROUP_AND_OTHERS = 0o077;
@@ -107,7 +107,7 @@ export class NameRecords {
   /**
    * Text of the marker when it is this cluster's; null = there is none.
    *
-   * @throws MusterError when it is somebody else's
+   * @throws MusterError when it has another owner
    */
   async #ownMarker(): Promise<string | null> {
     const { name } = this.#configuration;
@@ -122,7 +122,7 @@ export class NameRecords {
     return text;
   }
 
-  /** Carries out an update; where the zone was changed meanwhile, what to do is decided anew. */
+  /** Carries out an update; where the zone was changed meanwhile, what to do is decided again. */
   async #untilDone(decide: () => Promise<string | null>): Promise<void> {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       const script = await decide();

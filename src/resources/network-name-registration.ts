@@ -26,7 +26,8 @@ export const USUAL_TIMES: RegistrationTimes = {
 
 /**
  * One start of a Network Name: registers, registers again when the day is over, when a provider came or went, and when
- * it did not work. What went wrong is told once, as a line and as the status "network failure". One change at a time.
+ * it did not work. What went wrong is reported once, as a line and as the status "network failure". One change at a
+ * time.
  */
 export class NameRegistration {
   readonly #context: ResourceContext;
@@ -35,7 +36,7 @@ export class NameRegistration {
   readonly #times: RegistrationTimes;
   #timer: NodeJS.Timeout | null = null;
   #retryMs: number;
-  /** What was last tried to register. */
+  /** The last attempted registration. */
   #addresses: readonly string[] = [];
   #isRegistered = false;
   #problem: string | null = null;
@@ -52,7 +53,7 @@ export class NameRegistration {
     this.#retryMs = times.firstRetryMs;
   }
 
-  /** @throws MusterError when the name is somebody else's, or it must be registered and could not be */
+  /** @throws MusterError when the name has another owner, or it must be registered and could not be */
   async start(): Promise<void> {
     const { isRequired, registersAll, keyFile } = this.#configuration;
     this.#addresses = requireAddresses(this.#context.resource.name, this.#context.providers, registersAll);
@@ -69,7 +70,7 @@ export class NameRegistration {
   /** A provider may have come or gone: costs nothing when none has. */
   look(): Health {
     const addresses = this.#wanted();
-    // Without any the name is about to be ended itself, or has nothing better to say.
+    // Without addresses, the name is about to be stopped itself, or has nothing better to register.
     if (
       !this.#isEnding &&
       this.#running === null &&
@@ -83,7 +84,7 @@ export class NameRegistration {
   /** Asks the server, and puts back what is missing there. Only a name that is required can fail. */
   async check(): Promise<Health> {
     if (this.#configuration.isRequired) return this.#verify();
-    // One that is not registered is being retried, with growing pauses.
+    // A name that is not registered is being retried, with growing pauses.
     if (this.#isRegistered) await this.#verify();
     return this.look();
   }
@@ -105,14 +106,14 @@ export class NameRegistration {
       return true;
     } catch (error) {
       this.#failed(error);
-      // That a server does not answer says nothing of the name; the records stand, and another node would not help it.
+      // An unresponsive server is not a failure of the name: the records remain, and another node would not help.
       return isUnreachable(error) ? true : { reason: reasonOf(error) };
     }
   }
 
   /**
-   * The records stay, so that nobody remembers for a while that there is no such name; unless that is wanted, or the
-   * name is another one now.
+   * The records stay, so that resolvers do not cache a negative answer; unless that is wanted, or the name is another
+   * one now.
    */
   async end(): Promise<void> {
     this.stop();

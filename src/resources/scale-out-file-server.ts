@@ -95,7 +95,7 @@ export const scaleOutFileServer = defineResourceType<Instance>({
     const apart = ctdb.whyApart();
     if (apart?.isFinal === true) return apart;
     warnings.set("nodes", apart?.reason ?? unlisted);
-    // While a node is silent, smbd and winbindd wait on all nodes. That says nothing about them or the controller.
+    // While a node is silent, smbd and winbindd wait on all nodes. That implies nothing about them or the controller.
     if (reachesAll) running.samba.membership?.check(warnings);
     else warnings.set("domain", null);
     const reason = (await ctdb.problem()) ?? (reachesAll ? await running.samba.problem() : null);

@@ -165,7 +165,7 @@ async function stopRun(context: ResourceContext, child: RoleProcess): Promise<vo
   child.signalGroup("SIGKILL");
 }
 
-/** A run that fails, or is still under way at the next time, is said; the task goes on. */
+/** A run that fails, or is still under way at the next time, is reported; the task continues. */
 async function begin(context: ResourceContext, task: Task): Promise<void> {
   if (task.isStopping || context.signal.aborted) return;
   if (task.run !== null)
@@ -178,7 +178,7 @@ async function begin(context: ResourceContext, task: Task): Promise<void> {
     context.signalEmbeddedFailure(`it cannot be started: ${error instanceof Error ? error.message : String(error)}`);
   } finally {
     task.run = null;
-    // One that is on its way out was interrupted, and stays busy to the end: an event tells of it.
+    // A task that is stopping was interrupted, and stays busy until it is offline, so that an event reports it.
     if (!task.isStopping && !context.signal.aborted) {
       recordDone(context, task, Date.now());
       context.setStatus({ busy: false });

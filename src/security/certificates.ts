@@ -15,7 +15,7 @@ import { fingerprintOfPublicKey } from "../platform/key-ring.ts";
 export interface KeyPair {
   /** PEM. */
   readonly certificate: string;
-  /** PEM, not encrypted: it lies in files that only root reads. */
+  /** PEM, not encrypted: it is stored in files that only root reads. */
   readonly key: string;
 }
 
@@ -145,9 +145,9 @@ export function isIssuedFor(certificate: string, authority: string, addresses: r
 }
 
 /**
- * By which a certificate is told from all others: SHA-256 in hexadecimal, without colons.
+ * The fingerprint of a certificate: SHA-256 in hexadecimal, without colons.
  *
- * @throws Error when it is none
+ * @throws Error when it is not a certificate
  */
 export function fingerprint(certificate: string | Buffer): string {
   return new X509Certificate(certificate).fingerprint256.replaceAll(":", "").toLowerCase();

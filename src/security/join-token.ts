@@ -9,7 +9,7 @@ export interface JoinToken {
   readonly clusterName: string;
   /** HOST:PORT of nodes that answer. */
   readonly addresses: readonly string[];
-  /** Of the certificate of the cluster's authority. */
+  /** The fingerprint of the certificate of the cluster's authority. */
   readonly authority: string;
   readonly id: string;
   readonly secret: string;

@@ -19,8 +19,8 @@ export class NotPinnedError extends Error {
 }
 
 /**
- * A TLS connection to who is known by a fingerprint (SHA-256, hexadecimal) alone. Nothing is written to it before the
- * certificate was compared: what goes through it are secrets.
+ * A TLS connection to a server that is known by a fingerprint (SHA-256, hexadecimal) alone. Nothing is written to it
+ * before the certificate was compared: what goes through it are secrets.
  *
  * @param identity the client certificate; absent = none
  * @throws NotPinnedError, or the error of the connection

@@ -9,8 +9,7 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
 /**
- * Encrypts the secrets that stand in the Cluster Database. The key comes from the cluster's own, which only root of a
- * node reads.
+ * Encrypts the secrets in the Cluster Database. The key comes from the cluster's own, which only root of a node reads.
  */
 export class Secrets {
   readonly #keys: () => readonly Readonly<Record<"contents" | "nonces" | "migrations", Buffer>>[];

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 
-/** What a user shows to be known: a random text. The cluster keeps its hash, from which nobody can make it. */
+/** A user's token is a random string. The cluster stores only its hash, from which it cannot be recovered. */
 
 const PREFIX = "muster-user-";
 const SECRET_BYTES = 32;

@@ -3,7 +3,7 @@ import type { NodeId } from "../model/identifiers.ts";
 
 /**
  * A member that cannot fetch what it lacks would have the others form a new view every few seconds, and would be
- * counted on without ever taking part. So it leaves, says why, and stays out until the cause may be gone.
+ * counted on without ever taking part. So it leaves, reports why, and stays out until the cause may be gone.
  */
 
 /** Longer than it takes to form a view without a source that has died. */

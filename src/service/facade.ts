@@ -78,11 +78,11 @@ export interface ServiceFacade {
   state(): ClusterState;
   /** Resolves when this node is in a view, or when none is about to form: a change of the view takes a moment. */
   viewSettled(): Promise<void>;
-  /** Called after every change of state or status. @returns how to end it */
+  /** Called after every change of state or status. @returns a function that unsubscribes */
   onChange(listener: () => void): () => void;
-  /** What each entry of the log has changed, for programs that are told. */
+  /** The changes of each entry of the log, for subscribers. */
   readonly changes: Pick<ChangeLog, "listen" | "since" | "newest">;
-  /** Called for every change of the free part of the database. @returns how to end it */
+  /** Called for every change of the key-value store. @returns a function that unsubscribes */
   onDatabaseChange(listener: DatabaseListener): () => void;
   /**
    * Carries out a command through the log; resolves when it is committed.

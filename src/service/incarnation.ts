@@ -81,7 +81,7 @@ export interface KeptRoles {
 }
 
 export interface IncarnationListener {
-  /** No order is passed on any more but permits. */
+  /** From now on, only permits are passed on. */
   isStopping(): boolean;
   /** Runs what a step may throw out of. */
   guarded(action: () => void): void;

@@ -28,7 +28,7 @@ export interface IncarnationsListener extends Pick<
 }
 
 /**
- * The incarnations of a node's service: when one is over, everything it runs is ended, and after a pause a new
+ * The incarnations of a node's service: when one is over, everything it runs is stopped, and after a pause a new
  * incarnation joins.
  */
 export class Incarnations {
@@ -194,7 +194,7 @@ export class Incarnations {
     }
   }
 
-  /** A bug must not leave a half-changed node in the cluster: it ends this process, and the monitor ends the roles. */
+  /** A bug must not leave a half-changed node in the cluster: this process exits, and the monitor stops the roles. */
   #guarded(action: () => void): void {
     try {
       action();

@@ -38,7 +38,7 @@ export function informationOf(
   };
 }
 
-/** All processes of the machine are looked at: not for everybody who asks. */
+/** This scans all processes of the machine, so it is not repeated for every request. */
 const OUTDATED_EVERY_MS = 60_000;
 let outdatedFiles: { readonly atMs: number; readonly byResource: ReadonlyMap<string, string> } | null = null;
 
@@ -69,7 +69,7 @@ export function whyWaiting(
   return `${reason ?? "not enough nodes for a majority"}, waiting for ${waitingFor.map(nameOf).join(", ")}`;
 }
 
-/** Names of the roles that run on this node, when they end without a majority: on hold they do not. */
+/** Names of the roles that run on this node, if they stop without a majority: on hold they do not. */
 export function rolesEnding({
   node,
   monitor,

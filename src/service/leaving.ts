@@ -14,10 +14,10 @@ const MINUTE_MS = 60_000;
 const EVICTED_LIMIT_MS = 20 * MINUTE_MS;
 
 /**
- * Before the service of a node stops, its roles leave as DrainOnShutdown says, the others stop in order, and its vote
- * moves (Windows: forming and joining). It waits no longer than ShutdownTimeoutInMinutes, and not without a view.
+ * Before the service of a node stops, its roles leave according to DrainOnShutdown, the others stop in order, and its
+ * vote moves (Windows: forming and joining). It waits no longer than ShutdownTimeoutInMinutes, and not without a view.
  *
- * @param hurried whether a second signal has come: then nothing is waited for any more
+ * @param hurried whether a second signal has come: then it stops waiting
  * @param keepMachines virtual machines with a resiliency period stay, because the service restarts
  */
 export async function leaveInGoodOrder(
@@ -75,9 +75,7 @@ async function announce(service: ServiceFacade, keepMachines: boolean): Promise<
   }
 }
 
-/**
- * Until a node that was evicted owns no role any more, or is in no view; no longer than a drain may take by default.
- */
+/** Waits until an evicted node owns no roles, or is in no view; no longer than a drain may take by default. */
 export async function untilEmpty(service: ServiceFacade, hurried: () => boolean): Promise<void> {
   const deadlineMs = monotonicMs() + EVICTED_LIMIT_MS;
   try {

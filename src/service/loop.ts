@@ -2,21 +2,21 @@ import { Chore } from "../platform/chores.ts";
 import { monotonicMs } from "../platform/clock.ts";
 
 export interface ServiceLoopOptions {
-  /** While anything happens. */
+  /** The interval while the service is busy. */
   readonly stepMs: number;
-  /** While nothing does; less than the above = something does. */
+  /** The interval while it is idle; less than the above = it is busy. */
   readonly restMs: () => number;
   /** A moment that is not to be missed by a step (CLOCK_MONOTONIC, ms). */
   readonly dueAtMs?: () => number;
   readonly run: () => void;
 }
 
-/** However long the token is, what looks at the time is never later by more than this. */
+/** However long the token is, time-based checks are never delayed by more than this. */
 const REST_MS_MAX = 300;
 /** After the last event things are still under way. */
 const STIRRED_MS = 10_000;
 
-/** Looks at the time: often while something happens, and otherwise as seldom as the others may expect it. */
+/** The service's timer: frequent while it is busy, and otherwise as rare as the other nodes allow. */
 export class ServiceLoop {
   readonly #options: ServiceLoopOptions;
   #stirredAtMs = monotonicMs();
@@ -29,7 +29,7 @@ export class ServiceLoop {
     this.#next();
   }
 
-  /** Something happens. */
+  /** Signals activity. */
   stir(): void {
     this.#stirredAtMs = monotonicMs();
     if (this.#isResting) this.#next();

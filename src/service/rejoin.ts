@@ -11,8 +11,8 @@ const SHORT_INCARNATIONS = 3;
 const DIVERGENCE_WINDOW_MS = 600_000;
 
 /**
- * When a node joins again after an incarnation that ended. One that is left out again and again, because its disk is
- * slower than the others have patience, say, would end everybody's view at each attempt: its pauses grow.
+ * When a node rejoins after an incarnation is over. A node that is repeatedly excluded, for example because its disk is
+ * too slow, would disrupt the view at each attempt, so it backs off.
  */
 export class Rejoin {
   #shortIncarnations = 0;

@@ -46,7 +46,7 @@ export interface RpcHandlerOptions {
 
 const CRASH_AFTER_MS = 100;
 
-/** As a fault of the program would end it: nothing is written, and nobody is told. */
+/** Simulates a crash: nothing is written, and no node is notified. */
 function crashSoon(): true {
   setTimeout(() => process.kill(process.pid, "SIGKILL"), CRASH_AFTER_MS);
   return true;
@@ -56,7 +56,7 @@ async function machineOrder({ monitor }: Incarnation, about: unknown): Promise<u
   return (await import("./machine-orders.ts")).answerMachineOrder(about as NamedOrder, monitor);
 }
 
-/** What nodes ask each other beside the log, and how this one answers. */
+/** This node's handlers for RPCs from other nodes. */
 export class RpcHandlers implements Rpc {
   readonly #nodeName: string;
   readonly #incarnation: () => Incarnation | null;
@@ -121,7 +121,7 @@ export class RpcHandlers implements Rpc {
     return Buffer.from(JSON.stringify(await this.#answers[what as RpcMethod](incarnation, about)));
   }
 
-  /** @param about what the question needs to be answered @returns null when the node does not answer */
+  /** @param about the arguments of the RPC @returns null when the node does not answer */
   async ask<Answer>(nodeName: string, what: RpcMethod, about?: unknown): Promise<Answer | null> {
     const incarnation = this.#incarnation();
     if (incarnation === null) return null;

@@ -72,7 +72,7 @@ export async function readAfterNow(current: () => Incarnation, { timeoutMs, view
     const { node } = current();
     const isRead = new Promise<boolean>((resolve) => node.read(resolve));
     if (await withinMs(isRead, Math.max(1, deadlineMs - monotonicMs()), false)) return;
-    // A view that ends takes its reads with it: the next one can answer them, as it does with commands.
+    // Pending reads are dropped when a view closes: the next one can answer them, as it does with commands.
     if (monotonicMs() + READ_RETRY_MS >= deadlineMs || view.isHopeless(askedAtMs))
       throw new MusterError("MUSTER_NO_QUORUM", { reason: reason() });
     await sleepMs(READ_RETRY_MS);

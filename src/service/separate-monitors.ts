@@ -16,8 +16,8 @@ const STEADY_MS = 86_400_000;
 const NAMES_MAX = 5;
 
 /**
- * A resource whose call ended the monitor of others gets one of its own, on every node (Windows: restart and failover
- * policy). That stands in its properties, where administrators see it and can undo it.
+ * A resource whose call crashed a shared monitor gets one of its own, on every node (Windows: restart and failover
+ * policy). That is stored in its properties, where administrators see it and can undo it.
  */
 export class SeparateMonitors {
   readonly #incarnation: { readonly member: Member; readonly node: ClusterNode };

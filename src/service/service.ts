@@ -268,7 +268,7 @@ export class ClusterService implements ServiceFacade {
     this.#followConfiguration(incarnation, result);
   }
 
-  /** The engine is told of changes of the nodes; a node that was evicted goes when its roles have left. */
+  /** The engine is notified of changes of the nodes; a node that was evicted leaves when its roles have left. */
   #followConfiguration(incarnation: Incarnation, result: StepResult): void {
     const { state } = incarnation.node.machine;
     if (result.changes.some((change) => change.table === "resources")) this.#engines.followAddresses?.(state);

@@ -12,8 +12,8 @@ const COMMAND_LIMIT_MS = 60_000;
 type Service = Pick<ServiceFacade, "nodeName" | "directory" | "state" | "command">;
 
 /**
- * Makes the resource types of users' modules known to the cluster. What is wrong with a module is told, and the others
- * are not held up.
+ * Makes the resource types of users' modules known to the cluster. What is wrong with a module is reported, and the
+ * others are not held up.
  */
 export class UserTypes {
   readonly #service: Service;
@@ -25,13 +25,13 @@ export class UserTypes {
     this.#log = log;
   }
 
-  /** What the directory held when it was looked at last; null = not yet. */
+  /** What the directory held when it was last read; null = not yet. */
   get loaded(): NodeTypes | null {
     return this.#loaded;
   }
 
   /**
-   * Each node tells the cluster what its directory holds.
+   * Each node reports to the cluster what its directory holds.
    *
    * @param replaces also types that the cluster knows, and that are described in another way here: an old copy of a
    *   module on one node is not to undo the new one of the others

@@ -9,8 +9,8 @@ const READING_WAITS_MAX_MS = 2_000;
 const LOOK_AGAIN_MS = 20;
 
 /**
- * Since when this node has been in no view. A change of the view takes a moment, in which nothing is lost: whoever asks
- * meanwhile waits for the next one, at most as long as it takes to notice that a node is silent.
+ * Since when this node has been in no view. A change of the view takes a moment, in which nothing is lost: a request
+ * that arrives meanwhile waits for the next one, at most as long as it takes to notice that a node is silent.
  */
 export class ViewWatch {
   readonly #detectionMs: () => number;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 const DIRECTORY = "/run/muster-checks";
 const TAIL_BYTES = 256;
-/** Where each of its five passes ends, as a share of the whole. The first reads all inodes and takes longest. */
+/** Where each of its five passes finishes, as a share of the whole. The first reads all inodes and takes longest. */
 const PASSES = [0, 0.7, 0.9, 0.92, 0.95, 1];
 
 function fileOf(diskId: string): string {

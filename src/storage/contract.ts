@@ -6,15 +6,16 @@ import type { DiskConsent, DiskSpec } from "../model/disks.ts";
  * handled once, in `volume.ts`, and only with a {@link Fenced} from the driver.
  */
 
-/** Who wants the disk. */
+/** The start that wants the disk. */
 export interface Claimant {
   readonly clusterId: string;
   readonly nodeName: string;
   /** The name of the disk's resource as one word of a shell, for the commands in messages. */
   readonly diskName: string;
   /**
-   * Of the order to start the disk: higher with each start, on any node and in any role. A driver never takes a disk
-   * from a higher one. The role's generation would not do, because a disk can move to a role with a lower one.
+   * The generation of the order to start the disk: higher with each start, on any node and in any role. A driver never
+   * takes a disk from a higher one. The role's generation would not do, because a disk can move to a role with a lower
+   * one.
    */
   readonly generation: number;
   readonly consent: DiskConsent;

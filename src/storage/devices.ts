@@ -14,7 +14,7 @@ export interface BlockDevice {
   readonly id: string | null;
   readonly sizeBytes: number;
   readonly isReadOnly: boolean;
-  /** Of a dm-multipath device: the names of its paths. Otherwise empty. */
+  /** For a dm-multipath device: the names of its paths. Otherwise empty. */
   readonly paths: readonly string[];
 }
 

@@ -16,7 +16,7 @@ import { runTool } from "./tools.ts";
 /** The file system of a cluster disk: fence, check and mount, the same for every driver. */
 
 export interface Volume {
-  /** Of the resource, for the commands in messages. */
+  /** The name of the resource, for the commands in messages. */
   readonly name: string;
   readonly disk: DiskSpec;
   readonly fileSystem: FileSystem;
@@ -190,7 +190,7 @@ export async function unblockVolume(disk: DiskSpec, claimant: Claimant, log: (te
     .catch((error: Error) => log(`I/O that waits for the disk could not be stopped: ${error.message}`));
 }
 
-/** @param name of the disk. @returns a clause; null = programs can write, or the file system does not say */
+/** @param name of the disk. @returns a clause; null = programs can write, or the file system does not report it */
 export async function whyFull({ path }: Mounted, name: string): Promise<string | null> {
   const space = path === "" ? null : await withinMs(statfs(path), TOOL_LIMIT_MS, null).catch(() => null);
   if (space === null || (space.bavail >= space.blocks * FREE_SHARE_MIN && space.ffree > 0)) return null;

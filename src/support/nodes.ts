@@ -116,6 +116,6 @@ function killGroup(leader: number): void {
   try {
     process.kill(-leader, "SIGKILL");
   } catch {
-    // It has just ended.
+    // It has just exited.
   }
 }

@@ -2,7 +2,7 @@ import { HIDDEN, hideSealed, isSecretName } from "../model/secrets.ts";
 
 /**
  * The second defence of a support bundle. The first is that only listed sources are read; but a log can repeat whatever
- * a program said, so every text is also searched for the secrets that the node knows and for what looks like one.
+ * a program printed, so every text is also searched for the secrets that the node knows and for what looks like one.
  */
 
 /** Shorter values appear in texts by chance. */
@@ -12,7 +12,7 @@ const SECRETS_PER_PATTERN = 200;
 
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)/g;
 const TOKEN = /muster-(?:join-\d+\.|user-)[\w-]{16,}|(?<=\bBearer )[\w.~+/=-]{16,}/g;
-/** Of a URL, or of an iSCSI root on the kernel's command line. */
+/** The credentials of a URL, or of an iSCSI root on the kernel's command line. */
 const LOGIN = /(?<=:\/\/[^\s/@:]{0,256}:|=iscsi:)[^\s@]{1,512}(?=@)/g;
 const SETTING = /(?<![\w-])(?:([\w-]{1,64})=|--([\w-]{1,64}) (?!-))(?=("[^"\n]*"|'[^'\n]*'|[^\s"']+))/g;
 /** Reasons quote the last line of a program, and nothing marks the end of the quotation. 0.3.0 wrote `end`. */

@@ -36,7 +36,7 @@ export type Content = ({ readonly text: string } | { readonly json: unknown } | 
 export interface Source {
   readonly name: string;
   readonly source: string;
-  /** Of a log, the end is kept. */
+  /** For a log, the end is kept. */
   readonly isLog?: true;
   /** @throws an error with the code ENOENT if the node does not have it */
   readonly read: () => Promise<Content>;

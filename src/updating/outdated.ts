@@ -117,7 +117,7 @@ function resolved(files: readonly string[]): Set<string> {
       const real = realpathSync.native(directory);
       for (const file of members) paths.add(join(real, basename(file)));
     } catch {
-      // dpkg also lists what it was told not to unpack.
+      // dpkg also lists what it was configured not to unpack.
     }
   }
   return paths;

@@ -95,7 +95,7 @@ export function bounded({ error, updates, count, restarts, warnings }: UpdateTas
   };
 }
 
-/** Cuts the middle, because a message ends with the command that helps. */
+/** Cuts the middle, because the helpful command is at the end of a message. */
 function cut(text: string): string {
   const half = UPDATE_TEXT_MAX / 2 - 3;
   return text.length <= UPDATE_TEXT_MAX ? text : `${text.slice(0, half)} ... ${text.slice(-half)}`;

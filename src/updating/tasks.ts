@@ -79,7 +79,7 @@ async function install(context: Context, order: Order, plugins: readonly Plugin[
   }
   // Warnings are taken from the second search only.
   progress.restarts = await findRestarts({ ...context, warn: () => {} }, order, { files, untilTicks }, []);
-  // Also before a reboot: the run may be told not to reboot.
+  // Also before a reboot: the run may be configured not to reboot.
   const restarted = progress.restarts.units;
   await restartUnits(context, order, restarted);
   const left = await findRestarts(context, order, { files, untilTicks }, []);

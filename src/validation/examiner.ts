@@ -25,7 +25,7 @@ export interface Steps {
     readonly about: ProbePlan & { readonly mtus: readonly (number | null)[] };
     readonly answer: readonly (readonly (Readonly<Record<number, Fact<number>>> | null)[])[];
   };
-  /** Ends the listening of a run, and answers with the count of each label. */
+  /** Stops listening for a run, and answers with the count of each label. */
   readonly collect: { readonly about: string; readonly answer: Readonly<Record<string, number>> };
   readonly repair: { readonly about: string; readonly answer: null };
 }

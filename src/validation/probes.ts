@@ -75,7 +75,7 @@ function acceptOnlyProbes(socket: KernelSocket, version: Version): void {
   socket.setOption(SOL_SOCKET, SO_ATTACH_FILTER, description);
 }
 
-/** What a probe says, apart from its run. */
+/** The content of a probe, apart from its run. */
 export function probeLabel(sender: number, link: number, port: number, size: "small" | "full"): string {
   return `${sender} ${link} ${port} ${size}`;
 }
@@ -84,7 +84,7 @@ export function probeLabel(sender: number, link: number, port: number, size: "sm
  * Counts the probes of one run that reach these addresses.
  *
  * @param counts has a key for each label that is expected; others are ignored
- * @returns what ends it
+ * @returns a function that stops counting
  * @throws Error without CAP_NET_RAW
  */
 export function countProbes(run: string, addresses: readonly string[], counts: Map<string, number>): () => void {
@@ -180,10 +180,10 @@ function timeConnection(localAddress: string, host: string, port: number): Promi
 }
 
 /**
- * Stands in for the service on a machine that is not a node: accepts connections and closes them unread. A port that
- * is taken already answers by itself.
+ * Stands in for the service on a machine that is not a node: accepts connections and closes them unread. A port that is
+ * taken already answers by itself.
  *
- * @returns what ends it
+ * @returns a function that stops listening
  */
 export function acceptConnections(address: string, port: number): Promise<() => void> {
   const server = createServer({ pauseOnConnect: true }, (socket) => socket.destroy());

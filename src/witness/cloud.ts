@@ -41,7 +41,7 @@ export function cloudStore(bucket: BucketAddress, folder: string): RecordStore {
     async read(name) {
       const answer = await ask("GET", place + name);
       if (answer.status === 200) return answer.body;
-      // That there is no such bucket is said with the same number, and is no answer to whether there is a record.
+      // A missing bucket has the same status code, but does not show whether the record exists.
       if (answer.code === "NoSuchKey") return null;
       throw answer.refusal();
     },
@@ -91,7 +91,7 @@ export async function proveCloud(bucket: BucketAddress, folder: string): Promise
 }
 
 /**
- * @returns false when the store says that the name exists, or that another one is creating it. @throws Error when it
+ * @returns false when the store reports that the name exists, or that another one is creating it. @throws Error when it
  *   may or may not have been written
  */
 async function put(ask: ReturnType<typeof createAsk>, name: string, content: string): Promise<boolean> {
@@ -104,7 +104,7 @@ async function put(ask: ReturnType<typeof createAsk>, name: string, content: str
   throw answer.refusal();
 }
 
-/** What stands in all elements of a name; the answers of a store are flat enough for it. */
+/** The text of all elements with this name; the answers of a store are flat enough for it. */
 function textsOf(xml: string, element: string): string[] {
   return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, "g"))].map((match) => unescape(match[1]!));
 }

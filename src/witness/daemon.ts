@@ -5,7 +5,7 @@ import type { RecordStore } from "./record-store.ts";
 export interface DaemonAddress {
   /** HOST:PORT */
   readonly address: string;
-  /** Of the daemon's certificate: SHA-256 in hexadecimal. Who shows another one is not asked. */
+  /** The fingerprint of the daemon's certificate: SHA-256 in hexadecimal. A server with another one is rejected. */
   readonly fingerprint: string;
   /**
    * What the daemon knows this cluster by, then the tokens of the cluster's other keys. If it still knows one of those,

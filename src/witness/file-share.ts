@@ -67,8 +67,8 @@ async function createExclusively(path: string, content: string): Promise<boolean
 }
 
 /**
- * A server that was asked twice, because its first answer was lost, says that the name exists although it was we who
- * made it.
+ * A server that was asked twice, because its first answer was lost, reports that the name exists although this node
+ * created it.
  */
 async function isOwn(path: string, content: string): Promise<boolean> {
   return (await readFile(path, "utf8")) === content;

@@ -13,7 +13,7 @@ export interface RecordStore {
   list(): Promise<readonly string[] | null>;
   /** null = there is none. */
   read(name: string): Promise<string | null>;
-  /** @returns false when the name was created before, by whomever. @throws Error when it may or may not have been */
+  /** @returns false when the name was created before, by any client. @throws Error when it may or may not have been */
   create(name: string, content: string): Promise<boolean>;
   /** Nothing happens when there is none. */
   remove(name: string): Promise<void>;
@@ -30,8 +30,8 @@ const CONTENT_LENGTH_MAX = 64 * 1024;
  */
 export function createRecordWitness(store: RecordStore): Witness {
   let isAsked = false;
-  // A claim that meets a look at the witness, or a look of a new view that of the former one, is not a failure of the
-  // witness.
+  // A claim that overlaps with a check of the witness, or a new view's check with the former view's, is not a failure
+  // of the witness.
   let waiting: (() => void) | null = null;
   const ask = <Answer>(
     done: (answer: Answer) => void,
@@ -98,7 +98,7 @@ async function readAll(store: RecordStore): Promise<WitnessAnswer> {
     // Removed since it was listed, because there are newer ones.
     records.push(...found.filter((record) => record !== null));
   }
-  // What was created since the listing was made is found by its name.
+  // A record created after the listing is found by its name.
   const next = (positions.at(-1) ?? -1) + 1;
   for (let position = next; position < next + PROBES_MAX; position++) {
     const record = await readOne(store, position);
@@ -108,7 +108,7 @@ async function readAll(store: RecordStore): Promise<WitnessAnswer> {
   return { kind: "unreachable", reason: `its list lacks more than ${PROBES_MAX} records` };
 }
 
-/** @throws Error for a record that cannot be understood: what it says is not known, and nothing may be built on it */
+/** @throws Error for a record that cannot be understood: its content is not known, and nothing may be built on it */
 async function readOne(store: RecordStore, position: number): Promise<ClaimRecord | null> {
   const text = await store.read(nameOf(position));
   if (text === null) return null;

@@ -13,7 +13,7 @@ export interface BucketAddress {
   readonly bucket: string;
   readonly region: string;
   readonly account: string;
-  /** Signs; is never sent and stands in no message. */
+  /** Used only for signing. It is never sent, and appears in no message. */
   readonly key: string;
 }
 
@@ -26,7 +26,7 @@ export interface Question {
 export interface Answer {
   readonly status: number;
   readonly body: string;
-  /** The store's own name for what is wrong; "" = nothing, or it does not say. */
+  /** The store's error code; "" = no error, or none was given. */
   readonly code: string;
   /** What is wrong, and what would help. */
   refusal(): Error;

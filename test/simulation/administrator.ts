@@ -104,7 +104,7 @@ const ACTS: readonly Act[] = [
     }),
   },
   { weight: 3, draw: (random) => ({ verb: "resource.fail", resource: aProgram(random) }) },
-  // What they shall be, and where.
+  // Their desired state and location.
   { weight: 8, draw: (random) => ({ verb: "group.online", group: random.pick(GROUPS) }) },
   {
     weight: 3,
@@ -325,7 +325,7 @@ export function createAdministrator(random: Random, world: Surroundings): () => 
 export function firstCommands(random: Random, nodes: number): Command[] {
   const commands: Command[] = [];
   const isTight = random.chance(0.25);
-  // Only where no node has room for everything anybody must be pushed out.
+  // Preemption is needed only where no node has capacity for everything.
   for (let node = 1; isTight && node <= nodes; node++)
     commands.push({ verb: "node.set", node: `n${node}`, properties: { NodeCapacity: random.integer(1, 2) } });
   const drivers = random.shuffle(SHARED_DRIVERS.filter(() => random.chance(0.5)));
@@ -410,7 +410,7 @@ function followedBy(random: Random): Command {
   return { verb: "resource.set", resource, checkpoints: random.chance(0.8) ? [`/srv/${resource}`] : [] };
 }
 
-/** What the services of owners say, and of those that think that they still are. */
+/** Reports from owners, and from nodes that wrongly believe that they still are. */
 function newsOfFiles(random: Random, { nodes }: Surroundings): Command {
   return {
     verb: "checkpoint.record",

@@ -8,8 +8,8 @@ const SECOND_NETWORK_SKIPS = 3;
 const CONTAINERS = "172.17.0.1/16";
 
 /**
- * The networks on which clients are, apart from the one that carries the log: what fails here ends no view. In some
- * clusters nobody knows of any, as on one machine.
+ * The networks on which clients are, apart from the one that carries the log: what fails here breaks no view. In some
+ * clusters no node knows of any, as on one machine.
  */
 export class Cables {
   readonly #world: World;
@@ -17,7 +17,7 @@ export class Cables {
   /** Every node has the same bridge, with the same address, as a container engine makes it. */
   readonly #haveContainers: boolean;
   readonly #unplugged = new Set<string>();
-  /** Adapters whose address somebody took away; their link is up. */
+  /** Adapters whose address was removed; their link is up. */
   readonly #bare = new Set<string>();
   /** Adapters that no other node reaches, and pairs of nodes that do not reach each other. */
   readonly #cut = new Set<string>();
@@ -98,7 +98,7 @@ export class Cables {
     });
   }
 
-  /** Nobody reaches the node where most clients are. @returns false when nobody knows of that network */
+  /** Cuts the node off from the main client network. @returns false when no node knows of that network */
   cutOff(node: NodeId): boolean {
     this.#world.trace.add(this.#world.scheduler.nowMs, node, "cables", "eth0 cut");
     this.#cut.add(`${node} eth0`);

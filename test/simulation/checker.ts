@@ -11,7 +11,7 @@ export class Checker {
   readonly #steps = new Map<string, { readonly entry: string; readonly hash: string; readonly node: number }>();
   /** The durable history. */
   readonly #sequences = new Map<number, { readonly entry: string; readonly node: number }>();
-  /** Sequence of the durable entry at a place somebody has stepped or replayed. */
+  /** Sequence of the durable entry at a position that a node has stepped or replayed. */
   readonly #places = new Map<string, number | null>();
   /** Newest cluster time in the life of each node. */
   readonly #clusterTimes = new Map<number, number>();
@@ -39,7 +39,7 @@ export class Checker {
 
   /**
    * @param givesUp it is replayed by a forced start, whose copy counts whatever others have stepped
-   * @returns whether nobody has stepped it before
+   * @returns whether no node has stepped it before
    */
   onStepped(node: number, entry: LogEntry, hash: string, replayed: boolean, givesUp = false): boolean {
     const text = JSON.stringify(entry);
@@ -84,7 +84,7 @@ export class Checker {
     this.#steps.clear();
   }
 
-  /** Sequence of the durable entry at a place somebody has stepped. */
+  /** Sequence of the durable entry at a position that a node has stepped. */
   sequenceAt(epoch: number, index: number): number | null {
     return this.#places.get(`${epoch}.${index}`) ?? null;
   }

@@ -6,7 +6,7 @@ import type { RunHooks } from "./run.ts";
 import { failedAdapterIsLeft, lossIsAsForetold, mustServe } from "./settled.ts";
 import type { Slot, World } from "./world.ts";
 
-/** The last repair is done so long after the faults; from then on nobody asks for anything. */
+/** The last repair is done this long after the faults; from then on no commands are sent. */
 const LAST_REPAIR_MS = 12_000;
 const QUIET_FROM_MS = 22_000;
 /** Until then every node that is up knows of a hold, and where each role is, unless there is other trouble. */
@@ -69,7 +69,7 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
   };
 }
 
-/** The cluster is on hold while a node is off the network; the hold may end before that node is back. */
+/** The cluster is on hold while a node is off the network; the hold may be released before that node is back. */
 export function replaceSwitch(world: World, cluster: SimulatedCluster): void {
   const { network, random, scheduler } = world;
   if (scheduler.nowMs < world.partedUntilMs || world.slots.length < 3) return;
@@ -107,7 +107,7 @@ export function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: 
   world.scheduler.after(world.random.integer(1_000, 4_000), () => world.start(owner));
 }
 
-/** @returns whether there is anybody to ask */
+/** @returns whether there is a node to ask */
 export function askAnybody(world: World, cluster: SimulatedCluster, commands: readonly Command[]): boolean {
   const slot = world.slots.find(
     (candidate) => candidate.process?.status.phase === "active" && candidate.backlog === null,
@@ -129,7 +129,7 @@ export function shutDown(world: World, cluster: SimulatedCluster, slot: Slot, fi
   const look = (): void => {
     if (slot.member !== member) return;
     if (world.isCalm) {
-      // Nobody waits any more: it stops, and comes back.
+      // The wait is over: the node stops, and comes back.
       world.crash(slot);
       return world.scheduler.after(100, () => world.start(slot));
     }

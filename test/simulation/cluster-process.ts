@@ -31,7 +31,7 @@ import { ReplicaProcess } from "./replica-process.ts";
 import { needsNoTakeoverWait } from "./shared-disks.ts";
 import type { ProcessEnvironment, ProcessFactory, SimulatedProcess, Slot, World } from "./world.ts";
 
-/** Every so many entries a state is taken apart and put together, and must go on like the original. */
+/** Every so many entries a state is taken apart and put together, and must behave like the original. */
 const SHADOW_EVERY = 40;
 const SHADOW_FOR = 20;
 const READINESS_EVERY_MS = 700;
@@ -86,7 +86,7 @@ export class SimulatedCluster {
     if (!replayed && this.#isNewest(entry)) this.#watch(entry, state, input, result);
   }
 
-  /** Every node steps every entry: what it does is looked at once. */
+  /** Every node steps every entry: what it does is checked once. */
   #isNewest({ epoch, index }: LogEntry): boolean {
     if (epoch < this.#newest.epoch || (epoch === this.#newest.epoch && index <= this.#newest.index)) return false;
     this.#newest = { epoch, index };
@@ -154,7 +154,7 @@ export class SimulatedCluster {
     );
   }
 
-  /** The service has ended. @returns whether its monitor keeps machines running */
+  /** The service has exited. @returns whether its monitor keeps machines running */
   keepMachines(monitor: SimulatedMonitor, released: Member): boolean {
     const { coverage, random, scheduler, slots } = this.#world;
     if (this.machine.isolation === null || !monitor.keepMachines()) return false;
@@ -215,7 +215,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     this.#world = world;
     this.#slot = slot;
     this.#self = self;
-    // The monitor is a process of its own: it goes on while the service stands still.
+    // The monitor is a process of its own: it keeps running while the service stands still.
     const kept = cluster.kept.get(slot.node);
     cluster.kept.delete(slot.node);
     const onReport = (report: MonitorReport): void =>
@@ -246,7 +246,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     );
   }
 
-  /** Nothing runs without the cluster here, but starts of disks wait until each node has said so. */
+  /** Nothing runs without the cluster here, but starts of disks wait until each node has confirmed that. */
   #answerCopyCheck(): void {
     const asked = newestCopyCheck(this.node.machine.state);
     const answered = this.node.machine.state.tables.unmanagedCopies.get(String(this.#self.node))?.checked ?? 0;
@@ -334,7 +334,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
   end(what: "process" | "life"): void {
     const untilMs = what === "life" ? this.node.heldUntilMs : null;
     this.node.end();
-    // On hold its roles go on, and the next life takes them over.
+    // On hold its roles keep running, and the next incarnation takes them over.
     if (untilMs !== null) this.#cluster.kept.set(this.#slot.node, { monitor: this.monitor, untilMs });
     else if (!this.#cluster.keepMachines(this.monitor, this.#self))
       this.monitor.end(this.#world.random.chance(0.5) ? 0 : this.#world.random.next() * 100);

@@ -8,7 +8,10 @@ function give(world: World, slot: Slot, what: string, afterMs: number): void {
   world.scheduler.after(afterMs, () => world.start(slot));
 }
 
-/** The copy is lost, or found damaged at the start, whoever else is down then; another one begins without a vote. */
+/**
+ * The copy is lost, or found damaged at the start, whichever other nodes are down then; another one begins without a
+ * vote.
+ */
 export function loseCopy(world: World, slot: Slot): void {
   const rounds = world.random.pick([1, 1, world.random.integer(2, 8)]);
   wipe(world, slot);
@@ -22,7 +25,7 @@ function wipe(world: World, slot: Slot): void {
   give(world, slot, "wiped", world.random.pick([1, 100, 2_000]));
 }
 
-/** Whoever has just been given its vote sees the next one lose its copy. */
+/** A node that has just been given its vote sees the next one lose its copy. */
 function wipeOneAfterTheOther(world: World, rounds: number): void {
   let left = rounds;
   const look = (): void => {
@@ -78,7 +81,7 @@ export function exchangeDisk(world: World, slot: Slot): void {
   });
 }
 
-/** Some members of the view, never its orderer, hear nothing any more. */
+/** Some members of the view, never its orderer, stop receiving messages. */
 function leaveBehind(world: World, slot: Slot): readonly Slot[] {
   const { status } = slot.process!;
   const others = world.slots.filter(

@@ -30,7 +30,7 @@ export class CoreChecks {
     readonly groups: ReadonlyMap<string, GroupRow>;
     readonly resources: ReadonlyMap<string, ResourceRow>;
   } | null = null;
-  /** Owner changes since things are calm and nobody asks for anything; null = they are not. */
+  /** Owner changes since things are calm and no commands are sent; null = they are not. */
   #quietMoves: Map<string, string[]> | null = null;
   readonly #failedSinceMs = new Map<string, number>();
 
@@ -77,7 +77,7 @@ export class CoreChecks {
     };
   }
 
-  /** From now on nobody asks for anything and nothing fails. */
+  /** From now on no commands are sent and nothing fails. */
   beginQuiet(): void {
     this.#quietMoves = new Map();
   }
@@ -86,7 +86,7 @@ export class CoreChecks {
     this.#quietMoves = null;
   }
 
-  /** A moment that stayed in the past would be the next one for ever, and no other would be looked at. */
+  /** A moment that stayed in the past would be the next one for ever, and no other would be checked. */
   #nothingStaysDue(place: string, state: ClusterState, entry: LogEntry, input: CoreInput): void {
     if (input.kind !== "due") return;
     const next = nextDeadline(state);
@@ -188,7 +188,7 @@ export class CoreChecks {
     }
   }
 
-  /** Where a role is sent that shall be online: not to a node that takes none, not against a hard rule. */
+  /** Where a role is sent that is set to online: not to a node that takes none, not against a hard rule. */
   #placesAreAllowed(place: string, state: ClusterState, input: CoreInput, before: ReadonlyMap<string, GroupRow>): void {
     // What is found running somewhere is not sent there.
     if (input.kind === "inventory") return;
@@ -245,7 +245,7 @@ export class CoreChecks {
     }
   }
 
-  /** What is locked is stopped only when somebody insists. */
+  /** A locked resource is stopped only by force. */
   #lockIsRespected(
     place: string,
     state: ClusterState,
@@ -255,7 +255,7 @@ export class CoreChecks {
     group: GroupRow | undefined,
   ): void {
     if (before === undefined || (before.status & ResourceStatus.LockedMode) === 0 || before.state !== "Online") return;
-    // The very report that starts a queued move says that it is not locked any more.
+    // The very report that starts a queued move shows that it is no longer locked.
     if (((state.tables.resourceRuntime.get(effect.resource.id)?.status ?? 0) & ResourceStatus.LockedMode) === 0) return;
     // A lock does not protect what has lost what it depends on.
     if (state.tables.resourceRuntime.get(effect.resource.id)?.reason.rule === "provider failed") return;

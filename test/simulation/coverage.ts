@@ -146,7 +146,7 @@ const RARE: readonly string[] = [
   "reason of a group: retry",
 ];
 
-/** Once in some hundred seeds or fewer: looked for where many thousands are played. */
+/** Once in some hundred seeds or fewer: looked for where many thousands are run. */
 const RAREST_FROM_SEEDS = 10_000;
 const RAREST: readonly string[] = [
   "event QueuedMoveGivenUp",

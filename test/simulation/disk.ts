@@ -26,7 +26,7 @@ export class SimulatedDisk {
   #life = 0;
   /** Longest time one sync takes. */
   syncMaxMs = 3;
-  /** It stands still: what is being synced ends when it goes on. */
+  /** The disk stalls: pending syncs complete when it resumes. */
   isHanging = false;
   /** Nothing can be written: it is full, or has errors, after which some of a write may be on it. */
   refuses: "full" | "errors" | null = null;

@@ -39,7 +39,7 @@ export class Drbd {
   readonly #world: World;
   readonly sides: readonly [DrbdSide, DrbdSide];
   isCut = false;
-  /** The last write that a program was told is safe. */
+  /** The last write that was acknowledged to a program. */
   #acknowledged = 0;
   #lastWrite = 0;
   /** The TCP connection; null = there is none, although a side may not have noticed. */
@@ -98,7 +98,7 @@ export class Drbd {
     this.#compare();
   }
 
-  /** The handshake: the generation identifiers say which side is newer. */
+  /** The handshake: the generation identifiers show which side is newer. */
   #compare(): void {
     const [first, second] = this.sides;
     let source: DrbdSide | undefined;

@@ -45,7 +45,7 @@ export function createFaults(random: Random): (world: World) => void {
   };
 }
 
-/** Ends all faults: everything runs, everybody reaches everybody. */
+/** Clears all faults: every node runs and reaches every other. */
 export function endFaults(world: World): void {
   world.isCalm = true;
   world.network.heal();
@@ -93,7 +93,7 @@ function oneByOne(world: World): void {
   }
 }
 
-/** The operator stops everybody else, starts one by force, and the others, to join only, once it runs. */
+/** The operator stops all other nodes, starts one by force, and the others, to join only, once it runs. */
 function forceStart(world: World): void {
   const slot = world.random.pick(world.slots);
   if (
@@ -114,7 +114,7 @@ function forceStart(world: World): void {
   const look = (): void => {
     const runs = slot.member === member && slot.process?.status.phase === "active";
     if (!runs && slot.member === member && world.scheduler.nowMs < giveUpMs) return world.scheduler.after(50, look);
-    // Who gives up the forced start ends it before others are started.
+    // An operator who abandons the forced start stops that node before starting others.
     if (!runs && slot.member === member) world.crash(slot);
     for (const other of world.slots) {
       other.isHeldDown = false;
@@ -167,7 +167,7 @@ function heal(world: World): void {
   if (world.scheduler.nowMs >= world.partedUntilMs) world.network.heal();
 }
 
-/** Long enough for everybody to settle in it. */
+/** Long enough for all nodes to settle in it. */
 function partitionForLong(world: World): void {
   if (world.scheduler.nowMs < world.partedUntilMs) return;
   world.network.heal();
@@ -235,7 +235,7 @@ function hangDisk(world: World, slot: Slot): void {
   world.scheduler.after(forMs, () => void (slot.disk.isHanging = false));
 }
 
-/** The service ends with its first write, and cannot start until somebody has mended the disk. */
+/** The service exits at its first write, and cannot start until the disk is repaired. */
 function breakDisk(world: World, slot: Slot): void {
   if (slot.disk.refuses !== null) return;
   const how = world.random.pick(["full", "errors"] as const);

@@ -106,7 +106,7 @@ export class Guests {
       target.memory = guest.memory;
       this.#cameFrom.set(target, node);
       later(30, () => {
-        // A cancel, or a lost answer, can leave a complete copy on the target while the source goes on.
+        // A cancel, or a lost answer, can leave a complete copy on the target while the source continues.
         if (random.chance(isCancelled ? 0.5 : this.#world.isCalm ? 0 : 0.1)) {
           coverage.count("machine: the source goes on beside a complete copy");
           resume();

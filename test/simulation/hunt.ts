@@ -6,7 +6,7 @@ import type { Failure, HuntOptions, Tally } from "./hunter.ts";
 import { SIMULATORS } from "./simulators.ts";
 
 const NAMES = Object.keys(SIMULATORS);
-const USAGE = `Plays fresh seeds through all simulators and prints the ones that fail.
+const USAGE = `Runs fresh seeds through all simulators and prints the ones that fail.
 
   npm run hunt -- --minutes 20
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Worker, isMainThread, parentPort, workerData } from "node:worker_threads";
 import type { Simulator } from "./simulators.ts";
 
-/** Plays consecutive seeds in threads and gives each simulator the same share of the time. */
+/** Runs consecutive seeds in threads and gives each simulator the same share of the time. */
 
 export interface HuntOptions {
   /** A module that exports `SIMULATORS`, as simulators.ts does. Each thread imports it. */

@@ -29,7 +29,7 @@ const SIZES: Partial<Record<Kind, readonly number[]>> = {
   machines: [3, 2, 3, 4, 3],
 };
 
-/** Plays one seed: two to nine nodes, faults, recovery, checks after every step. */
+/** Runs one seed: two to nine nodes, faults, recovery, checks after every step. */
 export function play(kind: Kind, seed: number, trace: boolean): RunResult {
   const mode = quorumModeOf(seed, SIZES[kind]);
   return run(kind, seed, kind === "machines" ? withIsolation(mode, seed) : mode, trace);
@@ -44,7 +44,7 @@ export interface FixedScenario {
   script(world: World): void;
 }
 
-/** Plays it with the load and the checks of a random run. The seed draws only clocks, latencies and load. */
+/** Runs it with the load and the checks of a random run. The seed draws only clocks, latencies and load. */
 export function playScenario(kind: Kind, scenario: FixedScenario, seed: number, trace = false): RunResult {
   return run(kind, seed, scenario.mode, trace, scenario);
 }

@@ -13,7 +13,7 @@ import type { ProcessFactory, SimulatedProcess, World } from "./world.ts";
 /** Of so many changes of the weights one is asked to be of the token too. */
 const TOKEN_EVERY = 3;
 
-/** The smallest state machine that can tell whether the log keeps its promises. */
+/** The smallest state machine that can show whether the log keeps its promises. */
 class Register implements StateMachine<null> {
   #rows = new Map<string, string>();
   #volatile = 0;

@@ -6,10 +6,10 @@ import type { Kind } from "./kind.ts";
 import { play } from "./kinds.ts";
 import { printCoverage } from "./report.ts";
 
-const USAGE = `Plays whole clusters under seeded faults and checks the invariants after every step.
+const USAGE = `Simulates whole clusters under seeded faults and checks the invariants after every step.
 
-  npm run simulate -- --seeds 500 --from 1     play 500 seeds
-  npm run simulate -- --seed 42 --trace        play one again and print what happened
+  npm run simulate -- --seeds 500 --from 1     run 500 seeds
+  npm run simulate -- --seed 42 --trace        run one again and print what happened
 
   --kind KIND   cluster: whole clusters (default); log: the replicated log alone; disks: clusters with disks;
                 volumes: clusters with shared volumes; updates: clusters with update runs;

@@ -16,7 +16,7 @@ import type { DriverWay } from "./shared-disks.ts";
 import type { SharedVolumes } from "./shared-volumes.ts";
 import type { Slot, World } from "./world.ts";
 
-/** What takes longer to end is killed. */
+/** A resource that takes longer to stop is killed. */
 const STOP_TIMEOUT_MS = 28;
 const FLUSH_AGAIN_MS = 50;
 /** Without a hold none is that long. */
@@ -27,7 +27,7 @@ interface End {
   readonly exceeded?: ExceededLimit;
 }
 
-/** A copy of a resource that runs, whoever may still know of it. */
+/** A copy of a resource that runs, whether or not any node still knows of it. */
 interface Copy {
   readonly resource: ResourceRecord;
   readonly generation: number;
@@ -43,9 +43,9 @@ interface Copy {
 }
 
 /**
- * All that runs on the one machine of an embedded cluster. A lock per resource shows whether an
- * older copy still runs; who takes over ends it first. The lock makes two copies impossible, so
- * what is checked is that it is only ever *needed* against nodes that are out of the view.
+ * All that runs on the one machine of an embedded cluster. A lock per resource shows whether an older copy still runs;
+ * the new owner kills it first. The lock makes two copies impossible, so what is checked is that it is only ever
+ * *needed* against nodes that are out of the view.
  */
 export class Machine {
   readonly #world: World;
@@ -123,7 +123,10 @@ export class Machine {
     this.volumes?.onStart(copy);
   }
 
-  /** Two instances of a role would take each other's ports and files. What a former life left is being ended anyway. */
+  /**
+   * Two instances of a role would take each other's ports and files. What a former incarnation left is being stopped
+   * anyway.
+   */
   #mustBeAlone({ resource, owner }: Copy): void {
     const nameOf = ({ name }: ResourceRecord): string => name.replace(/#\d+$/, "");
     for (const other of this.#copies.values())
@@ -178,7 +181,7 @@ type Level = { -readonly [Key in keyof InventoryItem]: InventoryItem[Key] } & {
   status?: ReportedStatus;
 };
 
-/** What a type says of a resource that is healthy. */
+/** What a type reports for a resource that is healthy. */
 const WELL: ReportedStatus = {
   locked: false,
   embeddedFailure: false,
@@ -264,7 +267,7 @@ export class SimulatedMonitor {
     if (online.length > 0) this.#set(this.#world.random.pick(online), "failed", "the process ended");
   }
 
-  /** A type says something else beside the state of one of its resources. */
+  /** A type reports a new status for one of its resources. */
   changeStatus(): void {
     const { random } = this.#world;
     const online = [...this.#levels.values()].filter((level) => level.state === "online");

@@ -18,7 +18,7 @@ export interface Station {
 
 interface Attached {
   readonly station: Station;
-  /** What the station was last told. */
+  /** The last notification that the station got. */
   known: readonly Member[] | null;
 }
 
@@ -45,7 +45,7 @@ export class SimulatedNetwork {
   hasPartialMemberships = true;
   /** Longest way of a fetch there, and back. */
   fetchDelayMaxMs = 20;
-  /** Until then nothing is delivered to others: what carries the messages stands still, and nobody notices. */
+  /** Until then nothing is delivered to others: the transport stalls unnoticed. */
   stalledUntilMs = 0;
   /** What was sent, for {@link deliverLate}. */
   readonly #sent: { readonly from: Member; readonly payload: Uint8Array }[] = [];
@@ -87,7 +87,7 @@ export class SimulatedNetwork {
     this.#changed();
   }
 
-  /** The engine of a node makes its connections anew; the membership is the same. */
+  /** The engine of a node reconnects; the membership is the same. */
   reconnect(node: number): void {
     const attached = this.#attached.get(node);
     if (attached === undefined) return;
@@ -96,7 +96,7 @@ export class SimulatedNetwork {
   }
 
   /**
-   * Something from long ago arrives, in an epoch that knows nothing of it. `isOld` says whether it is of an earlier
+   * Something from long ago arrives, in an epoch that knows nothing of it. `isOld` decides whether it is of an earlier
    * one.
    */
   deliverLate(to: number, isOld: (payload: Uint8Array) => boolean): void {
@@ -176,7 +176,7 @@ export class SimulatedNetwork {
       const sender = this.#attached.get(from.node);
       const gone = sender === undefined || !sameMember(sender.station.member, from) || this.#cuts.has(pair);
       const told = attached.known === null || !attached.known.some((member) => sameMember(member, from));
-      // Cut off but not yet told: a hole here, a message there.
+      // Cut off but not yet notified: a hole here, a message there.
       if (gone && (told || this.#random.chance(0.5))) return;
     }
     station.run(() => station.onMessage(from, payload));

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 
-/** The command of a simulation that plays seeds, one after the other, and deliberate bugs. */
+/** The command of a simulation that runs seeds, one after the other, and deliberate bugs. */
 
 export interface Played {
   /** What was wrong; null = nothing. */
@@ -13,7 +13,7 @@ export interface Played {
 
 export interface Simulation<Bug extends string> {
   readonly name: string;
-  /** What it plays and what must not happen, in one sentence. */
+  /** What it simulates and what must not happen, in one sentence. */
   readonly sentence: string;
   /** Where its command lies. */
   readonly file: string;
@@ -25,7 +25,7 @@ export interface Simulation<Bug extends string> {
 
 const HOUR_MS = 3_600_000;
 
-/** Does what the command line says; the exit code tells whether all was as it should be. */
+/** Runs the command line. The exit code shows whether all checks passed. */
 export function playByCommand<Bug extends string>(simulation: Simulation<Bug>): void {
   const { values } = parseArgs({
     options: {
@@ -60,8 +60,8 @@ export function playByCommand<Bug extends string>(simulation: Simulation<Bug>): 
 function usage({ sentence, file, bugs, shapes }: Simulation<string>): string {
   return `${sentence}
 
-  node ${file} --seeds 1000 --from 1    play 1000 seeds
-  node ${file} --seed 42 --trace        play one again and print what happened
+  node ${file} --seeds 1000 --from 1    run 1000 seeds
+  node ${file} --seed 42 --trace        run one again and print what happened
 
   --bugs N     then each deliberate bug, which must be found within N seeds
   --bug NAME   with a deliberate bug: ${bugs.join(", ")}

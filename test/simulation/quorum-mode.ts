@@ -10,7 +10,7 @@ export interface QuorumMode {
   readonly dynamicQuorum: boolean;
   readonly withoutWeight: readonly number[];
   readonly lowerQuorumPriorityNode: number;
-  /** How long a node that was left out may still be serving, as the nodes tell; 0 = the machine proves more. */
+  /** How long a node that was left out may still be serving, as the nodes report it; 0 = the machine proves more. */
   readonly takeoverWaitMs: number;
   /** Present if the takeover wait covers a whole permit, as it does between real machines. */
   readonly permitMs?: number;

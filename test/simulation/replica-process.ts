@@ -5,7 +5,7 @@ import { isAdmitted } from "../../src/quorum/weights.ts";
 
 type Looks = "status" | "committed" | "requestsWaiting" | "weights" | "lineage" | "tag" | "serveFetch" | "onDatagram";
 
-/** What the world sees of a process is what its replica says, whatever runs on it. */
+/** What the world sees of a process is what its replica reports, whatever runs on it. */
 export abstract class ReplicaProcess {
   protected abstract readonly replica: Pick<Replica<unknown>, Looks>;
   readonly #voter: Voter;

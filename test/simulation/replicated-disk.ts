@@ -119,7 +119,7 @@ export class ReplicatedDisk {
       if (status === null || !side.hasDisk || !(hasData(status) || isForced)) return finish(false);
       if (status.peerRole === "Primary" && status.disk === "UpToDate") this.drbd.disconnect(side);
       this.drbd.promote(side, !hasData(status), finish);
-      // A connection ends the wait of the handler.
+      // A connection interrupts the wait of the handler.
       this.#world.scheduler.after(RETRY_MS, () => finish(false));
     };
     attempt(PROMOTE_ATTEMPTS);

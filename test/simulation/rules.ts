@@ -3,9 +3,9 @@ import type { NodeId } from "../../src/model/identifiers.ts";
 import type { GroupRecord } from "../../src/model/objects.ts";
 import { UNSET } from "../../src/model/states.ts";
 
-/** The rules of placement once more, as plainly as they can be said: what the core decides is held against them. */
+/** A second, minimal statement of the placement rules, against which the core's decisions are checked. */
 
-/** Whether anything of the role shall be online. */
+/** Whether anything of the role is set to online. */
 export function wantsOnline(state: ClusterState, group: GroupRecord): boolean {
   const resources = resourcesOf(state, group);
   const own = group.properties["PersistentState"] === 1;
@@ -129,10 +129,7 @@ export function brokenRule(state: ClusterState, group: GroupRecord, node: NodeId
   return null;
 }
 
-/**
- * Whether anything at all speaks against a role on a node now; weights are looked at without a thought of pushing
- * others out.
- */
+/** Whether anything at all speaks against a role on a node now; weights are checked without considering preemption. */
 export function mayHost(state: ClusterState, group: GroupRecord, node: NodeId): boolean {
   if (!takesRoles(state, node)) return false;
   if (isOfPrimary(group) && !isServed(state, group, node)) return false;
@@ -161,7 +158,9 @@ export function mayHost(state: ClusterState, group: GroupRecord, node: NodeId): 
   return taken <= capacity;
 }
 
-/** Whether an address that the role needs is in a subnet in which the node has told no adapter. All have 24 bits. */
+/**
+ * Whether an address that the role needs is in a subnet in which the node has reported no adapter. All have 24 bits.
+ */
 export function lacksAdapter(state: ClusterState, group: GroupRecord, node: NodeId): boolean {
   const told = interfacesOf(state, node);
   return (
@@ -200,7 +199,7 @@ function subnetOf(address: string): string {
   return address.split(".").slice(0, 3).join(".");
 }
 
-/** Rules about fault domains are not said again here; a role in one is only asked whether it says why it waits. */
+/** Rules about fault domains are not repeated here; a role in one is only asked whether it reports why it waits. */
 function inHardRuleOfDomains(state: ClusterState, group: GroupRecord): boolean {
   return state.tables.affinityRules.keys().some((key) => {
     const rule = state.tables.affinityRules.get(key)!;

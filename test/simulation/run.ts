@@ -19,7 +19,7 @@ const RECOVERY_MS = 20_000;
 const QUIET_MS = 400;
 const LOOKS_IN_THE_END = 6;
 
-/** Longest silence that is noticed only after the faults have ended. */
+/** Longest silence that is noticed only after the faults have stopped. */
 const SILENCE_MS = 1_500;
 
 const REQUESTS_WAITING_MAX = 60;
@@ -41,7 +41,7 @@ export interface RunHooks {
   readonly faultPacesMs?: readonly number[];
   /** How long the cluster gets before `settled` is called. */
   readonly settleMs?: number;
-  /** Called when all faults have ended. */
+  /** Called when all faults have stopped. */
   readonly calm?: (world: World) => void;
   /** Throws when the cluster is not as it should be once it has recovered. */
   readonly settled?: (world: World) => void;
@@ -119,7 +119,7 @@ function updateSomewhere(world: World): void {
     );
 }
 
-/** One update after the other, at the node that orders most often. It ends with the first that is not answered. */
+/** One update after the other, at the node that orders most often. It stops at the first that is not answered. */
 function writeInLoop(world: World, count: number): void {
   const slot = world.slots.find(({ process }) => process !== null);
   if (slot === undefined || count === 0) return;
@@ -171,7 +171,7 @@ function recover(world: World, faultsMs: number, hooks: RunHooks): void {
   mustBeEqual(world);
 }
 
-/** What somebody has recorded a moment ago may still be on its way: so several moments are looked at. */
+/** A recent update may still be in flight, so several moments are checked. */
 function mustBeEqual(world: World): void {
   for (let look = 1; ; look++) {
     world.runUntil(world.scheduler.nowMs + 500);
@@ -185,7 +185,7 @@ function mustBeEqual(world: World): void {
   }
 }
 
-/** Steps of a membership that were on their way when everybody was back may end the view once more. */
+/** Steps of a membership that were on their way when all nodes were back may close the view once more. */
 function untilWholeForAWhile(world: World, sinceMs: number): number {
   for (;;) {
     untilWhole(world, sinceMs);
@@ -197,7 +197,7 @@ function untilWholeForAWhile(world: World, sinceMs: number): number {
   }
 }
 
-/** @returns when everybody was back */
+/** @returns when all nodes were back */
 function untilWhole(world: World, sinceMs: number): number {
   let untilMs = world.scheduler.nowMs;
   while (!isWhole(world)) {

@@ -14,7 +14,7 @@ import type { NlbWorld } from "./nlb/world.ts";
 /** They vary clocks and latencies only. A scenario must pass with any seed. */
 const SEEDS = [1, 2, 3];
 
-/** `reaches` is a rule in the simulator's coverage: it shows that the scenario still does what its name says. */
+/** `reaches` is a rule in the simulator's coverage: it shows that the scenario still does what its name claims. */
 const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: string }>> = {
   "two nodes lose each other, and the witness decides": {
     mode: {

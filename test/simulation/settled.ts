@@ -16,9 +16,11 @@ import type { SimulatedCluster } from "./cluster-process.ts";
 import { carriersOf, isOfPrimary, isServed, mayHost } from "./rules.ts";
 import type { World } from "./world.ts";
 
-/** What must hold once everything has been well for a while. */
+/** What must hold once everything has been healthy for a while. */
 
-/** Every role that shall be online is, on one node, and runs there and nowhere else; or a rule says why not. */
+/**
+ * Every role that is set to online is online on one node, and runs there and nowhere else; or a rule explains why not.
+ */
 export function mustServe(world: World, cluster: SimulatedCluster): void {
   const { state } = cluster.nodes.get(1)!.machine;
   for (const view of describeGroups(state)) {
@@ -101,7 +103,7 @@ export function lossIsAsForetold(world: World, cluster: SimulatedCluster): void 
   const lost = world.random.pick(world.slots);
   const witness = world.slots.find((slot) => slot !== lost)!;
   const stateNow = (): ClusterState => cluster.nodes.get(witness.node)!.machine.state;
-  // Whoever is drawn by lot is drawn anew in every view.
+  // The random choice is made again in every view.
   const before = describeRoles(stateNow());
   const plan = whatIf(stateNow(), [{ what: "nodeDown", node: `n${lost.node}` }]);
   const isWitnessInDoubt =
@@ -151,7 +153,7 @@ function hasAddressOfNoNetwork(state: ClusterState, { id }: GroupView): boolean 
   return state.resourceIdsOf(id).some((resource) => addressOf(resource).startsWith("127."));
 }
 
-/** The adapter of an owner fails: its role goes where clients reach it, or a rule says why not. */
+/** The adapter of an owner fails: its role goes where clients reach it, or a rule explains why not. */
 export function failedAdapterIsLeft(world: World, cluster: SimulatedCluster): void {
   const stateNow = (): ClusterState => cluster.nodes.get(1)!.machine.state;
   const found = describeGroups(stateNow()).find(

@@ -12,7 +12,7 @@ import type { World } from "./world.ts";
 
 /** Cluster disks in the simulator: a fake of each driver, kernels that write late, and what administrators do. */
 
-/** After its service is gone, a node may go on writing to a disk for this long: longer than any takeover wait. */
+/** After its service is gone, a node may keep writing to a disk for this long: longer than any takeover wait. */
 const LATE_WRITES_MAX_MS = 10_000;
 
 /** A started resource, as far as disks are concerned. */

@@ -2,12 +2,12 @@ import { play } from "./kinds.ts";
 import { runLeaseSeed } from "./lease/run.ts";
 import { runNlbSeed } from "./nlb/run.ts";
 
-/** Every simulator that the hunt plays. A new simulator adds one entry here. */
+/** Every simulator that the hunt runs. A new simulator adds one entry here. */
 
 export interface Simulator {
   /** @returns what was violated, or null */
   play(seed: number): string | null;
-  /** The command that plays the seed again and prints its trace. */
+  /** The command that runs the seed again and prints its trace. */
   replay(seed: number): string;
 }
 

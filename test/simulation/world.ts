@@ -53,7 +53,7 @@ export interface ProcessEnvironment extends Pick<
   "clock" | "after" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily" | "claim"
 > {
   readonly slot: Slot;
-  /** Does something to the world outside: not any more when the process has died, later when it has been stopped. */
+  /** Performs a side effect: never once the process has died, and later if it is paused. */
   act(action: () => void): void;
   onStatus(status: LogStatus, committed: number): void;
   onStepped(entry: LogEntry, hash: string, replayed: boolean): void;
@@ -141,7 +141,7 @@ export class World {
   readonly #votes = new Map<number, Weights>();
   /** The newest forced start. */
   lineage = 0;
-  /** The last view, with the takeover waits that no fence agent has ended. null = all nodes are in it. */
+  /** The last view, with the takeover waits that no fence agent has cancelled. null = all nodes are in it. */
   #lastHolds: { readonly epoch: number; readonly atMs: number; readonly view: ViewInput } | null = null;
   readonly #lineages = new Map<number, number>();
   #incarnations = 0;
@@ -209,8 +209,8 @@ export class World {
     slot.member = member;
     slot.restartAtMs = null;
     const durable = slot.disk.open();
-    // Whoever has not joined the forced cluster may do nothing else.
-    // A forced start that died before it was done is known from its disk: it is the newest, and not behind.
+    // A node that has not joined the forced cluster may do nothing else. A forced start that died before it was done is
+    // known from its disk: it is the newest, and not behind.
     const newest = Math.max(this.lineage, ...this.slots.map((other) => lineageOf(other.disk.durable)));
     const behind = newest > 0 && lineageOf(durable) !== newest;
     const start = how ?? (behind ? "prevent" : undefined);
@@ -333,8 +333,8 @@ export class World {
   // ---- votes -------------------------------------------------------------------
 
   /**
-   * A program was ordered to start that no member of this view has had: not before the holds that its ACTIVE told have
-   * passed.
+   * A program was ordered to start that no member of this view has had: not before the takeover waits in its ACTIVE
+   * have passed.
    */
   onStartOfOther(entry: LogEntry, resource: string, which: "leaseMs" | "permitMs"): void {
     if (this.#lastHolds === null) return;
@@ -349,7 +349,7 @@ export class World {
     this.coverage.count("start after the holds");
   }
 
-  /** The log says that this incarnation's machine was off, so nothing waits for it or an earlier one. */
+  /** The log records that this incarnation's machine was off, so nothing waits for it or an earlier one. */
   onReleased({ node, incarnation }: Member): void {
     if (this.#lastHolds === null) return;
     const { view } = this.#lastHolds;
@@ -391,7 +391,7 @@ export class World {
     then();
   }
 
-  /** Somebody stepped an entry first. */
+  /** Called for the first node that steps an entry. */
   #noteStepped(entry: LogEntry): void {
     if (entry.body.type === "weights") {
       const { weights } = entry.body;
@@ -501,7 +501,7 @@ export class World {
     if (slot.process !== null) slot.fuse = { acts, strike };
   }
 
-  /** What a node tells of those that were left out: the longest, each time. */
+  /** What a node reports about those that were left out: the longest, each time. */
   takeoverWaitsOf(excluded: readonly Member[]): readonly TakeoverWait[] {
     return excluded.map(({ node, incarnation }) => ({
       node,
@@ -533,7 +533,7 @@ export class World {
   #tick(slot: Slot, member: Member): void {
     this.scheduler.after(TICK_MS * (0.9 + this.random.next() * 0.2), () => {
       if (slot.member !== member) return;
-      // A stopped process gets one tick when it goes on, not all it missed.
+      // A stopped process gets one tick when it resumes, not all it missed.
       if (slot.backlog === null) this.#survive(() => slot.process?.tick());
       if ((slot.process?.weights.length ?? 0) > 1) this.coverage.count("view decided under two weights");
       this.#tick(slot, member);
@@ -545,13 +545,16 @@ export class World {
   }
 }
 
-/** The longest hold of those who are not there; a later life that is there ends what was left, and says so. */
+/**
+ * The longest takeover wait for absent nodes. A later incarnation that is present kills the leftovers, and reports
+ * that.
+ */
 function longest(view: ViewInput, which: "leaseMs" | "permitMs"): number {
   const absent = (view.holds ?? []).filter((hold) => !view.members.some((member) => member.node === hold.node));
   return Math.max(view.holdAbsentMs ?? 0, ...absent.map((hold) => hold[which]));
 }
 
-/** The newest votes that a disk tells to be committed. */
+/** The newest votes that a disk records as committed. */
 function knownVotes(slot: Slot): number {
   const stored = slot.disk.durable.metadata[WEIGHTS_KEY];
   return stored === undefined ? 1 : (JSON.parse(stored) as { weights: Weights }).weights.version;

@@ -69,7 +69,7 @@ function discovery(node: string, pairs: readonly (readonly [string, string])[]):
   };
 }
 
-/** Most stories do not care what a resource is: a program, or an address when its type says so. */
+/** Most stories do not care what a resource is: a program, or an address if that type is given. */
 function withDefaults(command: CommandOf<"resource.create">): Command {
   if (!builtInResourceTypes.some(({ name }) => name === command.type)) return command;
   if (command.type === "Generic Service") return command;

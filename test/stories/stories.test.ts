@@ -8,7 +8,7 @@ import { playStory } from "./story.ts";
 
 /**
  * Each story is a directory TOPIC/NN-name with README.md, story.txt and golden.txt. UPDATE_GOLDEN=1 writes the golden
- * logs anew.
+ * logs again.
  */
 const directory = import.meta.dirname;
 const stories = directoriesIn(directory).flatMap((topic) =>

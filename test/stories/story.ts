@@ -21,8 +21,8 @@ import type { ReadinessProblem } from "../../src/model/readiness.ts";
 import { parseCommand, parseHypotheses } from "./commands.ts";
 
 /**
- * Plays a story: lines of inputs in, a golden log out. The nodes are played here, with what
- * each of them runs; the decisions are the core's. The language is described in README.md.
+ * Runs a story: lines of inputs in, a golden log out. The nodes are simulated here, with what each of them runs; the
+ * decisions are the core's. The language is described in README.md.
  */
 export function playStory(text: string): PlayedStory {
   const story = new Story();
@@ -36,7 +36,7 @@ export interface PlayedStory {
   readonly decisions: string;
 }
 
-/** How long a played resource takes to do as it is told. */
+/** How long a simulated resource takes to carry out an order. */
 const ONLINE_MS = 50;
 const OFFLINE_MS = 20;
 const FIRST_WALL_MS = 1_800_000_000_000;
@@ -66,7 +66,7 @@ class Story {
   readonly #broken = new Map<string, Set<string>>();
   readonly #scores = new Map<string, Score>();
   readonly #requests = new Map<number, number>();
-  /** Orders to be answered, and in manual mode those that wait for the story to say how. */
+  /** Orders to be answered, and in manual mode those that wait for the story to specify how. */
   #answers: Answer[] = [];
   #open: Effect[] = [];
   readonly #given = new Set<string>();
@@ -80,7 +80,7 @@ class Story {
   /** Ids of interfaces without a link, and for others the nodes that they do not reach. */
   readonly #unplugged = new Set<string>();
   readonly #cut = new Map<string, Set<number>>();
-  /** Whether a gateway answers an interface; it tells of that while it hears no node, or always. */
+  /** Whether a gateway answers an interface; it reports that while it hears no node, or always. */
   readonly #gateways = new Map<string, { readonly isAnswering: boolean; readonly isAlways: boolean }>();
   #connectivityManual = false;
   /** Units that run without the cluster, whether or not their node has reported them. */
@@ -299,7 +299,7 @@ class Story {
     this.#view();
   }
 
-  /** Nobody hears them, and what they run goes on: a new life of their services finds it. */
+  /** The nodes become unreachable, and their roles keep running: a new incarnation of their services finds them. */
   #goAway(names: readonly string[]): void {
     for (const name of names) {
       const node = this.#node(name);
@@ -321,7 +321,7 @@ class Story {
     this.#tellConnectivity();
   }
 
-  /** All copies of the run-time state are gone; what runs goes on. */
+  /** All copies of the run-time state are gone; the roles keep running. */
   #forget(): void {
     this.#state = core.loadState(core.durableRows(this.#cluster));
     this.#shown.clear();
@@ -349,7 +349,7 @@ class Story {
     if (!this.#connectivityManual) for (const node of this.#nodes) if (node.up) this.#connectivity(node);
   }
 
-  /** Whom a node hears follows from the cables: both ends have a link, and nobody has cut what is between. */
+  /** Whom a node hears follows from the cables: both ends have a link, and the path between them is not cut. */
   #connectivity(node: PlayedNode): void {
     const all = core.describeNetworkInterfaces(this.#cluster);
     const mine = all.filter((one) => one.node === node.name);
@@ -477,7 +477,7 @@ class Story {
     });
   }
 
-  /** What a running resource's type says beside its state: `locked`, `!locked`, `embeddedFailure`… */
+  /** What a running resource's type reports beside its state: `locked`, `!locked`, `embeddedFailure`… */
   #status(name: string, words: readonly string[]): void {
     const bits = words.map((word) => [word.replace("!", ""), !word.startsWith("!")]);
     this.#reportStatus(name, Object.fromEntries(bits), words.join(", "));
@@ -568,7 +568,7 @@ class Story {
     this.#carryOut(effect, how === "failed" ? (reason === "" ? "it cannot start" : reason) : null);
   }
 
-  /** It runs, and its node says why it is not online yet. */
+  /** It runs, and its node reports why it is not online yet. */
   #startWaits(effect: Effect, waits: string): void {
     const node = this.#nodes.find((candidate) => candidate.id === effect.node)!;
     const { resource, generation } = effect;
@@ -582,7 +582,7 @@ class Story {
     this.#send(node, item, "onlinePending", effect.id, "", { waits });
   }
 
-  /** The node does as it is told, or fails to. */
+  /** The node carries out the order, or fails to. */
   #carryOut(effect: Effect, problem: string | null, limit?: ExceededLimit): void {
     const isStart = effect.action === "online";
     const failure = problem ?? (limit !== undefined && isStart ? `it was not online within ${limit}` : null);
@@ -759,10 +759,10 @@ class Story {
     if (outcome.error !== null)
       this.#say("answer", `${outcome.error.code}: ${outcome.error.message} ${outcome.error.next}`);
     else if (outcome.note !== null) this.#say("answer", outcome.note);
-    // Each node says so when it runs nothing by the hold any more.
+    // Each node reports when it no longer runs anything under the hold.
     if (command.verb === "cluster.release" && outcome.error === null)
       for (const node of this.#nodes) if (node.up) this.#inventory(node);
-    // A service tells of its adapters as soon as the configuration knows them.
+    // A service reports its adapters as soon as the configuration knows them.
     if (changes.some((change) => change.table === "networkInterfaces")) this.#tellConnectivity();
   }
 
@@ -780,7 +780,7 @@ class Story {
     else this.#sayPlan(plan);
   }
 
-  /** What the configuration alone remembers is what a state made from it says. */
+  /** A state that is rebuilt from the configuration shows what that alone remembers. */
   #sayOwners(stored: boolean): void {
     const state = stored ? core.loadState(core.durableRows(this.#cluster)) : this.#cluster;
     for (const group of core.describeGroups(state))

@@ -9,9 +9,9 @@ import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { findUser } from "../state/users.ts";
 
-/** Who may do what: the one place that every interface asks. */
+/** Access control. Every interface checks permissions here. */
 
-/** What somebody shows to be known. */
+/** The credentials that a client presents. */
 export interface Credentials {
   /** SHA-256 of a token. */
   readonly tokenHash?: string;
@@ -21,15 +21,15 @@ export interface Credentials {
   readonly login?: string;
 }
 
-/** What is asked for. */
+/** The action that a client requests. */
 export interface Wish {
   readonly needs: Access;
-  /** Names or ids of what it is about. */
+  /** Names or ids of the objects that it affects. */
   readonly group?: string;
   readonly resource?: string;
 }
 
-/** The user who has these; null = nobody has. What is shown on purpose counts before the name of a login. */
+/** The user with these credentials; null = none. Explicit credentials take precedence over the login name. */
 export function userWith(
   state: ClusterState,
   { tokenHash, certificate, login }: Credentials,

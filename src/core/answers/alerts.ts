@@ -9,7 +9,7 @@ import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { contextOf } from "./looking.ts";
 
-/** What people are shown of alerts. Reads only. */
+/** Read-only views of alerts. */
 
 export function describeAlerts(state: ClusterState): AlertView[] {
   return allAlerts(state)

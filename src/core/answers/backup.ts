@@ -13,7 +13,7 @@ import type { Changes } from "./document-changes.ts";
 import { isSame } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
 
-/** What a backup holds of the state, and the way back to it: commands, so that what runs and is as it was runs on. */
+/** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 
 type Kept = Pick<ClusterBackup, "document" | "database" | "nodes">;
 type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;

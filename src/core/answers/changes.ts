@@ -73,7 +73,7 @@ export function isWatched(table: string): boolean {
 }
 
 /**
- * What one step has changed, as those are told who watch. The same records give the same on every node.
+ * The changes of one step, as sent to watchers. The same records give the same changes on every node.
  *
  * @param state as it is right after the step
  */
@@ -103,7 +103,7 @@ function differs(before: object | undefined, after: object | undefined, field: s
   return left !== right && (typeof right !== "object" || JSON.stringify(left) !== JSON.stringify(right));
 }
 
-/** null = there is no such object any more; that it was deleted is told by itself. */
+/** null = the object no longer exists. Its deletion is reported separately. */
 function nameOf(state: ClusterState, object: ChangeObject, id: string, record: object | undefined): string | null {
   const { cluster, nodes, groups, resources, networks, networkInterfaces } = state.tables;
   if (object === "quorum") return "quorum";

@@ -5,7 +5,7 @@ import { quote } from "../context/words.ts";
 import { versionOf, versionsOf } from "../state/checkpoint-versions.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** What people are shown of the files that follow resources. Reads only. */
+/** Read-only views of checkpoints. */
 
 export function describeCheckpoints(
   { tables }: ClusterState,
@@ -24,7 +24,7 @@ export function describeCheckpoints(
   return { paths: checkpoints, saved, earlier, problem: record?.problem ?? null };
 }
 
-/** If the resource has failed with files that have never worked: that, and the way back. null = it has not. */
+/** The problem and its rollback command, if the resource has failed with files that never worked; otherwise null. */
 export function changedFiles(state: ClusterState, resource: ResourceRecord): HealthLine | null {
   const { groupRuntime, nodes, resourceRuntime } = state.tables;
   if (resourceRuntime.get(resource.id)?.state !== "Failed") return null;

@@ -16,7 +16,7 @@ import { describeHold } from "./hold.ts";
 import { describeRoles } from "./roles.ts";
 import { unfinishedUpgrade } from "./upgrade.ts";
 
-/** The cluster as a whole, and what is not as it should be. Reads only. */
+/** Read-only view of the whole cluster and its problems. */
 
 /** @param risks what single losses would do; null = not known for this state */
 export function describeCluster(state: ClusterState, risks: Risks | null = null): ClusterView {

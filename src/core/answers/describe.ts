@@ -197,14 +197,14 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
   return groupAsSeen(state, view, state.resourceIdsOf(group.id));
 }
 
-/** A hold that was forgotten is a role without failover: whoever looks at it shall see that. */
+/** Always show a hold: if it is forgotten, the role has no failover. */
 export function withHold(state: ClusterState, group: GroupRecord, reason: ReasonView): ReasonView {
   if (!roleOnHold(state, group) || reason.text.includes("on hold")) return reason;
   const text = `${reason.text} It is on hold: it is neither restarted nor moved.`;
   return { ...reason, text, command: releaseOf(state, group) };
 }
 
-/** After a start of the whole cluster nothing is placed before every member has said what it runs. */
+/** After a start of the whole cluster nothing is placed before every member has reported what it runs. */
 function waitsForInventories(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
   const view = state.tables.view.get(ONLY);
   if (view === undefined || view.open || row.owner !== null || !wantsAnything(state, group.id)) return null;
@@ -244,7 +244,7 @@ function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): R
   return wait === null ? null : { ...wait, rule: "unmanaged copy", sinceMs: row.reason.sinceMs };
 }
 
-/** Without a view nobody knows what runs (Windows: group types and status bits, first test). */
+/** Without a view the state of roles is unknown (Windows: group types and status bits, first test). */
 export function groupStateOf(state: ClusterState, group: GroupRecord): GroupState {
   if (state.tables.view.get(ONLY) === undefined) return "StateUnknown";
   return deriveGroupState(group, resourcesOf(state, group.id), groupRow(state, group.id).movingTo !== null);
@@ -326,7 +326,7 @@ export function agentTypeOf(state: ClusterState, type: string): ResourceTypeReco
   return parseAgentName(type) === null ? undefined : state.tables.resourceTypes.get(foldName(type));
 }
 
-/** One value of the free part of the Cluster Database. */
+/** One value of the key-value store of the Cluster Database. */
 export function databaseValue(state: ClusterState, key: string): DatabaseValue | undefined {
   return state.tables.keys.get(key);
 }
@@ -386,14 +386,14 @@ export function viewOfReason(state: ClusterState, reason: Reason): ReasonView {
   };
 }
 
-/** Of roles, not of their instances. */
+/** Lists roles, not their instances. */
 function namesOf(state: ClusterState, ids: readonly GroupId[]): string[] {
   const { groups } = state.tables;
   const names = ids.map((id) => groups.get(groups.get(id)?.instance?.of ?? id)?.name);
   return [...new Set(names.filter((name) => name !== undefined))].sort(compareText);
 }
 
-/** The order in which people get lists. */
+/** The sort order of lists. */
 export function byName(left: { readonly name: string }, right: { readonly name: string }): number {
   return compareText(foldName(left.name), foldName(right.name)) || compareText(left.name, right.name);
 }

@@ -37,13 +37,13 @@ import type { Pair } from "./document-values.ts";
 import { describeDocument } from "./document.ts";
 
 /**
- * From the configuration that is to the one that a document wants: the commands, in an order in which each finds what
- * it names. A section that the document does not have is left alone.
+ * Computes the commands that turn the current configuration into a document's, in dependency order. A section that the
+ * document does not have is left alone.
  */
 
 export interface Changes {
   readonly commands: readonly Command[];
-  /** What the document does not name, as people would: "role old". It stays, unless it is to be deleted. */
+  /** Objects that the document omits, such as "role old". They are kept unless deletion was requested. */
   readonly others: readonly string[];
 }
 
@@ -93,7 +93,7 @@ export function* changesToSliced(
       ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role))),
       ...leavingOrders(is, wanted, deletes),
       ...orders.flatMap(ofOrder),
-      // Now all that can be waited for is there.
+      // All objects that a start order can refer to exist now.
       ...roles.flatMap(startOrderOfRole),
       ...orders.flatMap(startOrderOfOrder),
       ...pairsOf(is.rules, wanted.rules).flatMap(ofRule),
@@ -143,7 +143,7 @@ function ofUpdates(is: ClusterDocument, { updates }: ClusterDocument): Command[]
   return changed === undefined ? [] : [{ verb: "update.set", properties: changed }];
 }
 
-/** A secret that the file leaves out stays; one that it wants to be another is in it. */
+/** A secret that the file omits is kept. To change a secret, the file must contain it. */
 function changedWitness(
   is: ClusterDocument["witness"],
   wanted: ClusterDocument["witness"],
@@ -239,14 +239,14 @@ function ofResources(
   return [...made, ...needs];
 }
 
-/** In whatever way it is written. */
+/** Ignores differences in notation. */
 function clausesOf(text: string): unknown {
   if (text.trim() === "") return [];
   const clauses = parseDependency(text).map((clause) => clause.map(foldName).sort());
   return clauses.sort((left, right) => (JSON.stringify(left) < JSON.stringify(right) ? -1 : 1));
 }
 
-/** Those that every resource has, and those of its type. */
+/** Common and private properties. */
 function split(bag: PropertyBag = {}): { readonly common: PropertyBag; readonly own: PropertyBag } {
   const isCommon = ([name]: readonly [string, PropertyValue]): boolean =>
     resourceProperties.some((one) => foldName(one.name) === foldName(name));
@@ -332,13 +332,13 @@ function ofAlert(state: ClusterState, { name, is, wanted }: Pair<AlertDocument>)
   } as Command);
 }
 
-/** Roles end as the document says; what has just been made is started with its role, if that runs. */
+/** Brings roles into the state that the document specifies. A new resource starts if its role is running. */
 function running({ name, is, wanted }: Pair<RoleDocument>): Command[] {
   const isWanted = wanted.online !== false;
   const was = is !== undefined && is.online !== false;
   const before = is?.resources ?? {};
   const resources = Object.entries(wanted.resources ?? {}).flatMap(([resource, { online = isWanted }]) => {
-    // What is asked of the whole role is asked of each of them.
+    // A command for the whole role applies to each of its resources.
     const now = isWanted === was && resource in before ? (before[resource]!.online ?? was) : isWanted;
     const isNew = isWanted && was && !(resource in before);
     return online === now && !isNew
@@ -351,7 +351,7 @@ function running({ name, is, wanted }: Pair<RoleDocument>): Command[] {
   ];
 }
 
-/** In the sections that the document has. What is deleted first is named by nobody any more. */
+/** Deletes only in the sections that the document has. An object is deleted once nothing refers to it. */
 function othersThan(
   state: ClusterState,
   is: ClusterDocument,
@@ -375,7 +375,7 @@ function othersThan(
     .filter(([role]) => !goneWhole.includes(role))
     .flatMap(([, { resources = {} }]) => Object.keys(resources))
     .filter((one) => !kept.has(foldName(one)));
-  // What others need is deleted after them, and so is a volume after its users.
+  // Providers are deleted after their dependents, and volumes after their users.
   const volumeUsers = goneWhole.filter((role) =>
     Object.values(is.roles![role]!.resources ?? {}).some(({ type }) => type === VOLUME_ACCESS),
   );
@@ -391,7 +391,7 @@ function othersThan(
   const returned = (keepsDisks ? goneWhole : [])
     .flatMap((role) => Object.entries(is.roles![role]!.resources ?? {}))
     .flatMap(([name, { type }]) => (type === PHYSICAL_DISK ? [name] : []));
-  // What is in a site is deleted before it.
+  // The contents of a site are deleted before the site.
   const levelOf = (site: string): number => FaultDomainType[is.sites![site]!.type];
   const all: readonly (readonly [string, string[], (name: string) => Command])[] = [
     ["rule", missing("rules"), (rule) => ({ verb: "affinity.delete", rule })],

@@ -5,7 +5,7 @@ import { foldName } from "../state/order.ts";
 
 /** How values of two documents differ. */
 
-/** Of one name in a section: how it is and how it shall be. */
+/** The current and the desired value of one entry in a section. */
 export interface Pair<Value> {
   readonly name: string;
   /** undefined = it is not there. */
@@ -22,7 +22,7 @@ export function isSame(left: unknown, right: unknown): boolean {
   return JSON.stringify(left) === JSON.stringify(right);
 }
 
-/** What has to be set; what the document leaves out gets its default again. */
+/** The values to set. Those that the document omits are reset to their defaults. */
 export function changedProperties(
   table: PropertyTable,
   is: PropertyBag = {},
@@ -71,7 +71,7 @@ export function changing(command: Command): Command[] {
   return given.length < 2 ? [] : [Object.fromEntries([["verb", command.verb], ...given]) as unknown as Command];
 }
 
-/** undefined = it is so already. */
+/** undefined = no change is needed. */
 export function unless<Value>(is: Value, wanted: Value): Value | undefined {
   return isSame(is, wanted) ? undefined : wanted;
 }

@@ -37,7 +37,7 @@ import { nameOfProvider, nodeName } from "./describe.ts";
 
 /** The configuration as a document; see the model for what is in it. */
 
-/** What stands in a document for a bag of properties that may hold secrets. */
+/** The document form of a property bag that may hold secrets. */
 type Show = (table: PropertyTable, bag: PropertyBag) => PropertyBag;
 
 const asKept: Show = (_table, bag) => bag;
@@ -71,7 +71,7 @@ export function describeDocument(state: ClusterState, isWhole = false): ClusterD
   };
 }
 
-/** What an administrator set. */
+/** The values that an administrator set. */
 export function bag(table: PropertyTable, properties: PropertyBag): { readonly properties?: PropertyBag } {
   const kept = Object.entries(properties).filter(([name]) => {
     const definition = table.find((one) => one.name === name);
@@ -111,7 +111,7 @@ function sites(state: ClusterState): (readonly [string, SiteDocument])[] {
   ]);
 }
 
-/** Only those of which there is something to say. */
+/** Omits entries that have no settings. */
 function nodes(state: ClusterState, show: Show): (readonly [string, NonNullable<ClusterDocument["nodes"]>[string]])[] {
   return rowsOf(state.tables.nodes)
     .map(({ name, faultDomain, properties }) => {

@@ -13,7 +13,7 @@ import { resourceAllows, WITH_A_MAJORITY } from "./explain.ts";
 import { untilMs } from "./looking.ts";
 import { readinessFacts } from "./readiness.ts";
 
-/** "Why?" of nodes and of single resources. */
+/** Explains the state of nodes and resources. */
 
 export function explainNode(state: ClusterState, name: string): NodeExplanation {
   const node = findNode(state, name);
@@ -71,7 +71,7 @@ export function explainNode(state: ClusterState, name: string): NodeExplanation 
   };
 }
 
-/** What the node that answers knows is in the view; the rest is what the others have made of it. */
+/** The view has the answering node's own knowledge. The rest is the other nodes' conclusion. */
 function withoutMajority({ name, state, known, reason, groups }: NodeView): NodeExplanation {
   return {
     node: name,

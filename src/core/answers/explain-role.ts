@@ -11,8 +11,7 @@ import { describeRole } from "./roles.ts";
 const BY_SCORE = "The primary goes to the instance with the highest score, and never to one that declines.";
 
 /**
- * "Why?" of a role, whatever number of nodes it runs on: the instance that is not as it should be is explained, and
- * where the others are.
+ * Explains a role with any number of instances: why an instance is unhealthy, and where the others are.
  *
  * @throws MusterError MUSTER_GROUP_NOT_FOUND
  */

@@ -65,7 +65,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   };
 }
 
-/** What ends every "not known". */
+/** The closing sentence of every explanation of an unknown state. */
 export const WITH_A_MAJORITY =
   "As soon as a majority of the nodes is up, the cluster starts the stopped roles that are set to online.";
 
@@ -97,7 +97,7 @@ function explainNodes(state: ClusterState, group: GroupRecord): ExplainedNode[] 
   );
 }
 
-/** Who can run it is decided by a majority alone. */
+/** Only a majority decides which nodes can run the role. */
 function withoutMajority(state: ClusterState, sight: Sight, group: GroupRecord, id: NodeId): ExplainedNode {
   const isHeard = sight.heard.includes(id);
   return {
@@ -167,7 +167,7 @@ function changes(
   return sentences;
 }
 
-/** What follows from the next failure: the end of a sentence. */
+/** The effect of the next failure, as a clause. */
 export function resourceAllows({ count, threshold, periodMs }: ExplainedResource["failures"]): string {
   const left = threshold - count;
   const allowed =

@@ -19,7 +19,7 @@ import { describeRole } from "./roles.ts";
 import { unhealthyVolumes } from "./volumes.ts";
 
 /**
- * How the cluster is. Without views that are at hand, it describes only the roles that may have something to say.
+ * The health of the cluster. Unless views are passed in, only roles that may have a problem are described.
  *
  * @param risks what single losses would do; null = not known for this state
  */
@@ -58,7 +58,7 @@ function rolesInQuestion(state: ClusterState): GroupView[] {
     .sort(byName);
 }
 
-/** What is not as it should be, each in a line with the command that helps. The same on every node. Reads only. */
+/** The cluster's problems, each in a line with the command that helps. The same on every node. Reads only. */
 export function brokenThings(
   state: ClusterState,
   nodes: readonly NodeView[],
@@ -88,7 +88,7 @@ function updateInProgress(state: ClusterState): HealthLine[] {
   return [{ text: `Update run ${run.id} is in progress${where}.`, command: "muster update status" }];
 }
 
-/** Paused or drained as an administrator asked. What that leaves without a node, or at risk, says so itself. */
+/** Nodes that an administrator paused or drained. Roles left without a node, or at risk, are reported separately. */
 function nodesInMaintenance(state: ClusterState, nodes: readonly NodeView[]): HealthLine[] {
   const run = runningUpdate(state);
   // Resuming the node of an update run would stop that run, so it is not suggested.
@@ -96,7 +96,7 @@ function nodesInMaintenance(state: ClusterState, nodes: readonly NodeView[]): He
   return nodes
     .filter((node) => isInMaintenance(node) && node.id !== ofRun?.id)
     .map(({ name, reason }) => ({
-      // How it came says nothing about why it is paused.
+      // The reason for the node's join does not explain why it is paused.
       text: `Node ${name} is Paused: ${reason.rule === "drain" ? reason.text : "it takes no further roles."}`,
       command: `muster node resume ${name}`,
     }));
@@ -120,12 +120,12 @@ function brokenRoles(groups: readonly GroupView[]): HealthLine[] {
     .filter((group) => group.wantedState === "Online" && group.state !== "Online")
     .map(({ name, state, reason }) => ({
       text: `Role ${name} is ${state}: ${reason.text}`,
-      // What it said last comes before the next attempt.
+      // Suggest reading the role's last output before another attempt.
       command: state === "Failed" ? `muster role log ${quote(name)}` : (reason.command ?? `muster why ${quote(name)}`),
     }));
 }
 
-/** It runs, and what it does there went wrong: a backup that failed, for example. */
+/** The resource runs, but its work has failed: a backup, for example. */
 function failedInside(state: ClusterState, groups: readonly GroupView[]): HealthLine[] {
   return groups
     .filter(({ state: now }) => now === "Online")
@@ -142,7 +142,7 @@ function failedInside(state: ClusterState, groups: readonly GroupView[]): Health
     );
 }
 
-/** Those that have failed say so themselves. */
+/** Failed roles are reported separately. */
 function rolesOnHold(state: ClusterState, groups: readonly GroupView[]): HealthLine[] {
   return groups
     .filter((group) => group.state === "Online" && roleOnHold(state, state.tables.groups.get(group.id)!))

@@ -4,7 +4,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { untilMs } from "./looking.ts";
 
-/** Whether the cluster is on hold, for everybody who looks; null = it is not, and every node has heard so. */
+/** The hold of the cluster; null = there is none, and every node knows that. */
 export function describeHold(state: ClusterState): HoldView | null {
   const hold = state.tables.cluster.get(ONLY)?.hold;
   const isLasting = clusterHold(state) !== null;

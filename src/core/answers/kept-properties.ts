@@ -11,9 +11,9 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
 export interface KeptProperties {
-  /** Of the properties that a command sets and that may hold secrets. */
+  /** Describes the properties that a command sets and that may hold secrets. */
   readonly table: PropertyTable;
-  /** As they are kept, with secrets that are encrypted. */
+  /** The stored values, with secrets encrypted. */
   readonly kept: PropertyBag;
 }
 

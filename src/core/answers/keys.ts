@@ -11,7 +11,7 @@ import { nodeName } from "./describe.ts";
 
 /** The keys that a node has. */
 export interface HeldKeys {
-  /** Of those in use. */
+  /** Refers to the keys in use. */
   readonly generation: number;
   /** Ids of keys that it has stored or made itself, and does not use yet. */
   readonly prepared: string | null;

@@ -2,7 +2,7 @@ import { StepContext } from "../context/context.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** For questions that decisions ask of a step: one that never ends and changes nothing. */
+/** A read-only step that is never committed, so that queries can call the decision code. */
 export function contextOf(state: ClusterState): StepContext {
   const position = state.tables.position.get(ONLY);
   return new StepContext(state, {

@@ -22,8 +22,8 @@ import { rehearse } from "./plan.ts";
 import { readinessRisks } from "./readiness.ts";
 
 /**
- * What a single loss would do: whether the cluster goes on, and whether each role that is online has a place then. The
- * code that decides is asked, on a fork; so each loss is a piece of work of its own, to be done when there is time.
+ * Predicts the effect of each single loss: whether the cluster survives, and whether each online role still has a node.
+ * This runs the real decision code on a fork, so each loss is a separate task that can run in idle time.
  */
 
 type Loss = NodeId | "witness";
@@ -38,12 +38,12 @@ export interface LossOutcome {
 interface StrandedRole {
   readonly name: string;
   readonly isAccepted: boolean;
-  /** What is against the other nodes, as the end of a sentence. */
+  /** Why the other nodes cannot run the role, as a clause. */
   readonly why: string;
   readonly command: string;
 }
 
-/** What can be lost of the cluster as it is now. */
+/** The parts of the cluster that can currently fail. */
 export function lossesOf(state: ClusterState): readonly Loss[] {
   const nodes = steppedMembers(state).map(({ node }) => node);
   return configuredWitness(state) === null ? nodes : [...nodes, "witness"];
@@ -52,13 +52,13 @@ export function lossesOf(state: ClusterState): readonly Loss[] {
 export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
   if (loss === "witness") return { loss, stops: !survivesWitness(state), stranded: [] };
   if (!goesOnWithout(state, loss)) return { loss, stops: true, stranded: [] };
-  // Without a role there is nothing to look for a place for.
+  // A node without roles needs no placement rehearsal.
   if (state.groupIdsOwnedBy(loss).length === 0 && state.groupIdsMovingTo(loss).length === 0)
     return { loss, stops: false, stranded: [] };
   const { plan, after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, loss) }]);
   const stranded = plan.groups.flatMap(({ group, before, after: then, ownerNode }) => {
     const record = after.tables.groups.get(after.groupIdNamed(group) ?? "");
-    // That it stays where it is until the hold ends is known already.
+    // A role on hold is already known to stay where it is.
     if (record === undefined || !isServed(before) || roleOnHold(state, record)) return [];
     const isPlaced = isServed(then) && ownerNode !== null && hasPrimary(after, record);
     return isPlaced ? [] : [strandedRole(after, record, loss)];
@@ -67,13 +67,14 @@ export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
 }
 
 /**
- * For "why": what becomes of a role that is online. Who can have it now does not decide it alone: others move as well.
+ * For "why": what becomes of a role that is online. The nodes that can run it now do not decide that alone, because
+ * other roles move as well.
  *
  * @param able other nodes that can run it now
  */
 export function ifNodeFails(state: ClusterState, group: GroupRecord, able: readonly string[]): string {
   const { owner } = groupRow(state, group.id);
-  // Of many instances each would be rehearsed.
+  // With many instances, each would need a rehearsal.
   if (owner === null || hasInstances(state, roleOf(group))) return goesTo(able);
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
   const { after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, owner) }]);
@@ -104,7 +105,7 @@ function isServed(groupState: string | null): boolean {
   return groupState === "Online" || groupState === "PartialOnline";
 }
 
-/** What only the primary has is somewhere, if there is such a thing. */
+/** The primary's resources, if there are any, have a node. */
 function hasPrimary(state: ClusterState, role: GroupRecord): boolean {
   const primary = primaryOf(state, role.id);
   return primary === undefined || groupRow(state, primary.id).owner !== null;
@@ -165,7 +166,7 @@ function unreadyCode(state: ClusterState, role: GroupRecord, node: NodeId): Obst
   return whyNotReady(state, role, node) === null ? null : "notReady";
 }
 
-/** What is quickest first. */
+/** The quickest fix comes first. */
 function commandFor(
   state: ClusterState,
   role: GroupRecord,
@@ -193,9 +194,9 @@ function commandFor(
 /** Risks by what would be lost: the majority, the contact between the nodes, or single roles. */
 export type RisksByKind = Readonly<Record<"quorum" | "network" | "roles", Risks>>;
 
-/** All outcomes in few lines: what has the same reason stands in one. */
+/** Summarizes all outcomes. Those with the same reason share a line. */
 export function risksOf(state: ClusterState, outcomes: readonly LossOutcome[]): Risks {
-  // That nothing goes elsewhere is what was asked for.
+  // The administrator has asked for roles not to move.
   if (clusterHold(state) !== null) return { risks: [], accepted: 0 };
   const { quorum, network, roles } = risksByKind(state, outcomes);
   const all = [quorum, network, readinessRisks(state), roles];

@@ -81,7 +81,7 @@ const FORCED_START = [
   "  muster node start --force-quorum",
 ];
 
-/** In the order of the user guide: what loses nothing comes first. */
+/** Lists the steps that lose no data first. */
 function whatToDo(state: ClusterState, view: QuorumView, { absent: waited, empty }: Waited): string[] {
   if (empty.length > 0)
     return [

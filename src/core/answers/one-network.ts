@@ -6,15 +6,15 @@ import { machinesOf, ownAddresses, placesIn } from "../networks/links.ts";
 import { allInterfaces, allNetworks, roleOf } from "../networks/networks.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** Nodes that reach each other through one network only are stopped by whatever stops it; null = they have more. */
+/** The risk that all nodes depend on one network; null = they have several. */
 export function onlyOneNetwork(state: ClusterState): RiskLine | null {
   const networks = allNetworks(state);
-  // What adapters there are is told by each node when it comes.
+  // Each node reports its adapters when it joins.
   if (machinesOf(state).length < 2 || networks.length === 0) return null;
   const links = linksOf(state, networks);
   const working = links.filter((link) => link.every((network) => isWorking(state, network)));
   const [only, more] = working;
-  // Without any, it says itself what is wrong.
+  // If no network works, that problem is reported separately.
   if (only === undefined || more !== undefined) return null;
   const names = only.map(({ name }) => `'${name}'`).join(", ");
   const failed = links.find((link) => link !== only)?.find((network) => !isWorking(state, network));
@@ -41,7 +41,7 @@ function linksOf(state: ClusterState, networks: readonly NetworkRecord[]): reado
   );
 }
 
-/** Whether most nodes would still reach each other through it: who has lost its adapter stops no other one. */
+/** Whether most nodes would still reach each other through it: one node's failed adapter does not stop the others. */
 function isWorking(state: ClusterState, { id }: NetworkRecord): boolean {
   const { networkRuntime, interfaceRuntime } = state.tables;
   const known = networkRuntime.get(id)?.state;

@@ -13,7 +13,7 @@ import { describeRole, describeRoles } from "./roles.ts";
 
 type Seen = Pick<OverviewView, "nowMs" | "cluster" | "isWhole" | "nodes" | "roles" | "gone">;
 
-/** @param changes only what they touch is told; null = everything */
+/** @param changes include only the objects that they affect; null = everything */
 export function describeOverview(state: ClusterState, changes: readonly ClusterChange[] | null): Seen {
   const cluster = state.tables.cluster.get(ONLY);
   const common = {
@@ -30,7 +30,7 @@ export function describeOverview(state: ClusterState, changes: readonly ClusterC
     };
   const touched = changes.flatMap((one) => one.changes);
   const nodes = new Set(touched.filter(({ object }) => object === "node").map(({ id }) => id));
-  // Where a node stands follows from its site, which may have got another name.
+  // A node's location depends on its site, which may have been renamed.
   if (touched.some(({ object }) => object === "site")) for (const id of state.nodeIds()) nodes.add(String(id));
   const roles = new Set(
     touched.filter(({ object }) => object === "role").map(({ id }) => state.tables.groups.get(id)?.instance?.of ?? id),

@@ -11,7 +11,7 @@ import { WAITING } from "../state/placement-indices.ts";
 import type { ClusterState } from "../state/state.ts";
 import { contextOf } from "./looking.ts";
 
-/** What people see of placement: fault domains, affinity rules, and what they make of roles and nodes. Reads only. */
+/** Read-only views of fault domains, affinity rules, and their effect on roles and nodes. */
 
 export function describeFaultDomains(state: ClusterState): FaultDomainView[] {
   return state.tables.faultDomains
@@ -66,7 +66,7 @@ export function quarantinedUntil(state: ClusterState, node: NodeId): number | "c
   return row === undefined ? null : (row.untilWallMs ?? "cleared");
 }
 
-/** Bits of a group's StatusInformation that say why it has no node (Windows: group types and status bits). */
+/** Bits of a group's StatusInformation that show why it has no node (Windows: group types and status bits). */
 export function placementBits(state: ClusterState, group: GroupRecord): number {
   const preempted = state.tables.preempted.has(group.id) ? GroupStatus.Preempted : 0;
   if (preempted === 0 && state.tables.groupRuntime.get(group.id)?.reason.rule !== WAITING) return 0;

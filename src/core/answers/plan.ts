@@ -15,8 +15,8 @@ import { watchSettings } from "./setting-changes.ts";
 const PLAN_EVENTS_MAX = 10_000;
 
 /**
- * "What if?": the same machine on a fork. Orders are answered as if every resource did as it is
- * told, and time passes until nothing more would happen.
+ * "What if?": runs the state machine on a fork. Every order is assumed to succeed, and time advances until the state
+ * settles.
  */
 export function whatIf(state: ClusterState, steps: readonly Hypothesis[], check?: Check): Plan {
   return finish(whatIfSliced(state, steps, check));
@@ -126,7 +126,7 @@ function* withAnyway(state: ClusterState, whole: Plan): Sliced<Plan> {
   return { ...plan, events: plan.events.slice(0, PLAN_EVENTS_MAX), notes };
 }
 
-/** Marks the roles to which the same would happen, at the same times, if nobody did anything. */
+/** Marks the roles to which the same would happen, at the same times, without any intervention. */
 function markAnyway(plan: Plan, untouched: Plan): Plan {
   const anyway = new Set(storiesOf(untouched));
   if (anyway.size === 0) return plan;

@@ -29,7 +29,7 @@ function quorumOfView(state: ClusterState): QuorumView {
   const weights = knownWeights(state);
   const quorum = state.tables.quorum.get(ONLY);
   const rules = votingRules(state, weights);
-  // Who is about to stop is still here.
+  // A node that is about to stop still counts as present.
   const survival =
     rules === null
       ? null

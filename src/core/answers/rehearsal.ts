@@ -57,7 +57,7 @@ export class Rehearsal {
   #lives = 0;
 
   constructor(state: ClusterState) {
-    // What the node that answers cannot see is no part of a plan: it starts from the last that it knew.
+    // A plan starts from the last state that the answering node knew.
     this.#before = state.sight === null ? state : state.fork();
     this.#state = state.fork(true);
     if (state.sight !== null)
@@ -126,7 +126,7 @@ export class Rehearsal {
     }
   }
 
-  /** What comes every half hour has nothing to do with the question, and would never end. */
+  /** The half-hourly rebalancing is irrelevant to the query, and would repeat forever. */
   #leaveOutRegularWork(): void {
     if (this.#state.tables.balancing.get(ONLY)?.isRegular !== true) return;
     this.#state.begin("react");
@@ -225,7 +225,7 @@ export class Rehearsal {
     this.#goOnWith([...this.#there, this.#newLife(node)]);
   }
 
-  /** Of two sides one may go on at most: the one with the votes, or the one that wins the witness. */
+  /** At most one side may continue: the one with the votes, or the one that wins the witness. */
   #cut(nodes: readonly NodeId[]): void {
     const sides = [
       this.#there.filter((member) => nodes.includes(member.node)),
@@ -251,7 +251,7 @@ export class Rehearsal {
         `${this.#names(losers)} ${losers.length === 1 ? "stops" : "stop"}.`,
       );
     }
-    // Who cannot go on stops what it runs: for the others it is as if it were down.
+    // A node without quorum stops its roles, so the others treat it as down.
     this.#goOnWith(winners ?? []);
   }
 
@@ -272,7 +272,7 @@ export class Rehearsal {
       return;
     }
     this.#stopped = false;
-    // Who had to stop comes back with a new incarnation: what it ran has ended.
+    // A node that had to stop returns as a new incarnation, with nothing running.
     if (wasStopped) this.#there = present.map((member) => this.#newLife(member.node));
     this.#changeView(how === "witness");
   }
@@ -321,7 +321,7 @@ export class Rehearsal {
     this.#followVotes();
   }
 
-  /** The votes follow what is there, one change at a time (Windows: dynamic quorum). */
+  /** The votes follow the membership, one change at a time (Windows: dynamic quorum). */
   #followVotes(): void {
     for (let changes = 0; changes < VOTE_CHANGES_MAX; changes++) {
       const weights = wantedWeights(this.#state, knownWeights(this.#state));

@@ -12,7 +12,7 @@ interface Pending {
   readonly restartPending?: readonly PendingChange[];
 }
 
-/** Of the resource on all instances of its role. */
+/** Pending changes of the resource on all instances of its role. */
 export function pendingOfResource(state: ClusterState, resource: ResourceRecord): Pending {
   const { groups, resources } = state.tables;
   const copies = state.placement.instances
@@ -30,7 +30,7 @@ export function pendingOfResource(state: ClusterState, resource: ResourceRecord)
   return fieldOf([...new Map(changes.map((change) => [JSON.stringify(change), change])).values()]);
 }
 
-/** Of all resources of the role, including those that only its primary has. */
+/** Pending changes of all resources of the role, including those that only its primary has. */
 export function pendingOfRole(state: ClusterState, { id }: GroupRecord): Pending {
   const primary = primaryOf(state, id);
   return fieldOf(

@@ -79,7 +79,7 @@ function isUnknown({ state }: Pick<InstanceView, "state">): boolean {
   return state === "StateUnknown";
 }
 
-/** Of a role that runs wherever it can, an instance without a node is none. */
+/** For a role that runs on every possible node, an instance without a node does not count. */
 function isSomewhere({ node, reason }: InstanceView): boolean {
   return node !== null && reason.rule !== WAITING;
 }
@@ -120,7 +120,7 @@ function reasonOf(instances: readonly InstanceView[], primary: GroupView | null,
   return { ...primary.reason, rule: rule ?? primary.reason.rule, text };
 }
 
-/** What a program that is started is told of its instance; nothing when its role runs on one node. */
+/** The instance details that a program gets at its start; empty if its role runs on one node. */
 export function instanceInfo(
   state: ClusterState,
   { group: id, node }: Pick<Effect, "group" | "node">,
@@ -159,13 +159,13 @@ export function describeRoleResource(state: ClusterState, name: string): Resourc
   return isCopy(state, resource) ? view : withCopies(state, view);
 }
 
-/** What only the primary has is there once. */
+/** The primary's resources exist only once. */
 function isCopy(state: ClusterState, { group }: ResourceRecord): boolean {
   const record = state.tables.groups.get(group);
   return record?.instance !== undefined && !isOfPrimary(record);
 }
 
-/** Of all its copies the one is shown that is not as it should be. */
+/** If one of the copies is unhealthy, show that one. */
 function withCopies(state: ClusterState, view: ResourceView): ResourceView {
   const { group } = state.tables.resources.get(view.id) as ResourceRecord;
   const record = state.tables.groups.get(group)!;

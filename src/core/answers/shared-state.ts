@@ -11,8 +11,8 @@ import { UNDECIDING } from "../state/tables.ts";
 import type { TableName } from "../state/tables.ts";
 
 /**
- * A state for who may look at the cluster and wants to ask "what if?" without it. What no decision reads is left out:
- * users, alerts, the free part of the database, events. Of secrets it says that they are set.
+ * A copy of the state for clients with read access that run "what if?" locally. It omits data that no decision reads:
+ * users, alerts, the key-value store and events. For secrets, it shows only that they are set.
  */
 
 /** @returns JSON, for {@link restoreShared} */
@@ -23,7 +23,7 @@ export function shareState(state: ClusterState): string {
     privateProperties: hideSecrets(types.get(one.type) ?? [], one.privateProperties),
   });
   return snapshot(state, (table: TableName, row: object): object | null => {
-    // How far the log is only dates the answer.
+    // The log position only dates the answer.
     if (UNDECIDING.has(table) && table !== "position") return null;
     if (table === "resources") return resource(row as ResourceRecord);
     if (table === "nodes") return { ...row, properties: hideSecrets(nodeProperties, (row as NodeRecord).properties) };
@@ -43,7 +43,7 @@ function clusterWithoutSecrets(state: ClusterState): object {
   };
 }
 
-/** A state that is asked and thrown away. */
+/** A temporary state for queries. */
 export function restoreShared(text: string): ClusterState {
   return restore(text, true);
 }

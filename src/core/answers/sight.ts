@@ -17,8 +17,8 @@ import { knownWeights } from "../votes/votes.ts";
 import { nowOf } from "./looking.ts";
 
 /**
- * A node without a majority shows nothing as known that it cannot know: others may have changed it since. It can tell
- * what it runs itself, and what it knew last.
+ * A node without a majority must not present its state as current, because other nodes may have changed it. It reports
+ * only what it runs itself, and its last known state.
  */
 
 /** null = the cluster's own knowledge. */
@@ -96,7 +96,7 @@ export function resourceAsSeen(state: ClusterState, view: ResourceView, lastOwne
   };
 }
 
-/** What is known of networks is what nodes told each other. */
+/** Network state comes from the reports that nodes exchange. */
 export function networkAsSeen<View extends NetworkView | NetworkInterfaceView>(state: ClusterState, view: View): View {
   const { sight } = state;
   if (sight === null) return view;
@@ -106,7 +106,7 @@ export function networkAsSeen<View extends NetworkView | NetworkInterfaceView>(s
 
 // ---- parts ---------------------------------------------------------------------
 
-/** What this node has of it, if it was the last one that had it; null = other nodes may have it. */
+/** The local state, if this node was the last owner; null = other nodes may have it. */
 function ownParts(
   state: ClusterState,
   sight: Sight,
@@ -139,7 +139,7 @@ function stateOfParts(parts: readonly ReportedState[]): GroupState {
   return parts.includes("offline") ? "PartialOnline" : "Online";
 }
 
-/** A node ends what it runs without a majority, which may take some seconds (docs/safety.md, "The lease"). */
+/** A node without a majority stops its roles, which may take some seconds (docs/safety.md, "The lease"). */
 function whyOwn(state: ClusterState, sight: Sight, own: readonly ReportedState[], ids: readonly string[]): ReasonView {
   const periods = state.tables.resiliency.get(String(sight.self))?.periods ?? {};
   const when = ids.some((id) => id in periods) ? "after its resiliency period" : "in a few seconds";

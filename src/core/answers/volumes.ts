@@ -63,7 +63,7 @@ function describeVolume(state: ClusterState, volume: SharedVolume): VolumeView {
   };
 }
 
-/** For `why`: what ends the wait of a role, and the command that helps. null = it waits for no volume. */
+/** For `why`: what a role waits for, and the command that helps. null = it waits for no volume. */
 export function volumeAdvice(state: ClusterState, group: GroupRecord): { text: string; command: string } | null {
   const name = awaitedVolume(contextOf(state), group);
   if (name === null) return null;

@@ -99,7 +99,7 @@ function checkFlag(value: unknown, field: string): boolean {
   return value;
 }
 
-/** What waited because of a rule may be able to start now. */
+/** A role that waited because of a rule may be able to start now. */
 function said(text: string, members: readonly GroupId[]): Reaction {
   return (context) => {
     sayChanged(context, null, text);

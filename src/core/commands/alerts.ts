@@ -15,7 +15,7 @@ import type { ClusterState } from "../state/state.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
-/** Commands on alerts. Who sends events, and which, stands in src/core/state/alerts.ts. */
+/** Commands on alerts. src/core/state/alerts.ts decides which node sends which events. */
 
 export const alertsHandlers = {
   "alert.create": createAlert,
@@ -56,7 +56,7 @@ function setAlert({ state, stamp }: Configuring, command: CommandOf<"alert.set">
     name: command.name === undefined ? before.name : freeName(state, command.name, before),
     to: command.to === undefined ? before.to : checkTarget(requireText(command.to, "to")),
     level,
-    // Otherwise all that was not wanted until now would come at once.
+    // Otherwise all previously filtered events would be sent at once.
     ...(level === before.level ? {} : fromNowOn(stamp)),
   };
   state.tables.alerts.put(alert.id, alert);
@@ -75,7 +75,7 @@ function deleteAlert({ state }: Configuring, command: CommandOf<"alert.delete">)
   };
 }
 
-/** It comes late or twice without harm. */
+/** This command may safely arrive late or twice. */
 function noteSent({ state, stamp }: Configuring, command: CommandOf<"alert.sent">): Reaction {
   let alert = findAlert(state, command.alert);
   const event = requireText(command.event, "event");
@@ -89,7 +89,7 @@ function noteSent({ state, stamp }: Configuring, command: CommandOf<"alert.sent"
   const before = lastSent(alert, stamp.epoch);
   const last = before[source];
   if (last === undefined || compareOrdinalIds(event, last) > 0) {
-    // Of nodes that are gone there is nothing left to send.
+    // Removed nodes have no events left to send.
     const kept = Object.entries(before).filter(([one]) => one === "log" || state.tables.nodes.has(one));
     const isKnown = source === "log" || state.tables.nodes.has(source);
     const sent = Object.fromEntries([...kept, ...(isKnown ? [[source, event] as const] : [])]);

@@ -20,7 +20,7 @@ import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { runningHandlers } from "./running.ts";
 
-/** Files that follow a resource: which, and what became of them (Windows: checkpoints). */
+/** Configures checkpointed files and records their state (Windows: checkpoints). */
 
 export const checkpointHandlers = {
   "checkpoint.record": recordCheckpoint,
@@ -28,9 +28,9 @@ export const checkpointHandlers = {
 } satisfies Partial<Handlers>;
 
 /**
- * The resource with the paths that shall follow it.
+ * The resource with its checkpoint paths.
  *
- * @param value absent = as before @throws MusterError naming the path that cannot
+ * @param value absent = as before @throws MusterError naming the invalid path
  */
 export function withCheckpoints(state: ClusterState, resource: ResourceRecord, value: unknown): ResourceRecord {
   if (value === undefined) return resource;
@@ -49,7 +49,7 @@ export function withCheckpoints(state: ClusterState, resource: ResourceRecord, v
   return paths.length === 0 ? rest : { ...rest, checkpoints: paths };
 }
 
-/** Each of two would bring its own files, and end what the other has. */
+/** Two overlapping paths would each restore their own files and destroy the other's. */
 function refuseShared({ tables: { resources } }: ClusterState, own: ResourceRecord, paths: readonly string[]): void {
   if (paths.length === 0) return;
   for (const id of resources.keys()) {
@@ -60,14 +60,15 @@ function refuseShared({ tables: { resources } }: ClusterState, own: ResourceReco
   }
 }
 
-/** What is deleted, or has no such files any more, leaves nothing behind. */
+/** Removes the records of a resource that is deleted or no longer has checkpoints. */
 export function forgetCheckpoints({ tables: { resources, checkpoints } }: ClusterState): void {
   for (const id of resources.former.keys()) if (resources.get(id)?.checkpoints === undefined) checkpoints.remove(id);
 }
 
 /**
- * What a node says of the files. Nobody can ask here who has the role, because that is not durable; but each owner has
- * a higher generation, and says so before it reads the files. So whatever a former owner says after that is too late.
+ * Records a node's report about the files. The role's owner cannot be checked here, because it is not durable. But each
+ * owner has a higher generation and records it before it reads the files, so later reports of a former owner are
+ * rejected.
  */
 function recordCheckpoint({ state, stamp }: Configuring, command: CommandOf<"checkpoint.record">): Reaction {
   const resource = findResource(state, command.resource);

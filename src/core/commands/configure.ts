@@ -43,7 +43,7 @@ import { usersHandlers } from "./users.ts";
 import { volumesHandlers } from "./volumes.ts";
 import { refuseSharedWitnessDisk } from "./witness-disk.ts";
 
-/** What carries out each command. The compiler asks for a handler for every verb there is. */
+/** The handler of each command. The compiler requires one for every verb. */
 const handlers: Handlers = {
   ...runningHandlers,
   ...groupsHandlers,

@@ -15,7 +15,7 @@ export const coreRecordHandlers = {
   "core.record": coreRecord,
 } satisfies Partial<Handlers>;
 
-/** What has been deleted since is passed over: the same command may come late or twice. */
+/** Skips objects that have been deleted since: the same command may arrive late or twice. */
 function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): Reaction {
   const owners = command.defaultOwners ?? [];
   const quarantines = command.quarantines ?? [];
@@ -58,7 +58,8 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
       const exists = state.tables.groups.has(id);
       // An evicted node cannot be recorded, but keeps a machine that it may still be running.
       if (exists && owner !== null && state.tables.nodes.has(String(owner))) noteOwner(context, id, owner);
-      // A role without an owner has had its last one remembered; left here it would be asked for without end.
+      // The last owner of a role without an owner is already recorded. If it stayed here, it would be requested
+      // forever.
       else if (!exists || unrecorded.get(id)?.node === node) unrecorded.remove(id);
     }
     for (const { node, untilWallMs } of quarantines) {

@@ -12,7 +12,7 @@ export const databaseHandlers = {
   "database.batch": configureBatch,
 } satisfies Partial<Handlers>;
 
-/** Batches on the free part of the Cluster Database (Windows: database, registry API): all of it or nothing. */
+/** Batches on the key-value store of the Cluster Database (Windows: database, registry API): all or nothing. */
 function configureBatch({ state }: Configuring, command: CommandOf<"database.batch">): Reaction {
   const operations: unknown = command.operations;
   if (!Array.isArray(operations)) throw invalid("operations", "a list of operations is required");

@@ -63,7 +63,7 @@ function checkCopy(state: ClusterState, value: unknown, field: string): string {
   return `${findNode(state, nodeOfCopy(copy), field).name}:${deviceOfCopy(copy)}`;
 }
 
-/** @param node need not be a node any more */
+/** @param node may already have been removed from the cluster */
 function findCopy({ resource, copies }: ReplicatedDisk, node: unknown): string {
   const name = requireText(node, "node").toLowerCase();
   const copy = copies.find((one) => nodeOfCopy(one).toLowerCase() === name);
@@ -232,7 +232,7 @@ export function followCopies(state: ClusterState): void {
     const resource = resources.get(key);
     const disk = resource === undefined ? null : diskOf(resource);
     const [old, formerId] = before === undefined ? [[], undefined] : [copiesOf(before), diskOf(before)?.id];
-    // What was allowed must not outlast the resource: its devices may be put to another use.
+    // A consent must not outlast the resource: its devices may be put to another use.
     if (old.length > 0 && disk?.id !== formerId) putCopies(state, formerId!, UNKNOWN_COPIES);
     if (disk === null || (disk.driver !== "drbd" && copiesOf(resource!).length === 0)) continue;
     checkCopies(state, resource!, old);

@@ -68,7 +68,9 @@ export function addDisk(
   };
 }
 
-/** The core has no chance, and needs none: no other cluster has this id, and no other entry this place. */
+/**
+ * The core has no source of randomness, and needs none: no other cluster has this id, and no other entry this position.
+ */
 export function newUuid(state: ClusterState, { epoch, index, wallTimeMs }: Stamp): string {
   const seed = `${state.tables.cluster.get(ONLY)?.id} ${epoch}.${index} ${wallTimeMs}`;
   const digits = printHash(hashText(`a ${seed}`)) + printHash(hashText(`b ${seed}`));

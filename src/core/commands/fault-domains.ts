@@ -13,7 +13,7 @@ import type { ClusterState } from "../state/state.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
-/** Commands on fault domains (Windows: fault domains), and where a node stands. They move nothing that runs. */
+/** Commands on fault domains (Windows: fault domains), and the location of nodes. They move nothing that runs. */
 
 export const faultDomainsHandlers = {
   "node.set": setNode,
@@ -72,7 +72,7 @@ function deleteFaultDomain({ state }: Configuring, command: CommandOf<"faultdoma
   return said(`Fault domain '${domain.name}' was deleted.`);
 }
 
-/** Properties of a node, and the fault domain it stands in. */
+/** Properties of a node, and its fault domain. */
 export function setNode({ state }: Configuring, command: CommandOf<"node.set">): Reaction {
   const found = findNode(state, command.node);
   const addresses = command.addresses === undefined ? null : changeAddresses(state, found, command.addresses);
@@ -114,7 +114,7 @@ function freeName(state: ClusterState, value: unknown, own: FaultDomainRecord | 
   return name;
 }
 
-/** A parent of a higher level: so there is no way round in a circle. */
+/** The parent must have a higher level, which rules out cycles. */
 function checkParent(state: ClusterState, type: FaultDomainType, name: string | null): string | null {
   if (name === null) return null;
   const parent = findFaultDomain(state, name, "parent");
@@ -142,7 +142,7 @@ function checkText(value: unknown, field: string): string {
   return text;
 }
 
-/** Who names a site as preferred goes on to mean it. */
+/** PreferredSite settings follow a renamed site. */
 function renameSite(state: ClusterState, from: string, to: string): void {
   const cluster = state.tables.cluster.get(ONLY);
   if (cluster !== undefined && prefers(cluster.properties, from))
@@ -171,7 +171,7 @@ function prefers(properties: GroupRecord["properties"], site: string): boolean {
   return foldName(String(properties["PreferredSite"] ?? "")) === foldName(site);
 }
 
-/** What waited for a place may find one now. */
+/** Roles that waited for a node may find one now. */
 function said(text: string): Reaction {
   return (context) => {
     sayChanged(context, null, text);

@@ -165,7 +165,7 @@ function refuseCycle(state: ClusterState, from: string): void {
 
 function followed(state: ClusterState, id: string): readonly string[] {
   const set = state.tables.groupSets.get(id);
-  // Whoever waits for a set waits for its groups, and they for what the set starts after.
+  // Waiting for a set means waiting for its groups, which in turn wait for the set's providers.
   if (set !== undefined) return [...set.groups, ...set.startsAfter];
   const own = state.setIdOf(id);
   const globals = own !== undefined && state.globalSetIds().includes(own) ? [] : state.globalSetIds();
@@ -176,7 +176,7 @@ function followed(state: ClusterState, id: string): readonly string[] {
   ];
 }
 
-/** A deleted group is nobody's provider and in no set. */
+/** Removes a deleted group from all provider lists and sets. */
 export function forgetInStartOrder(state: ClusterState, id: GroupId): void {
   const own = state.setIdOf(id);
   const set = own === undefined ? undefined : state.tables.groupSets.get(own);

@@ -101,7 +101,7 @@ function returnDisks(state: ClusterState, resources: readonly ResourceRecord[]):
   return disks.map(({ name }) => name);
 }
 
-/** A deleted group: what runs of it is ended, and those that waited for it go on. */
+/** Stops the running resources of a deleted group, and unblocks the groups that waited for it. */
 export function forgetGroup(
   context: StepContext,
   group: GroupRecord,
@@ -118,7 +118,7 @@ export function forgetGroup(
   if (owner !== null) context.relieved.add(owner);
 }
 
-/** A deleted resource: what runs of it is ended, and stays known until it has. */
+/** Stops a deleted resource, and tracks it until it has stopped. */
 export function forgetResource(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
   const { owner, generation } = context.group(group.id);
   const row = context.resource(resource.id);

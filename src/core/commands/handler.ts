@@ -4,8 +4,8 @@ import type { StepContext } from "../context/context.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**
- * What follows from a command at run time. It may refuse by throwing, if its command wrote
- * nothing durable. Returns a remark for the one who asked, or null.
+ * The run-time effect of a command. It may refuse by throwing, if its command wrote nothing durable. Returns a remark
+ * for the caller, or null.
  */
 export type Reaction = (context: StepContext) => string | null;
 
@@ -17,7 +17,7 @@ export interface Configuring {
 
 export type { CommandOf } from "../../model/commands/index.ts";
 
-/** What carries out each command. */
+/** The handler of each command. */
 export type Handlers = {
   readonly [Verb in Command["verb"]]: (configuring: Configuring, command: CommandOf<Verb>) => Reaction;
 };
@@ -36,5 +36,5 @@ export function renamed(before: string, name: string): string {
   return name === before ? "" : ` Its name is now '${name}'.`;
 }
 
-/** Of a command that changes nothing of what runs: its step does not look at any role. */
+/** The reaction of a command without run-time effect: its step checks no role. */
 export const NO_REACTION: Reaction = () => null;

@@ -21,8 +21,8 @@ import { forgetGroup, forgetResource } from "./groups.ts";
 import { leaveForbiddenNode } from "./resources.ts";
 
 /**
- * Keeps the further instances of a role as the role is (`state/instances.ts`), whatever command changed it. What they
- * are follows from the durable records alone, so every node has the same.
+ * Keeps the further instances of a role in sync with the role (`state/instances.ts`), whatever command changed it. They
+ * are derived from the durable records alone, so every node has the same.
  */
 
 /** What a command changed of the instances of one role. */
@@ -173,7 +173,7 @@ function react(context: StepContext, followed: Followed): void {
 
 /** Carried out for each instance; with the name of one, such as web#2, for that one alone. */
 const OF_EACH: ReadonlySet<Command["verb"]> = new Set(["group.restart", "resource.restart"]);
-/** Carried out for each instance, and for none alone: what the role shall be holds for all. */
+/** Commands that apply to all instances and never to a single one, because they share the role's desired state. */
 const OF_ALL: ReadonlySet<Command["verb"]> = new Set([
   "group.online",
   "group.offline",
@@ -182,7 +182,7 @@ const OF_ALL: ReadonlySet<Command["verb"]> = new Set([
   "resource.offline",
   "resource.hold",
 ]);
-/** About where one of them is; of the role, about the primary. */
+/** Commands about the location of one instance. Given the role, they apply to the primary. */
 const OF_ONE: ReadonlySet<Command["verb"]> = new Set(["group.move", "group.cancel"]);
 
 /**
@@ -208,9 +208,9 @@ function ofRole(state: ClusterState, command: Command, text: string): readonly C
   if (group === undefined || (isOne(group, text) && OF_EACH.has(command.verb))) return [command];
   const role = roleOf(group);
   const primary = primaryOf(state, role);
-  // Where it was asked to go is for one of them.
+  // The requested target node applies to only one instance.
   const { node: _node, bestPossible: _best, ...rest } = command as CommandOf<"group.online">;
-  // What only the primary has ends with its instance, and starts again with another one.
+  // The primary's resources stop with their instance, and start again with another one.
   const withPrimary = primary !== undefined && !OF_EACH.has(command.verb);
   const others = [...state.placement.instances.of(role), ...(withPrimary ? [primary.id] : [])];
   return [{ ...command, group: role }, ...others.map((id) => ({ ...rest, group: id }))] as Command[];

@@ -26,8 +26,7 @@ export const movesHandlers = {
 } satisfies Partial<Handlers>;
 
 /**
- * Moves that somebody asks for (Windows: moving groups). A move is an event: it changes nothing durable and leaves no
- * rule behind.
+ * Requested moves (Windows: moving groups). A move is an event: it changes nothing durable and leaves no rule behind.
  */
 function moveGroup({ state }: Configuring, command: CommandOf<"group.move">): Reaction {
   const group = findGroup(state, command.group);
@@ -37,7 +36,7 @@ function moveGroup({ state }: Configuring, command: CommandOf<"group.move">): Re
   return (context) => moveAsAsked(context, group, command.node, moveFlagsOf(command));
 }
 
-/** Those that were given, of a command that moves a group. */
+/** The flags given in a command that moves a group. */
 export function moveFlagsOf(command: MoveFlags): MoveFlags {
   const { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity } = command;
   const flags = { ignoreLocked, returnToSource, queue, highPriorityStart, ignoreAffinity };
@@ -45,7 +44,7 @@ export function moveFlagsOf(command: MoveFlags): MoveFlags {
   return command.migration === undefined ? given : { ...given, migration: command.migration };
 }
 
-/** @throws MusterError when the group cannot go there, or is locked and the move shall not wait */
+/** @throws MusterError when the group cannot go there, or is locked and the move is not to be queued */
 export function moveAsAsked(
   context: StepContext,
   group: GroupRecord,
@@ -117,7 +116,7 @@ function alreadyThere(context: StepContext, group: GroupRecord, node: string, fl
   return `${titleOf(context.state, group)} is already on ${node}.`;
 }
 
-/** Ends a move that is queued or under way: the group stays, or comes back up, where it is. */
+/** Cancels a move that is queued or under way: the group stays, or comes back up, where it is. */
 function cancelMove({ state }: Configuring, command: CommandOf<"group.cancel">): Reaction {
   const group = findGroup(state, command.group);
   return (context) => {

@@ -23,9 +23,9 @@ import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /**
- * Networks are found, not made (Windows: objects, properties of nodes, networks and sets): each node tells which
- * adapters it has, and subnets that adapters share are one network. The number of adapters is bounded and has nothing
- * to do with roles, so all of them are looked at whenever one node's have changed.
+ * Networks are discovered, not created (Windows: objects, properties of nodes, networks and sets): each node reports
+ * which adapters it has, and subnets that adapters share are one network. The number of adapters is bounded and has
+ * nothing to do with roles, so all of them are checked whenever one node's have changed.
  */
 
 interface FoundAdapter {
@@ -59,7 +59,7 @@ function discoverNetworks({ state, stamp }: Configuring, command: CommandOf<"net
   };
 }
 
-/** Whether telling this of the node would change anything. @throws MusterError when it makes no sense */
+/** Whether this report of the node would change anything. @throws MusterError if it is invalid */
 export function discoveryChanges(
   state: ClusterState,
   node: NodeId,
@@ -88,7 +88,7 @@ interface Change {
   readonly changed: boolean;
 }
 
-/** Makes the tables say that these are the adapters of the cluster. What is so already is not written again. */
+/** Stores these as the adapters of the cluster. Unchanged rows are not rewritten. */
 function settle(state: ClusterState, place: string, adapters: readonly FoundAdapter[]): Change {
   const before = allNetworks(state);
   const taken = new Set<string>();
@@ -96,7 +96,8 @@ function settle(state: ClusterState, place: string, adapters: readonly FoundAdap
   const records = new Map<string, NetworkInterfaceRecord>();
   let changed = false;
   for (const { members, prefixes } of componentsOf(adapters)) {
-    // The oldest network that had one of these subnets goes on as this one; what else was one network is not any more.
+    // The oldest network that had one of these subnets keeps its identity. Other networks that had them are merged or
+    // split.
     const known = before.find(
       (network) => !taken.has(network.id) && network.prefixes.some((prefix) => prefixes.includes(prefix)),
     );

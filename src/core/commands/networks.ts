@@ -73,7 +73,7 @@ function changeProperties(state: ClusterState, network: NetworkRecord, change: P
       throw invalid("AutoMetric", "1 means that Metric is computed: give one of the two");
     return withProperty(networkProperties, merged, "Metric", undefined);
   }
-  // A metric set by hand stays; and the one that was computed stays when the computing ends.
+  // A manually set metric is kept, and so is the last computed one when AutoMetric is turned off.
   if (change["Metric"] !== undefined) return withProperty(networkProperties, merged, "AutoMetric", 0);
   const ends =
     change["AutoMetric"] === 0 && numberPropertyOf(networkProperties, network.properties, "AutoMetric") === 1;

@@ -27,7 +27,7 @@ export const nodeReplacementHandlers = {
   "node.replace": vacateNode,
 } satisfies Partial<Handlers>;
 
-/** What a node's record says of its machine. */
+/** The fields of a node's record that describe its machine. */
 export type Machine = Pick<NodeRecord, "addresses" | "links" | "machine">;
 
 function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">): Reaction {

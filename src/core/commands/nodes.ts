@@ -117,7 +117,7 @@ function resumeNode({ state }: Configuring, command: CommandOf<"node.resume">): 
       ...(context.node(node.id).state !== "Down" && { reason: context.reason("resumed", "It takes roles.") }),
     });
     for (const id of [...state.groupIdsOwnedBy(null), ...state.groupIdsOwnedBy(node.id)]) context.touched.add(id);
-    // Roles that lie idle on other paused nodes may start here.
+    // Roles that are idle on other paused nodes may start here.
     for (const other of state.nodeIds())
       if (state.tables.nodes.get(String(other))?.paused === true)
         for (const id of state.groupIdsOwnedBy(other)) context.touched.add(id);

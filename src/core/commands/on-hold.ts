@@ -25,7 +25,7 @@ import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { leaveForbiddenNode } from "./resources.ts";
 
-/** The cluster, or one role, changes nothing by itself until that is ended (docs/safety.md, "On hold"). */
+/** The cluster, or one role, makes no automatic changes until the hold is released (docs/safety.md, "On hold"). */
 
 export const onHoldHandlers = {
   "cluster.hold": holdCluster,
@@ -35,7 +35,7 @@ export const onHoldHandlers = {
   "resource.hold": holdResource,
 } satisfies Partial<Handlers>;
 
-/** A second one changes how long it lasts, and why. */
+/** A second hold command changes the duration and the reason. */
 function holdCluster({ state, stamp }: Configuring, command: CommandOf<"cluster.hold">): Reaction {
   const cluster = clusterOf(state);
   const running = clusterHold(state);
@@ -59,13 +59,13 @@ function holdCluster({ state, stamp }: Configuring, command: CommandOf<"cluster.
     if (running !== null) return "The cluster was already on hold. The duration was changed.";
     noteWhoIsDown(context, before);
     noteWhatIsUnderWay(context);
-    // Where each role is must be known even if all nodes start anew.
+    // The owner of each role must be known even if all nodes restart.
     askAgain(context);
     return null;
   };
 }
 
-/** A node that did not hear of a shorter one, or of the end of the last one, goes by that. */
+/** A node that missed a shorter hold, or the release of the last one, still follows the earlier hold. */
 function overAt(nowMs: number, lastsMs: number | undefined, last: ClusterHold | undefined): number | null {
   const counts = last !== undefined && last.unheard?.length !== 0;
   if (lastsMs === undefined || (counts && last.overEverywhereMs === null)) return null;
@@ -119,7 +119,7 @@ function sayWhoIsMissing(context: StepContext): string | null {
   );
 }
 
-/** An administrator answers for it that the machine is off. */
+/** An administrator vouches that the machine is off. */
 function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff">): Reaction {
   const name = String(command.node);
   // The nodes of a restored backup need not be nodes of this cluster.
@@ -155,7 +155,7 @@ function isCalled(state: ClusterState, node: NodeId, name: string): boolean {
   return foldName(state.tables.nodes.get(String(node))!.name) === foldName(name);
 }
 
-/** Nodes that run nothing any more that the hold had left to them. */
+/** Nodes that no longer run any role that the hold left on them. */
 export function accountFor(state: ClusterState, nodes: readonly NodeId[]): void {
   const cluster = clusterOf(state);
   if (cluster.hold?.unheard?.some((node) => nodes.includes(node)) === true)
@@ -174,7 +174,7 @@ function clusterOf(state: ClusterState): ClusterRecord {
 
 // ---- one role ----------------------------------------------------------------
 
-/** What keeps it may be another hold than the one that is to end. */
+/** The role may be under a different hold than the one being released. */
 function refuseNotOnHold(isOnHold: boolean, { properties }: { readonly properties: PropertyBag }, what: string): void {
   if (!isOnHold && properties["OnHold"] !== 1) throw new MusterError("MUSTER_NOT_ON_HOLD", { what });
 }
@@ -199,7 +199,7 @@ function holdResource({ state }: Configuring, command: CommandOf<"resource.hold"
 function afterHold(context: StepContext, id: string, what: string, isOnHold: boolean): string | null {
   const { groups } = context.state.tables;
   const group = groups.get(id)!;
-  // What holds for all instances of a role is said of the role.
+  // A change to all instances is logged once, for the role.
   if (!what.includes("#")) sayChanged(context, group.name, `${what} is ${isOnHold ? "on hold" : "no longer on hold"}.`);
   if (isOnHold || roleOnHold(context.state, group)) return null;
   startAgain(context, group);

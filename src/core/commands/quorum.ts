@@ -8,7 +8,7 @@ import { ONLY } from "../state/state.ts";
 import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
-/** What breaks a tie (Windows: quorum modes): its vote follows once it works (quorum-step.ts). */
+/** Configures the witness (Windows: quorum modes): its vote follows once it works (quorum-step.ts). */
 
 export const quorumHandlers = {
   "quorum.set": setQuorum,
@@ -26,7 +26,7 @@ function setQuorum({ state, stamp }: Configuring, { witness }: CommandOf<"quorum
       return null;
     };
   }
-  // A new name each time: what an earlier witness of the same place once said must not count for this one.
+  // A new name each time, so that the records of an earlier witness at the same location do not count for this one.
   const record: WitnessRecord = { id: `${stamp.epoch}.${stamp.index}`, ...checkedWitness(witness) };
   state.tables.cluster.put(ONLY, { ...cluster, witness: record });
   return (context) => {

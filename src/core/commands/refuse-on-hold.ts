@@ -8,7 +8,7 @@ import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { findGroup, findResource, groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** Commands that would start, stop or move something at once. What only changes the configuration is taken. */
+/** Commands that would start, stop or move something at once. Pure configuration changes are accepted. */
 const ACTING: ReadonlySet<Verb> = new Set<Verb>([
   "group.online",
   "group.offline",

@@ -23,7 +23,8 @@ export const resourceMovesHandlers = {
 
 /**
  * Takes a resource, with all it depends on and all that depends on it, to another group (Windows: dependencies). They
- * must be offline: a running copy belongs to its group's generation, by which its node tells old orders from new ones.
+ * must be offline: a running copy belongs to its group's generation, by which its node distinguishes old orders from
+ * new ones.
  */
 function moveResource({ state }: Configuring, command: CommandOf<"resource.move">): Reaction {
   const resource = findResource(state, command.resource);

@@ -79,7 +79,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
         ? []
         : resolveDependency(state, requireText(command.dependency, "dependency"), group.id, null),
     possibleOwners: checkPossibleOwners(state, command.possibleOwners),
-    // A new resource is offline, even in a role that is online: who made it may not be done yet.
+    // A new resource is offline, even in a role that is online: the administrator may still be configuring it.
     properties: groupWantedOnline(group) ? withProperty(resourceProperties, given, "PersistentState", 0) : given,
     privateProperties,
   };
@@ -191,7 +191,7 @@ function joined(...sentences: readonly (string | null)[]): string | null {
   return sentences.filter((sentence) => sentence !== null).join(" ") || null;
 }
 
-/** The owner is no possible owner any more: the group goes where it may be. */
+/** The owner is no longer a possible owner, so the group moves to one. */
 export function leaveForbiddenNode(context: StepContext, group: GroupRecord, cause: string): void {
   const { owner, movingTo } = context.group(group.id);
   if (owner === null || movingTo !== null || isOnHold(context.state, group)) return;
@@ -218,7 +218,7 @@ function dependResource({ state }: Configuring, command: CommandOf<"resource.dep
   };
 }
 
-/** A resource that shall be online cannot begin to depend on what shall be offline: it would stop at once. */
+/** A resource that is set to online cannot gain a dependency on one that is set to offline: it would stop at once. */
 function refuseIfItWouldStop(
   state: ClusterState,
   group: GroupRecord,

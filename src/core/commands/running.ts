@@ -28,7 +28,7 @@ import { sayChanged } from "./handler.ts";
 import type { Configuring, Handlers, Reaction } from "./handler.ts";
 import { moveAsAsked, moveFlagsOf } from "./moves.ts";
 
-/** What runs and what does not: roles and single resources, started, stopped and failed. */
+/** Commands that start, stop and fail roles and resources. */
 
 export const runningHandlers = {
   "group.online": groupOnline,
@@ -40,7 +40,7 @@ export const runningHandlers = {
   "resource.fail": failByHand,
 } satisfies Partial<Handlers>;
 
-/** What holds for all instances of a role is said of the role. */
+/** A change to all instances is logged once, for the role. */
 function sayWish(context: StepContext, group: GroupRecord, text: string, resource: string | null = null): EventId {
   return group.instance === undefined ? sayChanged(context, group.name, text, resource) : context.entry;
 }
@@ -75,8 +75,8 @@ function groupOnline({ state }: Configuring, command: CommandOf<"group.online">)
 }
 
 /**
- * Online on a named or on the best node: it goes there first. What it shall be is written already, so a node that
- * cannot take it is a remark here; whoever asks is told before (`service/command-check.ts`).
+ * Moves the role to the named or best node before it starts. Its desired state is already written, so an unsuitable
+ * node only causes a remark here. The caller gets an error earlier (`service/admission/command-check.ts`).
  */
 function moveBefore(context: StepContext, group: GroupRecord, wished: string | undefined, flags: MoveFlags): void {
   const { owner } = context.group(group.id);
@@ -138,7 +138,7 @@ function turnOff(context: StepContext, group: GroupRecord, resource: ResourceRec
   context.setResource(resource.id, { pendingEffect: effect, lastEffect: effect, pendingAction: "terminate" });
 }
 
-/** The wish for the whole group ends the wishes for single resources. */
+/** Setting the desired state of the group clears that of its resources. */
 function wish(state: ClusterState, before: GroupRecord, value: 0 | 1): GroupRecord {
   const group =
     groupWantedOnline(before) === (value === 1)
@@ -209,7 +209,7 @@ function resourceOffline({ state }: Configuring, command: CommandOf<"resource.of
   };
 }
 
-/** A wish that equals the group's is no wish of its own (Windows: group properties). */
+/** A desired state that equals the group's is not stored on the resource (Windows: group properties). */
 function setWish(state: ClusterState, group: GroupRecord, resource: ResourceRecord, value: 0 | 1): void {
   const own = groupWantedOnline(group) === (value === 1) ? undefined : value;
   if (ownPropertyOf(resourceProperties, resource.properties, "PersistentState") === own) return;
@@ -219,7 +219,7 @@ function setWish(state: ClusterState, group: GroupRecord, resource: ResourceReco
   });
 }
 
-/** A simulated failure counts as a real one; unlike after a real one, its monitor has yet to end it. */
+/** A simulated failure counts as a real one; unlike after a real one, its monitor has yet to stop the resource. */
 function failByHand({ state }: Configuring, command: CommandOf<"resource.fail">): Reaction {
   const resource = findResource(state, command.resource);
   // It would send its writes before the programs have stopped, and the role could move with later ones unsent.
@@ -242,7 +242,7 @@ function failByHand({ state }: Configuring, command: CommandOf<"resource.fail">)
   };
 }
 
-/** What runs is stopped and comes back; what does not run is started, also what had failed. */
+/** Running resources are restarted. Stopped and failed ones are started. */
 function groupRestart(configuring: Configuring, command: CommandOf<"group.restart">): Reaction {
   const group = findGroup(configuring.state, command.group);
   const start = groupOnline(configuring, { verb: "group.online", group: group.id });

@@ -235,7 +235,7 @@ function pauseOrResume(configuring: Configuring, run: UpdateRun, node: NodeUpdat
   }
   if (!node.isPausedByRun || (phase !== "Resuming" && !isFinal(phase)))
     return { isPausedByRun: node.isPausedByRun, react: NO_REACTION };
-  // `node resume` would also end a quarantine, which the run has not caused.
+  // `node resume` would also clear a quarantine, which the run has not caused.
   if (!configured.paused || configured.quarantinedUntilWallMs !== undefined) {
     nodes.put(String(node.id), { ...configured, paused: false });
     return { isPausedByRun: false, react: NO_REACTION };

@@ -9,7 +9,7 @@ export const upgradeHandlers = { "cluster.upgrade": upgradeCluster } satisfies P
 
 /**
  * What nodes run is run-time state, so the service has checked it (`checkedUpgrade`). That check still holds if the
- * entry is of the same epoch and no node was added, because a node that restarts ends the epoch.
+ * entry is of the same epoch and no node was added, because the restart of a node begins a new epoch.
  */
 function upgradeCluster({ state, stamp }: Configuring, { checked }: CommandOf<"cluster.upgrade">): Reaction {
   const current = levelOf(state);

@@ -11,7 +11,7 @@ import { findUser, userNamed } from "../state/users.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
-/** Commands on users (Windows: access rights). What a request may do is asked of src/core/answers/access.ts. */
+/** Commands on users (Windows: access rights). Permissions are checked in src/core/answers/access.ts. */
 
 export const usersHandlers = {
   "user.create": createUser,
@@ -81,7 +81,7 @@ function said(text: string): Reaction {
   };
 }
 
-/** A role that is deleted is nobody's any more. */
+/** Removes a deleted role from all users. */
 export function leaveUsers(state: ClusterState, role: GroupId): void {
   for (const id of state.tables.users.keys()) {
     const user = state.tables.users.get(id) as UserRecord;
@@ -92,7 +92,7 @@ export function leaveUsers(state: ClusterState, role: GroupId): void {
 
 function freeName(state: ClusterState, value: unknown, own: UserRecord | null): string {
   const name = checkName(value);
-  // In the record of what was done, this is who is root on a node.
+  // The audit log uses this name for root on a node.
   if (foldName(name) === "root") throw invalid("name", "root already has full access on every node");
   const taken = userNamed(state, name);
   if (taken !== undefined && taken.id !== own?.id) throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
@@ -130,7 +130,7 @@ function checkLogin(state: ClusterState, value: unknown, own: UserRecord | null)
   return login;
 }
 
-/** What somebody is known by must not stand for two. */
+/** A credential must not identify two users. */
 function refuseSecond(
   state: ClusterState,
   field: "certificate" | "login",
@@ -143,7 +143,7 @@ function refuseSecond(
   }
 }
 
-/** For who reads the events: what follows from the change. */
+/** The effect of the change, for the event text. */
 function mayDo(state: ClusterState, { access, roles }: UserRecord): string {
   if (access === "Full") return "The user has full access.";
   if (access === "Read") return "The user has read-only access.";

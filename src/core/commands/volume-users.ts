@@ -8,7 +8,7 @@ import type { ClusterState } from "../state/state.ts";
 import { usersOfVolume } from "../state/volumes.ts";
 
 /**
- * A volume ends with its server. The roles that use it would lose their mounts and their unsent writes.
+ * A volume is deleted with its server. The roles that use it would lose their mounts and their unsent writes.
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT if one of these resources is the server of a volume that others use
  */

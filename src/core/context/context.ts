@@ -39,7 +39,7 @@ export function clusterTimeAt(state: ClusterState, stamp: Stamp): number {
   return Math.max(stamp.clusterTimeMs, state.tables.position.get(ONLY)?.clusterTimeMs ?? 0);
 }
 
-/** One step while it reacts: the state, the entry, and what the step has ordered and said so far. */
+/** The react phase of one step: the state, the entry, and the orders and events so far. */
 export class StepContext {
   readonly state: ClusterState;
   readonly stamp: Stamp;
@@ -50,11 +50,11 @@ export class StepContext {
   readonly ownerChanges: OwnerChange[] = [];
   /** Commands the state gives rise to; the service of the orderer sends them. */
   readonly requests: CoreRequest[] = [];
-  /** Groups that must be looked at before the step ends. */
+  /** Groups that must be checked before the step finishes. */
   readonly touched = new Set<GroupId>();
   /** Nodes that gave a group away: a drain may be complete. */
   readonly relieved = new Set<NodeId>();
-  /** Nodes to which a move ended, well or not: a failback may be complete. */
+  /** Nodes to which a move has finished, successfully or not: a failback may be complete. */
   readonly returning = new Set<NodeId>();
   /** Groups that are somewhere else or in another state than before: others may be able to go where they could not. */
   readonly changed = new Set<GroupId>();
@@ -116,7 +116,7 @@ export class StepContext {
     this.state.tables.groupRuntime.put(id, after);
   }
 
-  /** What only the primary has follows the instances, and these wait for it, and for each other. */
+  /** The primary follows the instances, which wait for it and for each other. */
   #touchPartners(id: GroupId): void {
     const role = originalId(id);
     const primary = primaryOf(this.state, role);
@@ -128,7 +128,7 @@ export class StepContext {
     if (primary !== undefined && id !== primary.id) this.touched.add(primary.id);
   }
 
-  /** Those that wait for the role of the group, or for the set it is in, look again. */
+  /** Rechecks the groups that wait for this group's role or set. */
   touchWaiters(group: GroupId): void {
     const id = originalId(group);
     for (const waiting of this.state.groupIdsWaitingFor(id)) this.touched.add(waiting);
@@ -150,7 +150,7 @@ export class StepContext {
     });
   }
 
-  /** Whoever looks in the morning is to know that the work of the night was not finished. */
+  /** Log an event, so that an administrator learns that unattended work was not finished. */
   #sayInterrupted(id: ResourceId): void {
     const resource = this.state.tables.resources.get(id);
     if (resource === undefined) return;
@@ -181,7 +181,9 @@ export class StepContext {
     return this.state.tables.nodes.get(String(id))?.name ?? this.node(id).evictedName ?? `node ${id}`;
   }
 
-  /** What follows from the configuration alone cannot change while a step reacts: it is worked out once per step. */
+  /**
+   * Caches a value for this step. It must depend only on the configuration, which cannot change while a step reacts.
+   */
   once<Value>(name: string, make: () => Value): Value {
     if (!this.#memory.has(name)) this.#memory.set(name, make());
     return this.#memory.get(name) as Value;
@@ -215,8 +217,8 @@ export class StepContext {
   }
 
   /**
-   * Looks again at the groups that no node can take, those on a node with a failed adapter, and those that have failed
-   * on a node that is not ready for them.
+   * Rechecks the groups that no node can take, those on a node with a failed adapter, and those that have failed on a
+   * node that is not ready for them.
    */
   touchWaiting(): void {
     const { waiting, failedInterfaces } = this.state.placement;
@@ -230,7 +232,7 @@ export class StepContext {
         if (this.resource(id).state === "Failed" && resources.has(id)) this.touched.add(resources.get(id)!.group);
   }
 
-  // ---- what the step says and orders ------------------------------------------
+  // ---- events and orders ------------------------------------------
 
   reason(rule: ReasonRule, text: string, command?: string): Reason {
     return command === undefined ? { text, rule, sinceMs: this.now } : { text, rule, sinceMs: this.now, command };
@@ -248,7 +250,7 @@ export class StepContext {
       wallTimeMs: this.stamp.wallTimeMs,
       clusterTimeMs: this.now,
       node: fields.node === undefined || fields.node === null ? null : this.nodeName(fields.node),
-      // Of an instance, such as web#2, it is the role.
+      // For an instance, such as web#2, this is the role.
       group: fields.group?.replace(/#.*$/, "") ?? null,
       resource: fields.resource ?? null,
       ...(subject === undefined ? {} : { subject }),

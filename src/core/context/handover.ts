@@ -2,10 +2,7 @@ import type { Effect } from "../../model/inputs.ts";
 import type { ResourceRow } from "../state/records.ts";
 import type { StepContext } from "./context.ts";
 
-/**
- * What has just been online here or elsewhere is the cluster's: what it uses needs no long look at who else may have
- * it.
- */
+/** A resource that was just online on any node belongs to the cluster, so it needs no long check for other holders. */
 const HANDOVER_MS = 60_000;
 
 export function handoverOf(context: StepContext, row: ResourceRow): Pick<Effect, "handover"> {

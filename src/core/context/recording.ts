@@ -7,12 +7,12 @@ import type { ClusterState } from "../state/state.ts";
 import type { StepContext } from "./context.ts";
 
 /**
- * What the state has found and the configuration shall remember: where each role ran last
- * (Windows: choice of a node "DefaultOwner"), and quarantines (1.8). Only a command may write durable tables, so
- * the state asks for one a moment later: many changes make one command.
+ * Run-time facts that must become durable: where each role ran last (Windows: choice of a node "DefaultOwner"), and
+ * quarantines (1.8). Only a command may write durable tables, so the state asks for one a moment later: many changes
+ * make one command.
  */
 
-/** What was to be remembered may be gone. */
+/** The object to record may have been deleted. */
 export function stopAskingIfDone(context: StepContext): void {
   const { unrecorded, recording } = context.state.tables;
   if (unrecorded.size === 0 && !hasMore(context.state)) recording.remove(ONLY);
@@ -34,8 +34,8 @@ export function recordDeadline(state: ClusterState): number | null {
 }
 
 /**
- * Asks for what is not recorded, a bounded number at a time. What is not carried out is asked again
- * later and later, and no more after some tries: the next change or the next view begins anew.
+ * Requests a bounded batch of unrecorded facts. Retries with backoff and gives up after a few attempts, until the next
+ * change or view.
  */
 export function recordWhenDue(context: StepContext): void {
   const { recording } = context.state.tables;
@@ -65,7 +65,7 @@ function recordRequest(state: ClusterState): CoreRequest | null {
   };
 }
 
-/** Nodes of which the configuration still says that they may run what a hold left to them. */
+/** Nodes that, according to the configuration, may still run roles that a hold left on them. */
 export function unrecordedAccounts(state: ClusterState): readonly NodeId[] {
   return unheardOf(state).filter((node) => state.tables.accounted.has(String(node)));
 }

@@ -13,8 +13,7 @@ import type { ConnectivityRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**
- * What the reports of the nodes make of networks and interfaces at run time (Windows: heartbeats); changes are told,
- * and nothing else.
+ * Derives the state of networks and interfaces from the nodes' reports (Windows: heartbeats). Only changes are logged.
  */
 
 export function reactToConnectivity(context: StepContext, input: ConnectivityInput): void {
@@ -41,18 +40,18 @@ export function reactToConnectivity(context: StepContext, input: ConnectivityInp
   for (const network of allNetworks(context.state)) if (mine.has(network.id)) lookAt(context, network);
 }
 
-/** What counts as said by a node of its interfaces now; null = nothing. */
+/** The node's currently valid report of its interfaces; null = none. */
 export function connectivityOf(state: ClusterState, node: NodeId): ConnectivityRow | null {
   return state.tables.connectivity.get(String(node)) ?? null;
 }
 
-/** Other nodes or other networks: what was heard before says nothing about these, and everybody tells anew. */
+/** The nodes or networks have changed, so earlier reports are void and every node reports again. */
 export function lookAtNetworksAgain(context: StepContext): void {
   const { connectivity, interfaceRuntime, networkRuntime, networkInterfaces, networks } = context.state.tables;
   for (const key of connectivity.keys()) connectivity.remove(key);
   for (const key of interfaceRuntime.keys()) if (!networkInterfaces.has(key)) interfaceRuntime.remove(key);
   for (const key of networkRuntime.keys()) if (!networks.has(key)) networkRuntime.remove(key);
-  // What was about to count is found out again.
+  // Pending failures are evaluated again.
   for (const key of interfaceRuntime.keys()) {
     const row = interfaceRuntime.get(key)!;
     if (row.settlesAtMs !== null) interfaceRuntime.put(key, { ...row, settlesAtMs: context.now + INTERFACE_SETTLE_MS });
@@ -76,7 +75,7 @@ function lookAt(context: StepContext, network: NetworkRecord): void {
     const row = context.state.tables.connectivity.get(String(one.node));
     const report =
       row?.incarnation === incarnation ? row.interfaces.find((told) => told.interface === one.id) : undefined;
-    // One that is catching up has no part in it yet.
+    // A node that is catching up does not take part yet.
     return {
       id: one.id,
       node: one.node,
@@ -124,7 +123,7 @@ function settleInterface(
     reason: context.reason(derived.rule, why, healthy ? undefined : "muster interface list"),
   });
   if (row.state === derived.state) return;
-  // One that works may take what waits, or what is on a node whose adapter has failed.
+  // A working interface may allow waiting roles to start, or roles to leave a node with a failed adapter.
   if (derived.state === "Up") context.touchWaiting();
   const name = `${context.nodeName(record.node)} - ${record.adapter}`;
   const fields = { node: record.node, subject: record.adapter, next: healthy ? null : "muster interface list" };

@@ -16,7 +16,7 @@ import { holdEndDue } from "./on-hold.ts";
 import { takeoverWaitDue } from "./released.ts";
 import { openWhenAllReported } from "./view.ts";
 
-/** What reacts to a deadline of each kind. */
+/** The handler for each kind of deadline. */
 const reactions: Readonly<Record<DeadlineKind, (context: StepContext, id: string) => void>> = {
   balancing: rebalancingDue,
   failback: failBackDue,
@@ -38,10 +38,7 @@ export function reactToDue(context: StepContext, input: DueInput): void {
   for (const { kind, id } of context.state.dueDeadlines(context.now)) reactions[kind](context, id);
 }
 
-/**
- * A group waits no longer than this, unless it says so again: a moment that stayed in the past would be the next one
- * for ever.
- */
+/** Clear the deadline; the group sets it again if needed. A deadline left in the past would be the next one forever. */
 function lookAtGroup(context: StepContext, id: GroupId): void {
   context.setGroup(id, { lookAtMs: null });
   const group = context.state.tables.groups.get(id);

@@ -4,7 +4,7 @@ import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { FINDINGS_PER_NODE_MAX } from "../state/limits.ts";
 
-/** What nodes find wrong with themselves: known on all, so that it does not matter who is asked. */
+/** Problems that nodes detect locally. They are replicated, so that any node can report them. */
 export function reactToFindings(context: StepContext, { from, findings }: FindingsInput): void {
   if (!isCurrent(context, from)) return;
   const { node } = from;

@@ -25,13 +25,13 @@ import { cleanInventory, seenRunning } from "./released.ts";
 import { openWhenAllReported, touchWaitingGroups } from "./view.ts";
 
 /**
- * What a node really has, after each new view (docs/safety.md, rule 15): adopted where it fits, ended where it does
- * not.
+ * The resources that a node actually runs, after each new view (docs/safety.md, rule 15): adopted if they match the
+ * state, and otherwise stopped.
  */
 export function reactToInventory(context: StepContext, input: InventoryInput): void {
   if (!isCurrent(context, input.from)) return;
   const node = input.from.node;
-  // What it may have run on hold was left alone until now.
+  // Roles that it may have run during a hold were left alone until now.
   if (!context.node(node).inventoryKnown && mayRunOn(context.state, node))
     for (const id of context.state.groupIdsOwnedBy(node)) context.touched.add(id);
   noteHoldOver(context, input);
@@ -39,7 +39,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
   for (const item of [...input.resources].sort((left, right) => compareText(left.resource, right.resource))) {
     if (item.state !== "offline") items.set(item.resource, item);
   }
-  // Absence ends no copy: an order to start it may have been on its way.
+  // Absence does not prove that a copy is gone: an order to start it may have been in flight.
   const ending = copiesOn(context, node);
   for (const resource of ending) endCopyAgain(context, resource, node);
   if (items.size === 0) cleanInventory(context, node, input.from.incarnation);
@@ -64,7 +64,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
     for (const resource of context.resourcesOf(group.id)) {
       const item = items.get(resource.id);
       const { generation } = context.group(group.id);
-      // A failure of an earlier stay says nothing of this one.
+      // A failure from the role's earlier stay on this node does not apply now.
       const isFormer = item?.state === "failed" && item.generation !== generation;
       const ended =
         input.resources.find(
@@ -75,7 +75,7 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
   }
   reviewClaims(context, node);
   reviewMigrations(context, input);
-  // At a cold start every role is where it was found or is placed anew: nothing goes back.
+  // At a cold start every role stays where it was found or is placed again: nothing fails back.
   if (!wasKnown && wasOpen) failBackWhenChecked(context, node);
   if (!wasKnown) {
     touchWaitingGroups(context);
@@ -84,7 +84,10 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
   openWhenAllReported(context);
 }
 
-/** Whether the item is the current copy. Groups nobody owns yet take what runs; before the start the newest wins. */
+/**
+ * Whether the item is the current copy. A group without an owner adopts a running copy; before the start the newest
+ * wins.
+ */
 function belongs(context: StepContext, item: InventoryItem, node: NodeId): boolean {
   const resource = context.state.tables.resources.get(item.resource);
   if (resource === undefined) return false;
@@ -98,7 +101,9 @@ function belongs(context: StepContext, item: InventoryItem, node: NodeId): boole
   return true;
 }
 
-/** The group is where it runs: its owner and generation are those of the copy. What an older claim left is ended. */
+/**
+ * The group is where it runs: its owner and generation are those of the copy. Copies from an older claim are stopped.
+ */
 function takeOver(context: StepContext, resource: ResourceRecord, item: InventoryItem, node: NodeId): void {
   const before = context.group(resource.group);
   const group = context.state.tables.groups.get(resource.group);
@@ -118,7 +123,7 @@ function takeOver(context: StepContext, resource: ResourceRecord, item: Inventor
   context.touched.add(group.id);
 }
 
-/** A status that was reported before stands in the inventory too: a state that is made anew learns it there. */
+/** The inventory repeats previously reported status, so that a rebuilt state learns it. */
 function noteItemStatus(context: StepContext, item: InventoryItem, node: NodeId): void {
   const resource = context.state.tables.resources.get(item.resource);
   if (resource === undefined || item.status === undefined) return;

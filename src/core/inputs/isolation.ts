@@ -12,7 +12,7 @@ import type { IsolationRow } from "../state/records.ts";
 import { isIsolated, periodsOf, stoppedAtMs } from "../state/resiliency.ts";
 import { awaitedNodes } from "../storage/lost-claims.ts";
 
-/** When the wait for the machines of an isolated node begins and ends (docs/safety.md, "Isolated machines"). */
+/** Starts and finishes the wait for the machines of an isolated node (docs/safety.md, "Isolated machines"). */
 
 /** For a node that a forced start left out: no RELEASED is known to be of its last incarnation. */
 const ANY_INCARNATION = Number.MAX_SAFE_INTEGER;
@@ -115,7 +115,7 @@ export function isolationDue(context: StepContext, key: string): void {
   endWaits(context, Number(key), isOver, `the resiliency period has passed without ${context.nodeName(Number(key))}`);
 }
 
-/** A monitor or a fence agent reports that an incarnation has ended. That can precede the view without it. */
+/** A monitor or a fence agent reports that an incarnation has stopped. That can precede the view without it. */
 export function isolationReleased(context: StepContext, { node, incarnation, keepsMachines }: ReleasedMember): void {
   const { isolations, resiliency } = context.state.tables;
   const row = isolations.get(String(node));
@@ -133,7 +133,7 @@ export function isolatedNodeOff(context: StepContext, node: NodeId): boolean {
   return true;
 }
 
-/** A member runs the machine, so its copies on other nodes have ended. */
+/** A member runs the machine, so its copies on other nodes have stopped. */
 export function machineSeenRunning(context: StepContext, { id }: ResourceRecord): void {
   const { isolations } = context.state.tables;
   for (const key of isolations.keys()) {

@@ -10,9 +10,9 @@ import type { ResourceRow } from "../state/records.ts";
 import { findType } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** What takes its time, or more than it may: what people are told, and how to allow more of it. */
+/** Reports slow resources and exceeded limits, with the command that raises the limit. */
 
-/** It runs, and is not ready: `why` says what it waits for. */
+/** The resource runs but is not ready: `why` shows what it waits for. */
 export function startTakesTime(context: StepContext, row: ResourceRow, where: string, waits: string): void {
   const text = `It is being brought online on ${where} and is not ready yet: ${waits}.`;
   if (row.reason.text !== text)

@@ -6,9 +6,9 @@ import { giveAwayRolesOf } from "../roles/on-hold.ts";
 import { clusterHold, unheardOf } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 
-/** Who runs what a hold left to him, and who does not any more (docs/safety.md, "On hold"). */
+/** Tracks which nodes may still run the roles that a hold left on them (docs/safety.md, "On hold"). */
 
-/** The command that ends a hold may be lost with the orderer: it is asked for again. */
+/** The command that releases a hold may be lost with the orderer, so it is requested again. */
 const ASK_AGAIN_MS = 10_000;
 
 /** Whenever the hold changes, and after a start without run-time state. */
@@ -38,7 +38,7 @@ export function holdEndDue(context: StepContext): void {
   }
 }
 
-/** The node runs nothing any more that a hold left to it, or runs it under a lease. */
+/** The roles that a hold left on the node have stopped, or run under a lease again. */
 export function account(context: StepContext, node: NodeId): void {
   const { accounted } = context.state.tables;
   if (accounted.has(String(node))) return;
@@ -46,15 +46,15 @@ export function account(context: StepContext, node: NodeId): void {
   if (unheardOf(context.state).includes(node)) askAgain(context);
 }
 
-/** A member that knows that the hold is over says so with what it runs. */
+/** A member confirms the release of a hold in its inventory. */
 export function noteHoldOver(context: StepContext, input: InventoryInput): void {
   const hold = context.state.tables.cluster.get(ONLY)?.hold;
   if (hold !== undefined && hold.unheard !== null && input.holdOver === hold.number) account(context, input.from.node);
 }
 
 /**
- * All of an incarnation has ended, as its monitor or a fence agent says: that of a node that went away while on hold,
- * too.
+ * A monitor or a fence agent reports that an incarnation has stopped completely. This also covers a node that left
+ * during a hold.
  */
 export function noteEndOfIncarnation(context: StepContext, node: NodeId, incarnation: number): void {
   const away = context.state.tables.away.get(String(node));

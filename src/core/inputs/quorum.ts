@@ -91,7 +91,7 @@ export function reactToWeights(context: StepContext, { weights }: WeightsInput, 
   context.event("VotesChanged", { text: `The votes have changed: ${parts.join(" ")}` });
 }
 
-/** A level: what the node that looks after the witness knows of it. */
+/** Level-triggered: the state of the witness, from the node that monitors it. */
 export function reactToWitness(context: StepContext, input: WitnessInput): void {
   const { quorum, cluster } = context.state.tables;
   const row = quorum.get(ONLY);
@@ -118,7 +118,7 @@ export function reactToWitness(context: StepContext, input: WitnessInput): void 
     });
 }
 
-/** Windows has numbers for these two (Windows: event numbers); disk and daemon are told by Muster's own. */
+/** Windows has numbers for these two (Windows: event numbers); disk and daemon witnesses use Muster's own. */
 const FAILED_BY_KIND: { readonly [Kind in WitnessKind]?: ClusterEventName } = {
   fileShare: "FileShareWitnessFailed",
   cloud: "CloudWitnessFailed",

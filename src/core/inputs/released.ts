@@ -15,7 +15,7 @@ import { endClaims } from "../storage/claims.ts";
 import { isolationReleased, machineSeenRunning } from "./isolation.ts";
 import { noteEndOfIncarnation } from "./on-hold.ts";
 
-/** What ACTIVE tells of those who are not in the view; a takeover wait that runs already ends no sooner for it. */
+/** Takes over the waits that ACTIVE lists for nodes outside the view. This never shortens a running takeover wait. */
 export function noteTakeoverWaits(context: StepContext, input: ViewInput): void {
   const { tables } = context.state;
   const present = new Set(input.members.map((member) => member.node));
@@ -27,7 +27,7 @@ export function noteTakeoverWaits(context: StepContext, input: ViewInput): void 
     for (const id of absent) addTakeoverWait(context, { node: id, incarnation: null, leaseMs: holdAbsentMs, permitMs });
     sayRolesWait(context, absent, Math.max(holdAbsentMs, permitMs));
   }
-  // What was seen to run in an earlier epoch may have been given to somebody else since.
+  // A role that was seen running in an earlier epoch may have been given to another node since.
   for (const group of tables.holdFree.keys()) tables.holdFree.remove(group);
 }
 
@@ -61,7 +61,7 @@ function addTakeoverWait(context: StepContext, wait: TakeoverWait): void {
     permitUntilMs,
     nextMs: null,
   });
-  // One that elapsed while nobody looked: what waits for it is looked at when it is taken away.
+  // A wait that elapsed unnoticed: the roles that wait for it are checked when it is removed.
   if (row.nextMs !== null || known !== undefined) holds.put(key, { ...row, nextMs: row.nextMs ?? context.now });
 }
 
@@ -103,7 +103,9 @@ export function takeoverWaitDue(context: StepContext, key: string): void {
   resumeWaitingRoles(context);
 }
 
-/** The monitor of a dead service has ended everything: nobody needs to wait for that incarnation, or an earlier one. */
+/**
+ * The monitor of a dead service has stopped everything: no role needs to wait for that incarnation, or an earlier one.
+ */
 export function reactToReleased(context: StepContext, { released }: ReleasedInput): void {
   isolationReleased(context, released);
   noteEndOfIncarnation(context, released.node, released.incarnation);
@@ -115,7 +117,7 @@ export function reactToReleased(context: StepContext, { released }: ReleasedInpu
   );
 }
 
-/** A later incarnation that joined has ended what earlier ones left, and runs nothing itself. */
+/** A later incarnation that joined has stopped what earlier ones left, and runs nothing itself. */
 export function cleanInventory(context: StepContext, node: NodeId, joined: number): void {
   cancelTakeoverWaits(context, node, (incarnation) => incarnation === null || incarnation < joined);
 }
@@ -150,8 +152,8 @@ function resumeWaitingRoles(context: StepContext): void {
 export function seenRunning(context: StepContext, resource: ResourceRecord): void {
   machineSeenRunning(context, resource);
   const { holds, holdFree } = context.state.tables;
-  // What a fence covers has started without waiting, so it says nothing about the rest of its role. Its declaration
-  // may have been withdrawn since.
+  // A resource covered by a fence has started without waiting, so it proves nothing about the rest of its role. Its
+  // declaration may have been withdrawn since.
   if (holds.size === 0 || holdFree.has(resource.group) || startsBehindFence(context.state, resource)) return;
   // The source of a migration is online too, while a lost target may have taken over.
   if (machineOf(context.state, resource.group) !== undefined) return;

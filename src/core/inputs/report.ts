@@ -19,8 +19,8 @@ import { seenRunning } from "./released.ts";
 import { noteProcessCopy } from "./unmanaged-copies.ts";
 
 /**
- * What a monitor says of a resource. Reports are levels: the same one may come again and changes
- * nothing then; what answers an older order is out of date.
+ * Handles a monitor's report about a resource. Reports are level-triggered, so a repeated one changes nothing. The
+ * answer to an older order is out of date.
  */
 export function reactToReport(context: StepContext, input: ReportInput): void {
   if (!isCurrent(context, input.from)) return;
@@ -52,8 +52,8 @@ export function reactToReport(context: StepContext, input: ReportInput): void {
 }
 
 /**
- * A copy of an earlier generation that ended by the owner's order, or by a later one, says its own generation.
- * Without this, a role that left a node and came back before anything was started there would end for ever.
+ * A copy of an earlier generation that was stopped by the owner's order, or by a later one, reports its own generation.
+ * Without this, a role that left a node and came back before anything was started there would be stopping forever.
  */
 function answersOrder(context: StepContext, input: ReportInput): boolean {
   const row = context.state.tables.resourceRuntime.get(input.resource);
@@ -82,7 +82,7 @@ function reportedOnline(context: StepContext, input: ReportInput, resource: Reso
     if (row.processId !== input.processId) context.setResource(row.id, { processId: input.processId });
     return;
   }
-  // On its way out: what ends it will be reported. And only the answer to an order to start counts as one.
+  // The resource is stopping, and its stop will be reported. Only the answer to a start order counts as a start.
   if (row.state === "OfflinePending" || (row.pendingEffect !== null && input.effect !== row.pendingEffect)) return;
   const group = context.group(resource.group);
   const where = context.nodeName(input.from.node);
@@ -106,8 +106,8 @@ function reportedOnline(context: StepContext, input: ReportInput, resource: Reso
 }
 
 /**
- * While an order is under way, only its own answer proves that nothing runs: any other report may
- * be from before it. Then the end is made sure of before the resource may start anywhere.
+ * While an order is under way, only its own answer proves that nothing runs: any other report may be from before it.
+ * Then the stop is confirmed before the resource may start anywhere.
  */
 function reportedFailed(context: StepContext, input: ReportInput, resource: ResourceRecord, row: ResourceRow): void {
   if (!isRunning(row)) return;
@@ -168,7 +168,7 @@ function reportedOffline(context: StepContext, input: ReportInput, resource: Res
   });
 }
 
-/** Orders of a resource are never carried out out of turn: what became of a later one says as much. */
+/** The orders of a resource run in sequence, so the outcome of a later one is equally good proof. */
 function answers(effect: EffectId | null, order: EffectId): boolean {
   return effect !== null && compareOrdinalIds(effect, order) >= 0;
 }

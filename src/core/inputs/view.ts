@@ -49,7 +49,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     members,
     learners,
     orderer: input.orderer,
-    // Nothing known of what runs: the inventories of all come first.
+    // The run-time state is unknown: wait for the inventories of all members first.
     open: before?.open ?? false,
     inventoryDeadlineMs: before === undefined ? context.now + INVENTORY_WAIT_MS : before.inventoryDeadlineMs,
   });
@@ -97,7 +97,7 @@ interface LostNode {
   readonly id: NodeId;
   readonly why: string;
   readonly cause: EventId;
-  /** Its service was stopped in good order: nothing runs there. */
+  /** Its service was stopped gracefully: nothing runs there. */
   readonly hasLeft: boolean;
 }
 
@@ -142,7 +142,7 @@ function sayViewActive(context: StepContext, input: ViewInput): EventId {
   });
 }
 
-/** Why a node left, if it could say so before: a clause. */
+/** Why a node left, as a clause, if it could report that first. */
 function statedReason(context: StepContext, { diverged, departures }: ViewInput, id: NodeId): string | null {
   const divergence = diverged?.find(({ node }) => node === id);
   if (divergence !== undefined) return divergenceText(divergence, (node) => context.nodeName(node));
@@ -209,7 +209,7 @@ export function touchWaitingGroups(context: StepContext): void {
   context.touchWaiting();
 }
 
-/** After a start without run-time state: roles are started once all members have said what they run. */
+/** After a start without run-time state: roles are started once all members have reported what they run. */
 export function openWhenAllReported(context: StepContext): void {
   const view = context.view;
   if (view === undefined || view.open) return;

@@ -87,7 +87,7 @@ export function sayDuplicate(context: StepContext, node: NodeRecord, duplicate: 
   });
 }
 
-/** What is no address stays as it is: the type's own check refuses it. */
+/** An invalid address is left unchanged: the type's own check refuses it. */
 function oneForm(address: string): string {
   return parseAddress(address)?.toString() ?? address;
 }

@@ -32,8 +32,8 @@ export function checkAddressNetwork(
 }
 
 /**
- * The address of a role must be free, and in a network that a node has. One that was there before is not looked at
- * again: what keeps it from serving may have come later, and must not keep the resource from being changed.
+ * The address of a role must be free, and in a network that a node has. One that was there before is not checked again:
+ * what keeps it from serving may have come later, and must not keep the resource from being changed.
  *
  * @param isForced a node will have an adapter for it later
  * @throws MusterError MUSTER_ADDRESS_IN_USE, MUSTER_INVALID_ARGUMENT
@@ -71,7 +71,7 @@ function checkPlaceInSubnet(state: ClusterState, address: string, values: Proper
     refuseReservedAddress(address, length, "Address");
 }
 
-/** What nodes send to each other must not depend on a role. */
+/** Traffic between nodes must not depend on a role. */
 function checkDestinations(state: ClusterState, destinations: PropertyValue | undefined): void {
   for (const text of Array.isArray(destinations) ? destinations : []) {
     const prefix = parseSubnet(text)?.prefix;

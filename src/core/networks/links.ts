@@ -26,7 +26,7 @@ export function machinesOf(state: ClusterState): NodeRecord[] {
     .filter((node) => node.addresses !== undefined);
 }
 
-/** Places of the links whose addresses are in the network; the same on all nodes. */
+/** Positions of the links whose addresses are in the network; the same on all nodes. */
 export function placesIn(state: ClusterState, network: NetworkRecord): readonly number[] {
   const machines = machinesOf(state);
   return (machines[0]?.addresses ?? []).flatMap((_, place) =>
@@ -41,7 +41,9 @@ export function networkNameOf(state: ClusterState, address: string): string {
   return allNetworks(state).find((one) => one.prefixes.some((prefix) => isInside(address, prefix)))?.name ?? address;
 }
 
-/** A link more, by the first address that each node has in the network. @throws MusterError naming what is missing */
+/**
+ * Adds a link, using the first address that each node has in the network. @throws MusterError naming what is missing
+ */
 export function addLink(state: ClusterState, network: NetworkRecord): void {
   const machines = machinesOf(state);
   if (machines.length === 0) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
@@ -93,7 +95,7 @@ export function changeAddresses(state: ClusterState, node: NodeRecord, given: re
   return addresses;
 }
 
-/** Of each node the first address in the network. */
+/** Each node's first address in the network. */
 export function ownAddresses(
   state: ClusterState,
   network: NetworkRecord,
@@ -108,7 +110,9 @@ export function ownAddresses(
   return new Map([...found].filter(([id]) => machines.some((node) => node.id === id)));
 }
 
-/** After the highest first: nodes that are still about to drop a link would take its number for the old one. */
+/**
+ * Prefer a number above the highest: nodes that have yet to drop a link would mistake a reused number for the old link.
+ */
 function freeNumbers(node: NodeRecord, count: number): readonly number[] {
   const used = linkNumbers(node);
   const highest = Math.max(...used);

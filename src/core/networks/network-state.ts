@@ -1,18 +1,15 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { NetworkInterfaceState, NetworkState } from "../../model/states.ts";
 
-/**
- * What a network and its interfaces are, from what the nodes report (Windows: heartbeats). Nothing but its arguments
- * counts.
- */
+/** Derives the state of a network and its interfaces from the nodes' reports (Windows: heartbeats). Pure. */
 
 export interface SeenInterface {
   readonly id: string;
   readonly node: NodeId;
   readonly nodeUp: boolean;
-  /** It leads to no other machine: whom it hears says nothing. */
+  /** The interface leads to no other machine, so its heartbeats are meaningless. */
   readonly isLocal?: boolean;
-  /** What its node says of it in the present view; null = nothing yet. */
+  /** Its node's report in the current view; null = none yet. */
   readonly report: {
     readonly linkUp: boolean;
     readonly hears: readonly NodeId[];
@@ -34,7 +31,7 @@ export interface DerivedInterface {
     | "unavailable";
   /** Nodes that it does not reach, sorted; of interest when it is Unreachable. */
   readonly missed: readonly NodeId[];
-  /** What machines outside of the cluster say, where that has decided. */
+  /** Whether machines outside the cluster answer, if that decided the state. */
   readonly isAnswered?: boolean;
 }
 
@@ -44,8 +41,8 @@ export interface DerivedNetwork {
 }
 
 /**
- * null = not everybody who is up has told yet: then all that can be said is who is down. A view that has just
- * begun would look like a partition otherwise, because the first to report has heard of nobody.
+ * null = some nodes that are up have not reported yet, so only the nodes that are down are known. Otherwise a new view
+ * would look like a partition, because the first node to report has heard no other.
  */
 export function deriveNetwork(seen: readonly SeenInterface[]): DerivedNetwork | null {
   const present = seen.filter((one) => one.nodeUp && one.isLocal !== true);
@@ -59,8 +56,8 @@ export function deriveNetwork(seen: readonly SeenInterface[]): DerivedNetwork | 
       isAnswered: report?.isAnswered ?? null,
     }));
   const alone = linked.filter((one) => !linked.some((other) => other.node !== one.node && reach(one, other)));
-  // Nobody answers them while others answer each other: the fault is their own. Where no node is heard, a gateway that
-  // answers one and not the other decides.
+  // Interfaces that get no answer while the others reach each other have failed themselves. Where no node is heard, a
+  // gateway that answers one and not the other decides.
   const isUndecided = alone.length === linked.length;
   const unanswered = linked.filter((one) => isLostOutside(one, linked));
   const isByGateway = unanswered.length > 0 && (isUndecided || alone.length === 0);

@@ -9,7 +9,7 @@ import type { ClusterState } from "../state/state.ts";
 
 /** Looking up networks and interfaces: durable tables only, so that both halves of a step may. */
 
-/** The interface's id: the same adapter of the same node is the same interface, whatever it was called to say. */
+/** The interface's id, which depends only on the node and the adapter. */
 export function interfaceId(node: NodeId, adapter: string): string {
   return `${node}/${adapter}`;
 }

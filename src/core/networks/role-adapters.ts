@@ -10,7 +10,7 @@ import { allInterfaces } from "./networks.ts";
 
 /**
  * Which adapters can carry the address of a role, and whether they work (Windows: IP Address, "interface state not
- * failed"). What is not known speaks against no node.
+ * failed"). Missing information never excludes a node.
  */
 
 export interface AdapterProblem {
@@ -94,7 +94,7 @@ function wishOf(resource: ResourceRecord): Wish | null {
 }
 
 interface Adapters {
-  /** Nodes that have told all their adapters. */
+  /** Nodes that have reported all their adapters. */
   readonly known: ReadonlySet<NodeId>;
   readonly byPrefix: ReadonlyMap<string, readonly NetworkInterfaceRecord[]>;
 }
@@ -106,7 +106,7 @@ function prefixesOf(record: NetworkInterfaceRecord): readonly string[] {
   const known = prefixesOfRecords.get(record);
   if (known !== undefined) return known;
   const subnets = record.addresses.map(parseSubnet).filter((subnet) => subnet !== null);
-  // An address that is alone in its subnet says nothing of the network it is in.
+  // An address that is alone in its subnet reveals nothing about the network it is in.
   const prefixes = new Set(
     subnets.filter(({ version, length }) => length < (version === 4 ? 32 : 128)).map(({ prefix }) => prefix),
   );
@@ -119,7 +119,7 @@ function adaptersOf(context: StepContext): Adapters {
     const byPrefix = new Map<string, NetworkInterfaceRecord[]>();
     const counts = new Map<NodeId, number>();
     for (const one of allInterfaces(context.state)) {
-      // Of a node with more than can be told the rest is not known.
+      // If a node has more adapters than a report can hold, the rest are unknown.
       const full = one.addresses.length >= ADDRESSES_PER_INTERFACE_MAX ? INTERFACES_PER_NODE_MAX : 1;
       counts.set(one.node, (counts.get(one.node) ?? 0) + full);
       for (const prefix of prefixesOf(one)) {

@@ -37,7 +37,7 @@ export function drain(context: StepContext, id: NodeId, order: DrainOrder, cause
   context.relieved.add(id);
   const along = new Set<GroupId>();
   for (const group of ownedInOrder(context, id)) {
-    // What only the primary has follows its instance.
+    // The primary follows its instance.
     if (along.has(group.id) || isOfPrimary(group) || waitsForRestart(context, group, id)) continue;
     for (const one of drainGroup(context, group, id, order, started)) along.add(one.id);
   }
@@ -49,7 +49,7 @@ function waitsForRestart(context: StepContext, group: GroupRecord, id: NodeId): 
   return context.node(id).leaving && [group, ...companionsOf(context, group)].every((one) => restartWaitMs(one) > 0);
 }
 
-/** High priority first: those that matter most are where they shall be first. */
+/** High priority first, so that the most important roles reach their new nodes first. */
 function ownedInOrder(context: StepContext, id: NodeId): GroupRecord[] {
   return context.groupsByName(context.state.groupIdsOwnedBy(id)).sort(compareStart);
 }
@@ -89,7 +89,7 @@ function drainGroup(
   });
 }
 
-/** Force overcomes a lock, and no hold. */
+/** Force overrides a lock, but not a hold. */
 function whyItStays(context: StepContext, group: GroupRecord, order: DrainOrder): string | null {
   const why = order.force ? whyOnHold : whyLocked;
   return (
@@ -174,7 +174,7 @@ function isVolumeComingUp(context: StepContext, group: GroupRecord): boolean {
   return server === null ? isComingUp(context, volume.group) : server.report?.problem == null;
 }
 
-/** A node can take roles again: drains that failed and shall be retried go on. */
+/** A node can take roles again: resume the failed drains that are set to retry. */
 export function retryDrains(context: StepContext, cause: EventId): void {
   if (clusterHold(context.state) !== null) return;
   for (const id of context.state.nodeIds()) {
@@ -184,7 +184,7 @@ export function retryDrains(context: StepContext, cause: EventId): void {
   }
 }
 
-/** Brings back what left a node because it was drained. Returns how many roles set out. */
+/** Moves back the roles that a drain took from the node. Returns how many began to move. */
 export function bringBackDrained(context: StepContext, id: NodeId, cause: EventId): number {
   const name = context.nodeName(id);
   const drained = context
@@ -206,7 +206,7 @@ export function bringBackDrained(context: StepContext, id: NodeId, cause: EventI
   return count;
 }
 
-/** Called when a move to the node has ended: are all that were to come back there? */
+/** Called when a move to the node has finished. Checks whether all returning roles have arrived. */
 export function settleFailback(context: StepContext, id: NodeId): void {
   if (context.node(id).failbackStatus !== "InProgress" || isReturnPending(context, id)) return;
   if (context.state.groupIdsMovingTo(id).some((group) => context.group(group).moveKind === "failback")) return;

@@ -13,8 +13,8 @@ import { retryDrains } from "./drain.ts";
  */
 
 /**
- * A node left the view. It does not count when it left as it should: paused, and with no role on it any more. A
- * service that was started anew counts, whatever it was that ended the one before.
+ * Counts a node's departure from the view, unless it was paused and had no roles. A restart of the service counts,
+ * whatever caused it.
  */
 export function noteDeparture(context: StepContext, id: NodeId, cause: EventId): void {
   const { nodes, departures, quarantines } = context.state.tables;
@@ -88,7 +88,7 @@ export function quarantineOver(context: StepContext, id: NodeId): void {
   endQuarantine(context, id, "its quarantine time has passed");
 }
 
-/** A node that is evicted, or may host again, begins anew. */
+/** Resets the count of a node that is evicted or may host roles again. */
 export function forgetQuarantine(context: StepContext, id: NodeId): void {
   const { quarantines, departures } = context.state.tables;
   quarantines.remove(String(id));

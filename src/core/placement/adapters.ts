@@ -47,7 +47,7 @@ export function isOfOtherSubnet(
   return hasNoAdapter(resource.id) && !isNeeded(context, group, resource.id, hasNoAdapter);
 }
 
-/** Those that shall be online, or shall be once their role is. */
+/** The addresses that are set to online, or will be once their role is. */
 function addressesOf(context: StepContext, group: GroupRecord): readonly ResourceRecord[] {
   return context.once(`addresses of ${group.id}`, () => {
     const anything = wantsAnything(context.state, group.id);

@@ -18,8 +18,8 @@ import type { Followed } from "./following.ts";
 import { works } from "./instances.ts";
 
 /**
- * Which roles shall be together or apart (Windows: choice of a node). Classic anti-affinity is a rule
- * DifferentNode for every pair that shares a class name: soft, or hard with ClusterEnforcedAntiAffinity.
+ * Which roles must be together or apart (Windows: choice of a node). Classic anti-affinity is a rule DifferentNode for
+ * every pair that shares a class name: soft, or hard with ClusterEnforcedAntiAffinity.
  */
 
 export interface Peer {
@@ -30,7 +30,7 @@ export interface Peer {
   readonly by: string;
 }
 
-/** What the rules say of one role, as things stand now. */
+/** The current effect of the rules on one role. */
 export interface AffinityView {
   /** The hard rule that would be broken, as the end of a sentence "node X …"; null = none. */
   broken(node: NodeId): string | null;
@@ -43,9 +43,9 @@ export interface AffinityView {
 }
 
 /**
- * Null = no rule speaks of the role: the usual case, and it costs two look-ups.
+ * Null = no rule names the role: the usual case, and it costs two look-ups.
  *
- * @param free roles that go along, or get their places at the same time: where they are now says nothing
+ * @param free roles that go along, or get their places at the same time: their current nodes are ignored
  */
 export function affinityOf(
   context: StepContext,
@@ -104,13 +104,13 @@ interface Need {
   isMetOn(node: NodeId): boolean;
 }
 
-/** Where those that must be with a role have to be; null = it says nothing. */
+/** Where the roles tied to this one have to be; null = no constraint. */
 type Place = (context: StepContext, group: GroupId) => NodeId | null;
 
 interface Claim {
   readonly of: GroupId;
   readonly hard: boolean;
-  /** Node or fault domain it speaks of. */
+  /** The node or fault domain that it refers to. */
   readonly where: string;
   readonly text: string;
 }
@@ -223,7 +223,7 @@ class Affinity implements AffinityView {
 /** Every node on which the role serves, still runs, or will be in a moment. */
 function occupied(context: StepContext, id: GroupId): NodeId[] {
   const { owner, movingTo } = context.group(id);
-  // What frees capacity is still there, but nobody starts before it has gone.
+  // A preempted role is still there, but nothing starts before it has left.
   if (context.state.tables.preempted.has(id)) return [];
   if (owner === null || (!wantsAnything(context.state, id) && !hasRunning(context.state, id))) return [];
   const nodes = movingTo === null || movingTo === owner ? [owner] : [owner, movingTo];

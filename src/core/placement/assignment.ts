@@ -6,14 +6,14 @@ import type { AffinityRuleType } from "../../model/states.ts";
  * An exhaustive search, bounded by a count of steps and not by time, so that all nodes decide alike.
  */
 
-/** What goes to one node together. */
+/** Roles that go to one node together. */
 export interface Piece {
   readonly nodes: readonly NodeId[];
   readonly weight: number;
 }
 
 export interface Tie {
-  /** Places of two pieces in the list. */
+  /** Indices of two pieces in the list. */
   readonly between: readonly [number, number];
   readonly type: Exclude<AffinityRuleType, "None">;
 }
@@ -26,7 +26,7 @@ export interface Puzzle {
   domainOf(node: NodeId): string;
 }
 
-/** So many looks at a piece and a node are left. */
+/** Remaining budget, in checks of one piece against one node. */
 export interface Steps {
   left: number;
 }

@@ -12,8 +12,8 @@ import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
 
 /**
- * How much each node serves. Until resources measure what they need, an administrator states it: the
- * GroupWeight of a role (1 when nothing is said, so that weights count roles) and the NodeCapacity of a node.
+ * How much each node serves. Until resources measure what they need, an administrator states it: the GroupWeight of a
+ * role (1 by default, so that weights count roles) and the NodeCapacity of a node.
  */
 
 export function weightOf(group: GroupRecord | undefined): number {
@@ -45,7 +45,7 @@ export function capacityMatters(state: ClusterState): boolean {
   return state.placement.limited.count(LIMITED) > 0;
 }
 
-/** What a node serves or is about to: roles that shall be online, or still run, and are not pushed out. */
+/** The load of a node: roles that are set to online or still run, and are not preempted. */
 function loadOf(context: StepContext, node: NodeId): number {
   return context.load(node, (id: GroupId) =>
     takesCapacity(context, id) ? weightOf(context.state.tables.groups.get(id)) : 0,
@@ -75,7 +75,7 @@ export function ownLoad(
     : { weight: 0, nodes: [] };
 }
 
-/** What the node serves beside these roles. */
+/** The node's load without these roles. */
 function loadWithout(context: StepContext, party: readonly GroupRecord[], node: NodeId): number {
   return party.reduce(
     (load, group) => {
@@ -86,13 +86,13 @@ function loadWithout(context: StepContext, party: readonly GroupRecord[], node: 
   );
 }
 
-/** What the node still has for these roles; null = no limit. */
+/** The node's free capacity for these roles; null = no limit. */
 function freeCapacityOn(context: StepContext, node: NodeId, party: readonly GroupRecord[]): number | null {
   const capacity = capacityOf(context.state, node);
   return capacity === null ? null : capacity - loadWithout(context, party, node);
 }
 
-/** What each node that has a limit still has for these roles. */
+/** The free capacity for these roles on each node that has a limit. */
 export function freeCapacitiesFor(context: StepContext, party: readonly GroupRecord[]): Map<NodeId, number> {
   const capacities = new Map<NodeId, number>();
   for (const node of context.state.nodeIds()) {

@@ -13,8 +13,8 @@ import type { Party } from "./together.ts";
 import { partyOf } from "./units.ts";
 
 /**
- * Who would leave the fault domain with the party; null = nobody has to, or one of them may not: it is locked, on its
- * way, or more important than all of the party.
+ * The roles that would leave the fault domain with the party; null = none has to, or one of them may not: it is locked,
+ * on its way, or more important than all of the party.
  */
 export function companyOf(context: StepContext, party: Party): Company | null {
   if (!party.some((group) => hasPeers(context.state, group))) return null;
@@ -29,8 +29,8 @@ export function companyOf(context: StepContext, party: Party): Company | null {
 }
 
 /**
- * Roles that have a node, each with who goes where it goes, and that hard rules tie to the fault domain of the party,
- * directly or through each other.
+ * Roles that have a node, each with its companions, and that hard rules tie to the fault domain of the party, directly
+ * or through each other.
  */
 function unitsTiedTo(context: StepContext, party: Party): readonly Party[] {
   const seen = new Set<GroupId>(party.map(({ id }) => id));
@@ -46,7 +46,7 @@ function unitsTiedTo(context: StepContext, party: Party): readonly Party[] {
     }
   };
   visit(party);
-  // What is added is visited, too.
+  // The loop also visits the items that it adds.
   for (const unit of found) visit(unit);
   return found.sort((left, right) => compareStart(left[0]!, right[0]!));
 }

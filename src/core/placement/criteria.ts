@@ -28,13 +28,12 @@ import {
 import type { Criterion, Member } from "./wishes.ts";
 
 /**
- * What nodes that can host a group are compared by, most important first. Left out is what cannot make a
- * difference: without sites, rules and lists three or fewer remain.
+ * The criteria for comparing the nodes that can host a group, most important first. Criteria that cannot make a
+ * difference are omitted: without sites, rules and lists, at most three remain.
  *
- * The order is the reference's (2.10 "Sites"): storage stands above the group's site, that above the
- * cluster's. Storage affinity is not implemented; it would be a criterion at the top of this list.
- * The role's own PreferredSite stands above its list: both were said of the role, and a site that
- * gave way to every list would be good for nothing.
+ * The order is the reference's (2.10 "Sites"): storage, then the group's site, then the cluster's. Storage affinity is
+ * not implemented; it would be the first criterion. The role's PreferredSite takes precedence over its preferred
+ * owners: both are settings of the role, and a site that yielded to every list would be useless.
  */
 export function criteriaOf(context: StepContext, request: PlacementRequest, party: PartyRules): Criterion[] {
   const { groups, company = null } = party;
@@ -88,8 +87,8 @@ function byFollowers(context: StepContext, instance: GroupRecord): Criterion[] {
 }
 
 /**
- * Nobody else is interrupted where that can be avoided. A failback interrupts them anyway; there the wishes of more
- * important ones count first.
+ * Avoid interrupting other roles. A failback interrupts them anyway, so there the preferences of more important roles
+ * come first.
  */
 function byCompany(
   context: StepContext,
@@ -146,8 +145,8 @@ function roundFrom(context: StepContext, lists: readonly Criterion[], from: Node
 }
 
 /**
- * After the loss of a node roles without a list go by lot, unless an administrator wants the order of nodes (Windows:
- * cluster properties).
+ * After the loss of a node roles without a list are placed at random, unless an administrator wants the order of nodes
+ * (Windows: cluster properties).
  */
 function keepsToOrder(context: StepContext): boolean {
   return context.once(

@@ -15,7 +15,7 @@ import { isThere, partyOf } from "./units.ts";
 export function partyFor(context: StepContext, group: GroupRecord, ignoreAffinity: boolean): PartyRules {
   if (ignoreAffinity) return { groups: [group], affinities: [null] };
   const party = partyOf(context, group);
-  // A role that waits for its first start takes nobody away.
+  // A role that waits for its first start does not pull other roles away.
   const leaves = context.group(group.id).owner !== null && isThere(context, group);
   return { ...partyWith(context, party), company: leaves ? companyOf(context, party) : null };
 }
@@ -41,7 +41,7 @@ function obstacleThere(
   node: NodeId,
   { groups, affinities }: PartyRules,
 ): Obstacle | null {
-  // A command may have changed the record since whoever asks got it.
+  // A command may have changed the record since the caller read it.
   const place = groups.findIndex(({ id }) => id === group.id);
   const own = ownObstacle(context, group, node, affinities[place]!, whyNotNow(context, node));
   if (own !== null) return own;
@@ -62,7 +62,7 @@ export function obstacleFor(
   options: { readonly ignoreAffinity?: boolean } = {},
 ): Obstacle | null {
   const ignoreAffinity = options.ignoreAffinity === true;
-  // Where it is, it is asked about itself: the others are there too, or hold it there.
+  // On its current node, only the role itself is checked: the others are there too, or keep it there.
   const isThere = context.group(group.id).owner === node;
   const party = isThere && !ignoreAffinity ? partyWith(context, [group]) : partyFor(context, group, ignoreAffinity);
   return obstacleOf(context, group, node, party);

@@ -7,9 +7,9 @@ import { foldName } from "../state/order.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** Where nodes stand: sites, racks, chassis (Windows: fault domains). */
+/** The location of nodes: sites, racks, chassis (Windows: fault domains). */
 
-/** From the node's own domain outwards; bounded, because each level stands once in it. */
+/** From the node's own domain outwards; bounded, because each level appears once. */
 export function domainsOf(state: ClusterState, node: NodeId): FaultDomainRecord[] {
   const path: FaultDomainRecord[] = [];
   let id: string | null = state.tables.nodes.get(String(node))?.faultDomain ?? null;
@@ -33,22 +33,22 @@ export function siteOf(context: StepContext, node: NodeId): FaultDomainRecord | 
   return placesOf(context).sites.get(node) ?? null;
 }
 
-/** Whether the node stands in the site with that name. */
+/** Whether the node is in the site with that name. */
 export function standsInSite(context: StepContext, node: NodeId, site: string): boolean {
   const own = siteOf(context, node);
   return own !== null && foldName(own.name) === foldName(site);
 }
 
 /**
- * The fault domain of a node, for rules that speak of "the fault domain": the one of the highest level at
- * which the nodes of this cluster stand apart. With two sites that is the site; with one site and four
- * racks the rack; without domains every node is one of its own, as the lowest level (Windows: fault domains).
+ * The fault domain of a node, for rules that speak of "the fault domain": the one of the highest level at which the
+ * nodes of this cluster differ. With two sites that is the site; with one site and four racks the rack; without domains
+ * every node is one of its own, as the lowest level (Windows: fault domains).
  */
 export function faultDomainOf(context: StepContext, node: NodeId): string {
   return placesOf(context).domains.get(node) ?? `node ${node}`;
 }
 
-/** For people: the name of what {@link faultDomainOf} speaks of. */
+/** The display name of the result of {@link faultDomainOf}. */
 export function faultDomainName(context: StepContext, node: NodeId): string {
   const key = faultDomainOf(context, node);
   const domain = context.state.tables.faultDomains.get(key);
@@ -73,7 +73,7 @@ function placesOf(context: StepContext): Places {
     }
     for (const type of Object.keys(FaultDomainType)) {
       const own = paths.map(({ node, path }) => ({ node, id: path.find((domain) => domain.type === type)?.id }));
-      // A node outside of every domain of the level stands apart from those inside.
+      // A node outside of every domain of the level is separate from those inside.
       const apart = new Set(own.map(({ node, id }) => id ?? `node ${node}`));
       if (apart.size < 2 || own.every(({ id }) => id === undefined)) continue;
       for (const { node, id } of own) if (id !== undefined) domains.set(node, id);
@@ -90,7 +90,7 @@ export function findFaultDomain(state: ClusterState, name: unknown, field = "dom
   return found;
 }
 
-/** Names of the domains and nodes that stand directly in it. */
+/** Names of the domains and nodes that are directly in it. */
 export function insideOf(state: ClusterState, domain: FaultDomainRecord): string[] {
   const domains = state.tables.faultDomains.keys().map((id) => state.tables.faultDomains.get(id) as FaultDomainRecord);
   const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id)) as NodeRecord);

@@ -32,7 +32,7 @@ export function hostOf(context: StepContext, group: GroupRecord, node: NodeId): 
   });
 }
 
-/** One instance at most is on a node, so that it does not matter which is looked at first. */
+/** A node has at most one instance, so the order of the checks does not matter. */
 function instanceOn(
   context: StepContext,
   group: GroupRecord,
@@ -66,7 +66,7 @@ export function works(context: StepContext, id: GroupId): boolean {
   );
 }
 
-/** An instance leaves its node for no other. */
+/** The instance leaves its node without moving to another. */
 export function isEnding(context: StepContext, group: GroupId): boolean {
   return context.state.tables.preempted.get(group)?.by === group;
 }

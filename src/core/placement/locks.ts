@@ -24,7 +24,7 @@ export function whyLocked(context: StepContext, group: GroupRecord): string | nu
   return whyPinned(context, group) ?? whyCopyForbidsStop(context.state, group);
 }
 
-/** What must be together stays together: why one of those that go along cannot leave; null = all can. */
+/** Why one of the roles that must move along cannot leave; null = all can. */
 export function whyCompanionStays(
   context: StepContext,
   companions: readonly GroupRecord[],

@@ -20,7 +20,7 @@ interface Size {
   readonly processors: number;
 }
 
-/** Of the virtual machine of a role; zeros for any other role. */
+/** The needs of a role's virtual machine; zeros for any other role. */
 export function sizeOf(state: ClusterState, group: GroupId): Size {
   const machine = machineOf(state, group);
   if (machine === undefined) return { memoryMib: 0, processors: 0 };
@@ -45,7 +45,7 @@ function takenOn(context: StepContext, node: NodeId, party: readonly GroupRecord
   );
 }
 
-/** What the node has for guests; null = it has not reported that. */
+/** The node's capacity for guests; null = not reported. */
 function spaceOn(state: ClusterState, node: NodeId): Size | null {
   const report = state.tables.loads.get(String(node));
   if (report === undefined) return null;

@@ -7,8 +7,8 @@ export interface ExaminationResult {
 }
 
 /**
- * Why a resource could run nowhere, as sentences; null = it may be made or changed. A node that is down has not said
- * no. What was so before is not the change's fault, and must not keep it from being made.
+ * Why a resource could run nowhere, as sentences; null = it may be made or changed. A node that is down does not count
+ * as refusing. An existing problem is not the change's fault, and must not keep it from being made.
  *
  * @param nodes all that may run it, by name
  * @param findings of those that answered

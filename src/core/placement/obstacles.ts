@@ -13,7 +13,7 @@ import { obstacleOfInstance } from "./instances.ts";
 import { whyNotPrimary } from "./primary.ts";
 import { whyNoVolume } from "./volumes.ts";
 
-/** What speaks against a role on a node, but for capacity and for roles that have to go along. */
+/** Obstacles for a role on a node, other than capacity and roles that have to move along. */
 
 /** What keeps a group from a node. */
 export interface Obstacle {
@@ -37,7 +37,7 @@ export interface Company {
 export interface PartyRules {
   readonly groups: readonly GroupRecord[];
   readonly affinities: readonly (AffinityView | null)[];
-  /** Who leaves the fault domain with them; absent = nobody does. */
+  /** The roles that leave the fault domain with them; absent = none. */
   readonly company?: Company | null;
 }
 
@@ -50,7 +50,7 @@ export function partyWith(
   return { groups, affinities: groups.map((one) => affinityOf(context, one, free)) };
 }
 
-/** Whether nothing speaks against the roles there but capacity, and that the node has only just come. */
+/** Whether the only obstacles are capacity and that the node has just joined. */
 export function isOpenTo(context: StepContext, { groups, affinities }: PartyRules, node: NodeId): boolean {
   const now = whyNotNow(context, node);
   return (
@@ -59,7 +59,7 @@ export function isOpenTo(context: StepContext, { groups, affinities }: PartyRule
   );
 }
 
-/** What speaks against the role itself, but for capacity. */
+/** The obstacle for the role itself, ignoring capacity. */
 export function ownObstacle(
   context: StepContext,
   group: GroupRecord,
@@ -71,7 +71,7 @@ export function ownObstacle(
   if (never !== null) return { code: "notPossibleOwner", text: never };
   if (now !== null) return now;
   const stale = incompleteDiskOn(context.state, group, node)?.resource;
-  // An owner whose own copy has failed goes on with that of its peer.
+  // An owner whose own copy has failed continues with that of its peer.
   if (stale !== undefined && !runsOn(context.state, stale.id, node))
     return { code: "staleCopy", text: `has no complete copy of disk '${stale.name}'` };
   const unmounted = whyNoVolume(context.state, group, node);
@@ -111,15 +111,15 @@ export function whyNotNow(context: StepContext, node: NodeId): Obstacle | null {
 }
 
 /**
- * It has joined a moment ago and is about to say what it runs. Roles that others must be with, or apart from, wait for
- * that: otherwise the first node to speak gets them all.
+ * The node has joined a moment ago and is about to report what it runs. Roles that others must be with, or apart from,
+ * wait for that: otherwise the first node to report gets them all.
  */
 export function isComing(context: StepContext, node: NodeId): boolean {
   const { reason } = context.node(node);
   return whyNotNow(context, node)?.code === "notReported" && context.now - reason.sinceMs < INVENTORY_WAIT_MS;
 }
 
-/** What the configuration says, whatever runs: null = the node is a possible owner of every resource. */
+/** Checks only the configuration: null = the node is a possible owner of every resource. */
 export function whyNeverOn(context: StepContext, group: GroupRecord, node: NodeId): string | null {
   if (
     !context.state.someResourceOf(

@@ -13,19 +13,19 @@ import { unitOf } from "./units.ts";
 
 /**
  * Roles without a node are placed one after the other, and each takes the node that is best for itself. Before it does,
- * this looks whether the others still have one then.
+ * this checks whether the others still have one then.
  */
 
 /** What a step has found out so far. */
 interface Findings {
   readonly steps: Steps;
-  /** A place for everybody, as found last. */
+  /** The latest placement found for all roles. */
   places: ReadonlyMap<GroupId, NodeId>;
   /** There is no place for them beside more important ones. */
   readonly givenUp: Set<GroupId>;
 }
 
-/** Whether what becomes of the party can take a node from others: rarely. */
+/** Whether placing the party can take a node from other roles, which is rare. */
 export function needsOutlook(context: StepContext, party: readonly GroupRecord[]): boolean {
   return capacityMatters(context.state) || party.some((group) => hasPeers(context.state, group));
 }
@@ -86,12 +86,12 @@ export function unitsWithoutNode(
     for (const id of ids) if (found.size <= PIECES_MAX) add(id);
   }
   addPeers(party);
-  // What is added is visited, too.
+  // The loop also visits the items that it adds.
   for (const one of found.values()) if (found.size <= PIECES_MAX) addPeers(one);
   return found.size > PIECES_MAX ? [] : [...found.values()].sort((left, right) => compareStart(left[0]!, right[0]!));
 }
 
-/** What frees capacity for another role is still there, and gets a node when it has gone. */
+/** A preempted role is still there, and gets a node when it has left. */
 function needsNode(context: StepContext, id: GroupId): boolean {
   const { owner, movingTo } = context.group(id);
   const hasNone = owner === null || context.node(owner).state === "Down" || context.state.tables.preempted.has(id);

@@ -39,11 +39,11 @@ export function choose(context: StepContext, group: GroupRecord, request: Placem
   const coming = candidates.nodes().filter((node) => candidates.mayBeAbleSoon(node));
   able.sort((left, right) => candidates.compare(left, right));
   if (able.length + coming.length > 0) return chooseForAll(context, party.groups, { able, coming });
-  // What cannot start with it waits; while they run, they are not torn apart.
+  // Roles that cannot start with it wait. Running roles are never separated.
   return party.groups.length > 1 ? new Candidates(context, group, request, partyWith(context, [group])).best() : null;
 }
 
-/** The nodes that can have it; of these only those where nobody else has to leave a fault domain, if there are any. */
+/** The eligible nodes. If some of them force no other role out of a fault domain, only those. */
 function nearest(context: StepContext, { company = null }: PartyRules, candidates: Candidates): NodeId[] {
   const able = candidates.nodes().filter((node) => candidates.obstacle(node) === null);
   const near = company === null ? able : able.filter((node) => faultDomainOf(context, node) === company.home);
@@ -115,14 +115,14 @@ class Candidates {
   best(): NodeId | null {
     let best: NodeId | null = null;
     for (const node of this.nodes()) {
-      // Whether it can is asked last, and only of those that would win.
+      // Eligibility is checked last, and only for nodes that would win.
       if (best !== null && this.compare(node, best) >= 0) continue;
       if (this.obstacle(node) === null) best = node;
     }
     return best;
   }
 
-  /** Whether nothing speaks against the node but that it has only just come. */
+  /** Whether the node's only obstacle is that it has just joined. */
   mayBeAbleSoon(node: NodeId): boolean {
     return (
       isComing(this.#context, node) &&
@@ -156,7 +156,7 @@ export function whyNowhere(context: StepContext, group: GroupRecord, except: Nod
   for (const id of context.state.nodeIds()) {
     if (id === except) continue;
     const obstacle = obstacleFor(context, group, id);
-    // That the others are somewhere is no news.
+    // Nodes that have the other instances are not worth listing.
     if (obstacle?.code === "instance") others += 1;
     else if (obstacle !== null) reasons.push(`${context.nodeName(id)} ${obstacle.text}`);
   }

@@ -9,7 +9,7 @@ import { resourceWantedOnline } from "../state/wanted.ts";
 import { missingInstance } from "./following.ts";
 import { hostOf, works } from "./instances.ts";
 
-/** Which instance can be the primary, and how good it says it is (ScoreCommand). */
+/** Which instance can be the primary, and the score that it reports (ScoreCommand). */
 
 /** Whether the instance there works and may be the primary, so that what only the primary has can be there, too. */
 export function isServedOn(context: StepContext, primary: GroupRecord, node: NodeId): boolean {

@@ -93,7 +93,7 @@ function movableUnits(context: StepContext, own: Party, isMovable: (other: Group
   return found.sort((left, right) => compareStart(right[0]!, left[0]!));
 }
 
-/** Units that have so many roles together. */
+/** Combinations of units with this many roles in total. */
 function* combinations(units: readonly Party[], roles: number, from = 0): Generator<readonly Party[]> {
   if (roles === 0) yield [];
   else

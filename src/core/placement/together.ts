@@ -22,7 +22,7 @@ export interface Together {
  * Places for all of these at the same time, beside everything else that stays where it is.
  *
  * @param possible by the first role of a party: the nodes that are known to be possible, and no others
- * @param only the same for places that are still to be looked at
+ * @param only the same for places that are still to be checked
  */
 export function placeTogether(
   context: StepContext,
@@ -60,7 +60,7 @@ export function placeTogether(
   return { places, nowhere };
 }
 
-/** Those that nothing speaks against but roles that get their places now, and capacity. */
+/** The nodes whose only obstacles are capacity and the roles being placed now. */
 function nodesFor(context: StepContext, party: Party, free: ReadonlySet<GroupId>): readonly NodeId[] {
   const view = partyWith(context, party, free);
   return context.state.nodeIds().filter((node) => isOpenTo(context, view, node));

@@ -17,7 +17,7 @@ export function unitOf(context: StepContext, group: GroupRecord): readonly Group
 
 function findUnit(context: StepContext, first: GroupRecord): readonly GroupRecord[] {
   const unit = new Map<GroupId, GroupRecord>([[first.id, first]]);
-  // What is added is visited, too.
+  // The loop also visits the items that it adds.
   for (const group of unit.values()) {
     const peers = peersOf(context.state, group).filter(({ hard }) => hard);
     for (const { group: id, type } of peers) {
@@ -29,7 +29,7 @@ function findUnit(context: StepContext, first: GroupRecord): readonly GroupRecor
   return unit.size === 1 ? [first] : [...unit.values()].sort(compareStart);
 }
 
-/** Rules that contradict each other make no unit: one of the roles waits, and says for whom. */
+/** Rules that contradict each other make no unit: one of the roles waits, and its reason names the other. */
 function isKeptApart(context: StepContext, group: GroupRecord, unit: ReadonlyMap<GroupId, GroupRecord>): boolean {
   return peersOf(context.state, group).some(
     ({ group: id, hard, type }) =>
@@ -38,13 +38,13 @@ function isKeptApart(context: StepContext, group: GroupRecord, unit: ReadonlyMap
 }
 
 /**
- * Those of the unit that go where the role goes when it leaves its node, or gets one: who is there too, and who has
- * no node. Others of the unit hold it where they are.
+ * Those of the unit that go where the role goes when it leaves its node, or gets one: those on the same node, and those
+ * without one. Others of the unit hold it where they are.
  */
 export function partyOf(context: StepContext, group: GroupRecord): readonly GroupRecord[] {
   const unit = unitOf(context, group);
   if (unit.length === 1) return unit;
-  // A role that waits for its first start on a node takes nobody away from there.
+  // A role that waits for its first start on a node pulls no other role away from there.
   const from = isThere(context, group) ? context.group(group.id).owner : null;
   return unit.filter((one) => {
     const place = anchor(context, one.id);

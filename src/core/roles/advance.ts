@@ -98,7 +98,7 @@ export function stopGroup(context: StepContext, group: GroupRecord, why: string)
   return next.length > 0;
 }
 
-/** Returns true when the group must be looked at again at once. */
+/** Returns true when the group must be checked again at once. */
 function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   if (!wantsAnything(context.state, group.id)) endPreemption(context, group.id);
   noteElection(context, group);
@@ -119,7 +119,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   if (isMigrating(context, group)) return false;
-  // A migration may have ended just now, and its move with it.
+  // A migration may have finished just now, and its move with it.
   if (context.group(group.id).movingTo !== row.movingTo) return true;
   const resources = providersFirst(context.resourcesOf(group.id));
   forgetFailuresNobodyMinds(context, group, resources);
@@ -131,7 +131,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   }
   if (isPreempted(context, group.id) || nodeStops(context.state, row.owner)) return false;
-  // Insisting holds for what is stopped now, not for the next time.
+  // Force applies to the current stop only.
   if (
     row.ignoreLocked &&
     !resources.some((resource) => isRunning(context.resource(resource.id)) && !staying.has(resource.id))
@@ -142,14 +142,15 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
 }
 
 /**
- * It shall run, nothing of it does, and its owner may not start anything (it is paused, or no longer a possible owner).
+ * The role is set to online, none of it runs, and its owner may not start anything (it is paused, or no longer a
+ * possible owner).
  */
 function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (row.owner === null || !wantsAnything(context.state, group.id) || whyNot(context, group, row.owner) === null)
     return false;
-  // What could not be drained, or was not to be, gets another owner when its node has left.
+  // A role that was not drained gets another owner when its node has left.
   if (whyCopyKeeps(context.state, group) !== null || nodeStops(context.state, row.owner)) return false;
-  // A restart in place goes on even on a paused node: its roles stay, and stay watched (Windows: pause and drain).
+  // A restart in place continues even on a paused node: its roles stay, and stay monitored (Windows: pause and drain).
   return context.resourcesOf(group.id).every((resource) => {
     const { state, reason, isRestarting } = context.resource(resource.id);
     return state === "Offline" && !isRestarting && reason.rule !== "restart" && reason.rule !== "stays";
@@ -159,7 +160,7 @@ function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRo
 function replace(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (bestNode(context, group, row.owner) === null && freeCapacity(context, group) === null) {
     sayWaiting(context, group);
-    // No start is under way any more, so the group is not pending.
+    // No start is in progress now, so the group is not pending.
     for (const { id } of context.resourcesOf(group.id))
       if (context.resource(id).waitsFor === "copy") context.setResource(id, { waitsFor: null });
     return false;
@@ -169,7 +170,7 @@ function replace(context: StepContext, group: GroupRecord, row: GroupRow): boole
   return placeGroup(context, group);
 }
 
-/** A resource that shall be offline is offline, also when it failed before: its monitor ended it. */
+/** A failed resource that is set to offline counts as offline: its monitor has stopped it. */
 function forgetFailuresNobodyMinds(
   context: StepContext,
   group: GroupRecord,
@@ -219,7 +220,7 @@ function providersReady(context: StepContext, resource: ResourceRecord, staying:
   );
 }
 
-/** Dependents before providers: a provider waits until nothing that must stop stands on it. */
+/** Dependents before providers: a provider waits until nothing that must stop depends on it. */
 function stopTheRest(
   context: StepContext,
   group: GroupRecord,
@@ -236,7 +237,7 @@ function stopTheRest(
       .dependentIdsOf(resource.id)
       .some((dependent) => !staying.has(dependent) && runsOn(context, dependent, row.owner));
     if (waits || (!broken.has(resource.id) && waitsForUnmounts(context, group, resource))) continue;
-    // What is locked is kept until it is not, unless somebody insists or what it needs has failed.
+    // A locked resource keeps running, unless the stop is forced or its provider has failed.
     if (isLocked(context.resource(resource.id)) && !row.ignoreLocked && !broken.has(resource.id)) {
       sayLocked(context, resource);
       continue;

@@ -50,7 +50,7 @@ export function whyElectionWaits(context: StepContext, group: GroupRecord): stri
   const { election = "first" } = context.group(group.id);
   if (election === "done" || (typeof election === "number" && election <= context.now)) return null;
   if (election !== "first") return "the instances must report their current scores first";
-  // A start ends with PendingTimeout, and a ScoreCommand that keeps failing declines, so this wait is bounded.
+  // A start is limited by PendingTimeout, and a ScoreCommand that keeps failing declines, so this wait is bounded.
   const awaited = instancesOf(context.state, roleOf(group)).filter((id) =>
     works(context, id)
       ? scoreOf(context, id)?.value === "unknown"

@@ -15,9 +15,9 @@ import { placeFollowed } from "./placing.ts";
 
 /**
  * Failback (Windows: choice of a node): a role with a list of preferred owners and AutoFailbackType 1 goes back when
- * the best of its list comes up. Only that starts it: a role that an administrator moved away, or that
- * failed over from a node that stayed up, is where it is on somebody's word or for a reason, and stays until
- * the node comes up anew. So nothing goes to and fro.
+ * the best of its list comes up. Only that starts it: a role that an administrator moved away, or that failed over from
+ * a node that stayed up, is where it is for a reason, and stays until the node comes up again. So roles do not bounce
+ * between nodes.
  */
 
 const MINUTE_MS = 60_000;
@@ -27,7 +27,7 @@ const DAY_MINUTES = 1_440;
 export function nodeAvailable(context: StepContext, node: NodeId): void {
   for (const group of context.groupsByName(context.state.placement.failbackGroups.of(String(node)))) {
     if (!wouldGoBack(context, group, node) && !awaitsInstance(context, group, node)) continue;
-    // Whether it is time is known when a deadline is met: only that entry tells the local time.
+    // The window is checked at a deadline, because only that entry carries the local time.
     const waitMs = 1_000 * numberPropertyOf(groupProperties, group.properties, "FailbackDelay");
     context.state.tables.failbacks.put(group.id, {
       node,
@@ -54,7 +54,7 @@ export function isReturnPending(context: StepContext, node: NodeId): boolean {
   return returnsTo(context, node).some((group) => !isHeld(context, group));
 }
 
-/** The roles that return to the node after its drain when their hold ends. */
+/** The roles that return to the node after its drain when their hold is released. */
 export function heldReturns(context: StepContext, node: NodeId): GroupRecord[] {
   return returnsTo(context, node).filter((group) => isHeld(context, group));
 }

@@ -15,9 +15,9 @@ import { companionsOf, move } from "./moving.ts";
 import { isPreempted } from "./preemption.ts";
 
 /**
- * An address whose adapter has failed is a failed one (Windows: IP Address, "interface state not failed"). A restart
- * in place would not help, so the role fails over at once, and only to a node where its addresses are known to be
- * reached. Otherwise it stays online: who still reaches it keeps it, and it serves when the adapter works again.
+ * An address whose adapter has failed is a failed one (Windows: IP Address, "interface state not failed"). A restart in
+ * place would not help, so the role fails over at once, and only to a node where its addresses are known to be reached.
+ * Otherwise it stays online: clients that still reach it are served, and it serves when the adapter works again.
  */
 export function leaveFailedAdapter(context: StepContext, group: GroupRecord): boolean {
   // The look-up that is enough nearly always.
@@ -29,7 +29,7 @@ export function leaveFailedAdapter(context: StepContext, group: GroupRecord): bo
 
 /**
  * The owner's adapters have changed. An address that is left alone in its subnet has no way back to its clients; its
- * role is looked at again when that has lasted for a while ({@link leaveMissingAdapter}).
+ * role is checked again when that has lasted for a while ({@link leaveMissingAdapter}).
  */
 export function adaptersChanged(context: StepContext, node: NodeId): void {
   for (const id of context.state.groupIdsOwnedBy(node))
@@ -70,7 +70,7 @@ function leave(context: StepContext, group: GroupRecord, codes: readonly CutOffA
 
 /**
  * An address that failed for good while its network was away is tried again when the adapter works: otherwise a switch
- * that restarts would leave roles failed on all nodes. Its failures still count, so that this cannot go on for ever.
+ * that restarts would leave roles failed on all nodes. Its failures still count, so that this cannot repeat forever.
  */
 export function adapterWorksAgain(context: StepContext, one: NetworkInterfaceRecord, cause: EventId): void {
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(one.node))) {

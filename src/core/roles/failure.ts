@@ -21,7 +21,7 @@ import { failedOnHold, keepFailed } from "./on-hold.ts";
 
 /** What follows from a failure: restart, failover, or staying failed (Windows: restart and failover policy). */
 
-/** Between attempts where it is, while no other node can have it: the shortest. */
+/** The shortest pause between attempts in place, while no other node can run the role. */
 const PAUSE_MIN_MS = 1_000;
 
 /** A failure that the policies of its resource and role have to answer. */
@@ -37,9 +37,9 @@ interface Failure {
 }
 
 /**
- * The failure was reported by its monitor, which has already ended what was left, or it was found missing.
+ * The failure was reported by its monitor, which has already stopped what was left, or it was found missing.
  *
- * @param next the command that helps, where one is known; null = look at the log of the role
+ * @param next the command that helps, where one is known; null = suggest the log of the role
  */
 export function failResource(context: StepContext, id: ResourceId, why: string, next: string | null = null): void {
   const resource = context.state.tables.resources.get(id) as ResourceRecord;
@@ -57,7 +57,7 @@ export function failResource(context: StepContext, id: ResourceId, why: string, 
 
 const FAILED = { pendingEffect: null, processId: null, status: 0 } as const;
 
-/** It was on its way out: it is out now, and no policy follows. */
+/** The resource was already stopping, so no failure policy applies. */
 function endFailed(context: StepContext, group: GroupRecord, resource: ResourceRecord, why: string): void {
   const { owner, cause } = context.group(group.id);
   const how = `while it was being taken offline, and was terminated: ${why}.`;
@@ -116,7 +116,7 @@ function noteFailure(
   const period = numberPropertyOf(resourceProperties, resource.properties, "RestartPeriod");
   const before = context.resource(resource.id);
   const failuresMs = withinPeriod(before.failuresMs, context.now, period).concat(context.now).slice(-FAILURES_KEPT);
-  // What has worked for a while has got over what kept it waiting.
+  // Reset the backoff of a resource that has worked for a while.
   const hasWorked = before.state === "Online" && context.now - before.reason.sinceMs >= period;
   context.setResource(resource.id, {
     ...FAILED,
@@ -135,7 +135,7 @@ function on(context: StepContext, node: NodeId | null): string {
   return node === null ? "" : ` on ${context.nodeName(node)}`;
 }
 
-/** Restart here, failover, or neither: what the properties of the resource say. */
+/** Restarts here, fails over, or does neither, according to the resource's properties. */
 function answerFailure(context: StepContext, failure: Failure): void {
   const { group, resource, why, count } = failure;
   const property = (name: (typeof resourceProperties)[number]["name"]): number =>
@@ -322,7 +322,7 @@ export function leaveWhenPossible(context: StepContext, group: GroupRecord): boo
   return true;
 }
 
-/** It stays failed, and the role goes on where it is: an OR tolerates its failure (Windows: dependencies). */
+/** It stays failed, and the role continues where it is: an OR tolerates its failure (Windows: dependencies). */
 function leaveOut(
   context: StepContext,
   { group, resource, why }: Failure,
@@ -376,7 +376,7 @@ function sayStaysFailed(
   context.setGroup(group.id, { cause, reason: context.reason(end.rule, end.text, command) });
 }
 
-/** @returns the sentence that says when; empty = it has no retry period */
+/** @returns the sentence that announces the retry; empty = it has no retry period */
 function planRetry(context: StepContext, resource: ResourceRecord): string {
   const period = numberPropertyOf(resourceProperties, resource.properties, "RetryPeriodOnFailure");
   if (period === UNSET) return "";

@@ -113,7 +113,7 @@ function usersOf(context: StepContext, instance: GroupRecord): GroupRecord[] {
   });
 }
 
-/** Called after a group was advanced: its followers, and the instances that wait for it, are looked at again. */
+/** Called after a group was advanced: its followers, and the instances that wait for it, are checked again. */
 export function touchFollowing(context: StepContext, group: GroupRecord): void {
   for (const { id } of followersOf(context.state, group)) context.touched.add(id);
   const all = followedBy(context.state, group).filter(({ rule }) => !rule.soft);
@@ -135,7 +135,7 @@ function noteReliance(context: StepContext, group: GroupRecord, all: readonly Fo
   if (reliesOn.join() !== before.join()) context.setGroup(group.id, { reliesOn });
 }
 
-/** A rule has changed or lost a member. If it names a role with several instances, all members are looked at again. */
+/** A rule has changed or lost a member. If it names a role with several instances, all members are checked again. */
 export function touchRuleMembers(context: StepContext, roles: readonly GroupId[]): void {
   if (roles.every((id) => context.state.tables.groups.get(id)?.instances === undefined)) return;
   for (const id of roles.flatMap((role) => instancesOf(context.state, role))) context.touched.add(id);

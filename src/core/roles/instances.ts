@@ -18,10 +18,10 @@ import { whyVolumeIsOffline } from "./volumes.ts";
 /** What only roles on several nodes do at run time. */
 
 /**
- * An instance whose node is wanted back, and that no other node can have: it ends, as long as another one serves. It
- * starts again as soon as a node can have it.
+ * Stops an instance that must leave its node and has no other, as long as another instance serves. It starts again as
+ * soon as a node can run it.
  *
- * @returns whether it ends
+ * @returns whether it stops
  */
 export function endInstance(context: StepContext, group: GroupRecord, why: string, cause: EventId): boolean {
   const { owner } = context.group(group.id);
@@ -38,7 +38,7 @@ export function endInstance(context: StepContext, group: GroupRecord, why: strin
   return true;
 }
 
-/** What only the primary has does not stay on a node that its instance has left. @returns whether it has no node now */
+/** The primary does not stay on a node that its instance has left. @returns whether it has no node now */
 export function leaveWithInstance(context: StepContext, group: GroupRecord): boolean {
   const { owner, movingTo } = context.group(group.id);
   if (!isOfPrimary(group) || owner === null || movingTo !== null || hostOf(context, group, owner) !== undefined)
@@ -48,7 +48,7 @@ export function leaveWithInstance(context: StepContext, group: GroupRecord): boo
   return true;
 }
 
-/** What only the primary has goes to an instance that is online, when its own is not. @returns whether it goes */
+/** The primary goes to an instance that is online, when its own is not. @returns whether it goes */
 export function followInstance(context: StepContext, group: GroupRecord): boolean {
   const { owner, movingTo } = context.group(group.id);
   if (!isOfPrimary(group) || owner === null || movingTo !== null || !wantsAnything(context.state, group.id))
@@ -82,7 +82,7 @@ export function whyNotServed(context: StepContext, group: GroupRecord): string |
   return declines === null ? `the instance on ${name} must be online first` : `${name} ${declines}`;
 }
 
-/** An instance that leaves, or ends, is not stopped under what depends on it there. */
+/** An instance that moves or stops waits until its dependents on that node have stopped. */
 export function waitsForPrimary(context: StepContext, group: GroupRecord): boolean {
   const primary = isOfPrimary(group) ? undefined : primaryOf(context.state, roleOf(group));
   const { owner, movingTo, ignoreLocked } = context.group(group.id);

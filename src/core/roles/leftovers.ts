@@ -7,8 +7,8 @@ import type { LeftoverPlace, LeftoverRow } from "../state/records.ts";
 import { whyTakeoverWaits } from "./takeover-waits.ts";
 
 /**
- * Copies that must end before their resource may start again anywhere (docs/safety.md, rules 14, 15):
- * deleted by force, failed by hand, or found where they should not be.
+ * Copies that must stop before their resource may start again anywhere (docs/safety.md, rules 14, 15): deleted by
+ * force, failed by hand, or found where they should not be.
  */
 
 interface Copy {
@@ -19,7 +19,7 @@ interface Copy {
 }
 
 /**
- * Orders the end of a copy and remembers it until its node says that it is gone.
+ * Orders a copy to stop and remembers it until its node reports that it is gone.
  *
  * @param action "terminate" is for a copy that may be running beside another one, or that has failed already
  */
@@ -55,9 +55,9 @@ export function endCopy(
 }
 
 /**
- * A node says that nothing of the resource is left. That counts as the end of a copy only when it
- * answers the order to end it, or a later one: anything else may be from before. Then the order is
- * given again, and the node will say so again.
+ * A node reports that nothing of the resource is left. That proves the stop of a copy only if it answers the stop order
+ * or a later one: any other report may predate the order. In that case the order is repeated, and the node reports
+ * again.
  */
 export function copyReportedGone(
   context: StepContext,
@@ -72,7 +72,7 @@ export function copyReportedGone(
   return true;
 }
 
-/** The order to end a copy once more: it may never have arrived. */
+/** Repeats the order to stop a copy, which may never have arrived. */
 export function endCopyAgain(context: StepContext, resource: ResourceId, node: NodeId): void {
   const left = leftoverOf(context, resource);
   const place = left?.places.find((candidate) => candidate.node === node);
@@ -107,7 +107,7 @@ function copyEnded(context: StepContext, resource: ResourceId, node: NodeId): bo
   return true;
 }
 
-/** Ends the memory of everything the node had: it left, or came back with a new incarnation. */
+/** Forgets all copies that the node had: it left, or came back with a new incarnation. */
 export function copiesLost(context: StepContext, node: NodeId): void {
   for (const resource of copiesOn(context, node)) copyEnded(context, resource, node);
 }
@@ -124,8 +124,8 @@ export function leftoverOf(context: StepContext, resource: ResourceId): Leftover
 
 /**
  * The one place where a start is held back, as the end of a sentence "it waits: …"; null = it may start. A copy that
- * still runs is one reason, the hold of an excluded node (docs/safety.md, "The lease") is the other; the embedded
- * engine brings no holds, because a taker's monitor ends leftovers under a lock of the machine.
+ * still runs is one reason, the takeover wait for an excluded node (docs/safety.md, "The lease") is the other; the
+ * embedded engine needs no takeover waits, because the new owner's monitor kills leftovers under a lock of the machine.
  */
 export function whyStartWaits(context: StepContext, resource: ResourceId): string | null {
   const place = leftoverOf(context, resource)?.places[0] ?? otherInstanceHere(context, resource);
@@ -147,7 +147,7 @@ function otherInstanceHere(context: StepContext, resource: ResourceId): Leftover
     .find(({ node }) => node === owner);
 }
 
-/** Stands for a resource nobody knows any more, so that a monitor can be told to end it. */
+/** A placeholder for a resource that is no longer configured, so that a monitor can be ordered to stop it. */
 export function unknownResource(id: ResourceId): ResourceRecord {
   return {
     id,

@@ -33,19 +33,19 @@ export interface Move {
 }
 
 /**
- * Sets a group in motion with all that must run with it, and says why. The owner changes once everything is offline on
+ * Begins to move a group with all that must run with it, and logs why. The owner changes once everything is offline on
  * the old one; `advanceGroup` sees to both.
  *
  * @returns the others that move
  */
 export function move(context: StepContext, group: GroupRecord, request: Move): readonly GroupRecord[] {
   const { owner } = context.group(group.id);
-  // What is on its way to join it goes where it goes.
+  // Roles that are moving to join it are redirected too.
   const isThere = ({ id }: GroupRecord): boolean =>
     context.group(id).owner === owner || (owner !== null && context.group(id).movingTo === owner);
   const along = companionsOf(context, group, request.flags).filter(isThere);
   const company = request.flags?.ignoreAffinity === true ? new Map() : companyAlong(context, group, request.to);
-  // What must run together must also arrive together.
+  // Roles that must run together must also arrive together.
   const mayStay = (request.mayStay ?? request.kind === "failback") && along.length + company.size === 0;
   setInMotion(context, group, { ...request, mayStay });
   for (const one of along)
@@ -70,7 +70,7 @@ function takeCompany(
   for (const one of company)
     setInMotion(context, one, {
       to: places.get(one.id)!,
-      // What leaves the same node for the same reason comes back with it.
+      // Roles that leave the same node for the same reason return with it.
       kind: context.group(one.id).owner === context.group(group.id).owner ? kind : "move",
       why: `it must be in one fault domain with '${group.name}'`,
       ...(cause === undefined ? {} : { cause }),
@@ -148,7 +148,7 @@ export function isStopped(context: StepContext, group: GroupRecord): boolean {
   return context.resourcesOf(group.id).every((resource) => !isRunning(context.resource(resource.id)));
 }
 
-/** Hands the group to its new owner, or keeps it when that one is gone and nobody else can run it. */
+/** Hands the group to its new owner, or keeps it when that one is gone and no other node can run it. */
 export function finishMove(context: StepContext, group: GroupRecord): void {
   const row = context.group(group.id);
   const wished = row.movingTo as NodeId;
@@ -193,8 +193,8 @@ export function finishMove(context: StepContext, group: GroupRecord): void {
 }
 
 /**
- * A new owner and a new generation: whatever ran before is over. Restart counters begin anew,
- * because a failure on one node says nothing about another.
+ * A new owner and a new generation: whatever ran before is over. Restart counters are reset, because a failure on one
+ * node implies nothing about another.
  */
 export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId | null): void {
   const row = context.group(group.id);
@@ -281,12 +281,12 @@ export function ownerLost(context: StepContext, group: GroupRecord, why: string,
   logGroupNews(context, group, { event: "GroupFailover", rule: "node lost", what, node: to, cause });
 }
 
-/** What held for the node it was on does not hold for another. */
+/** State that applied to the previous node does not apply to another. */
 export function leavesNode(context: StepContext, group: GroupId, to: NodeId | null): void {
   const { affinityIgnored, preempted } = context.state.tables;
   const ignored = affinityIgnored.get(group);
   if (ignored !== undefined && ignored.node !== to) affinityIgnored.remove(group);
-  // Whom it was pushed out for may have its capacity now.
+  // The role that preempted it may have enough capacity now.
   const by = preempted.get(group)?.by;
   if (by !== undefined) context.touched.add(by);
 }

@@ -11,7 +11,7 @@ import { endOwnerWait } from "./owner-wait.ts";
 
 /** What happens to roles while nothing is decided about them (docs/safety.md, "On hold"). */
 
-/** Whether the role is left as it is. One that was under way when the hold began comes to its end first. */
+/** Whether the role is left as it is. A transition that was in progress when the hold began finishes first. */
 export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {
   if (isOnHold(context.state, group) || isolationOfRole(context.state, group.id) !== null) return true;
   const node = unheardOwner(context.state, group.id);
@@ -20,7 +20,7 @@ export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {
   return true;
 }
 
-/** The command that ends the hold that the role is under. */
+/** The command that releases the hold that the role is under. */
 export function releaseOf(state: ClusterState, group: GroupRecord): string {
   if (clusterHold(state) !== null) return "muster cluster release";
   const resource = resourceOnHold(state, group);
@@ -40,13 +40,13 @@ function sayUnheard(context: StepContext, group: GroupRecord, node: NodeId): voi
     context.setGroup(group.id, { reason: context.reason("on hold", text, `muster node declare-off ${name}`) });
 }
 
-/** The first look after the hold began: what was being started, stopped or moved comes to its end. */
+/** The first check after the hold began: starts, stops and moves in progress are allowed to finish. */
 export function noteWhatIsUnderWay(context: StepContext): void {
   const { groups, settling } = context.state.tables;
   for (const id of groups.keys()) if (isUnderWay(context, id)) settling.put(id, { epoch: context.stamp.epoch });
 }
 
-/** Called when a group has been looked at: it may have come to its end. */
+/** Called after a group was advanced: its transition may have finished. */
 export function settleUnderWay(context: StepContext, group: GroupRecord): void {
   const { settling } = context.state.tables;
   if (settling.has(group.id) && !isUnderWay(context, group.id)) settling.remove(group.id);
@@ -60,14 +60,14 @@ function isUnderWay(context: StepContext, id: string): boolean {
   });
 }
 
-/** The owner is away, and nobody knows whether the role runs there: it stays its own. */
+/** The owner is unreachable and may still run the role, so it stays the owner. */
 export function ownerUnheard(context: StepContext, group: GroupRecord, node: NodeId): void {
   const name = context.nodeName(node);
   const text = `Its node ${name} is unreachable. It may still be running there, because the cluster is on hold.`;
   leaveWith(context, group, "StateUnknown", text);
 }
 
-/** The owner is down, and what it ran has ended: the role is started nowhere else. */
+/** The owner is down, and what it ran has stopped: the role is started nowhere else. */
 export function ownerGone(context: StepContext, group: GroupRecord, node: NodeId): void {
   const text = `It stopped with its node ${context.nodeName(node)}, and is not started, because it is on hold.`;
   leaveWith(context, group, "Offline", text);
@@ -99,7 +99,7 @@ function leaveWith(
   context.touched.add(group.id);
 }
 
-/** The failure is told, and nothing follows from it. */
+/** Logs the failure without recovering from it. */
 export function failedOnHold(context: StepContext, group: GroupRecord, resource: ResourceRecord, why: string): void {
   const { owner } = context.group(group.id);
   const command = releaseOf(context.state, group);
@@ -140,7 +140,7 @@ export function keepFailed(context: StepContext, group: GroupRecord, resource: R
   });
 }
 
-/** Of a role that may act again: what failed on hold gets a new attempt. */
+/** When a role's hold is released, resources that failed during it get a new attempt. */
 export function startAgain(context: StepContext, group: GroupRecord): void {
   for (const resource of context.resourcesOf(group.id)) {
     const row = context.resource(resource.id);
@@ -163,7 +163,7 @@ export function ownerLostOrHeld(context: StepContext, group: GroupRecord, why: s
   else ownerLost(context, group, why, cause);
 }
 
-/** Of nodes that are not there, and cannot be running anything: evicted ones, and those that left in good order. */
+/** Handles absent nodes that cannot be running anything: evicted ones, and those that left gracefully. */
 export function giveAwayWhatIsLost(context: StepContext): void {
   if (clusterHold(context.state) !== null) return;
   const { groupRuntime } = context.state.tables;
@@ -173,7 +173,7 @@ export function giveAwayWhatIsLost(context: StepContext): void {
       giveAwayRolesOf(context, id, `${context.nodeName(id)} is down`, context.entry);
 }
 
-/** The node is accounted for, and is not there: what it had is nobody's. */
+/** The node is absent and accounted for, so its roles lose their owner. */
 export function giveAwayRolesOf(context: StepContext, node: NodeId, why: string, cause: EventId): void {
   for (const group of context.groupsByName(context.state.groupIdsOwnedBy(node)))
     ownerLostOrHeld(context, group, why, cause);

@@ -6,15 +6,15 @@ import { withProviders } from "../state/providers.ts";
 import { whyTakeoverWaits } from "./takeover-waits.ts";
 
 /**
- * The order never arrived, or its answer is on its way: the same order once more does no harm,
- * because a monitor answers one that it has seen with how it stands now (docs/safety.md, rule 14).
+ * The order never arrived, or its answer is on its way: the same order once more does no harm, because a monitor
+ * answers one that it has seen with its current state (docs/safety.md, rule 14).
  */
 export function orderPendingAgain(context: StepContext, resource: ResourceRecord, node: NodeId): void {
   const row = context.resource(resource.id);
   const group = context.group(resource.group);
   if (row.pendingEffect === null) return;
-  // Its answer may have reached nobody but a node that was left out, which has gone on from there; the order follows
-  // when that can serve no more.
+  // The answer may have reached only an excluded node, which then acted on it. The order follows once that node can no
+  // longer serve.
   if (row.pendingAction === "online" && whyTakeoverWaits(context, resource.id) !== null) return;
   context.orderAgain({
     id: row.pendingEffect,

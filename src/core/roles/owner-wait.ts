@@ -49,12 +49,12 @@ function mostPreferred(context: StepContext, group: GroupRecord): readonly NodeI
   return nodes.filter((node) => compareBy(lists, node, nodes[0]!) === 0 && isListed(node));
 }
 
-/** How long the role waits for its node when that is restarted in good order, in ms; 0 = it moves instead. */
+/** How long the role waits for its node when that is restarted gracefully, in ms; 0 = it moves instead. */
 export function restartWaitMs(group: GroupRecord): number {
   return 1_000 * numberPropertyOf(groupProperties, group.properties, "NodeRestartWait");
 }
 
-/** Its node was stopped in good order: the role is its own until it is back, or has stayed away for too long. */
+/** Its node was stopped gracefully: the role is its own until it is back, or has stayed away for too long. */
 export function awaitRestart(context: StepContext, group: GroupRecord, node: NodeId): void {
   changeOwner(context, group, null);
   const untilMs = context.now + restartWaitMs(group);

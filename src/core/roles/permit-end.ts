@@ -2,7 +2,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 
 /**
- * The node was without a quorum for longer than its permit, and what it ran was ended. Nothing was wrong with the
+ * The node was without a quorum for longer than its permit, and what it ran was stopped. Nothing was wrong with the
  * resource: no failure is counted, and it is started again where its role is (docs/safety.md, "The lease"; Windows:
  * restart and failover policy counts failures alone).
  */

@@ -38,8 +38,8 @@ export function placeGroup(context: StepContext, group: GroupRecord): boolean {
   for (const one of unitOf(context, group)) placeFollowed(context, one);
   const to = restarted ?? choose(context, group, { situation: "start" }) ?? freeCapacity(context, group);
   if (to === null) {
-    // What was pushed out says so until it is back; asked for again meanwhile, it waits like any other, and is looked
-    // at again.
+    // A preempted role keeps that reason until it is back. If it is started again meanwhile, it waits and is rechecked
+    // like any other.
     if (wanted && context.group(group.id).reason.rule !== PREEMPTED) sayWaiting(context, group);
     return false;
   }
@@ -89,10 +89,10 @@ function whyChosen(context: StepContext, group: GroupRecord, to: NodeId, last: N
     : "it has the fewest roles of the nodes that can run it";
 }
 
-/** No node may host it: said once, and shown until one can. */
+/** No node may host it: logged once, and shown until one can. */
 export function sayWaiting(context: StepContext, group: GroupRecord): void {
   const row = context.group(group.id);
-  // A node that never says what it runs is not waited for any longer.
+  // Stop waiting for a node that never sends its inventory.
   if (row.lookAtMs === null && context.state.nodeIds().some((node) => isComing(context, node)))
     context.setGroup(group.id, { lookAtMs: context.now + INVENTORY_WAIT_MS });
   const text = `No node can run it: ${whyNowhere(context, group, null)}.`;
@@ -145,7 +145,7 @@ function sayOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
 
 /**
  * Roles that must run with it may hold it where it has no place. A paused node needs only a command; a node that is
- * down needs somebody to look.
+ * down needs investigation.
  */
 function commandThatHelps(context: StepContext, group: GroupRecord): string {
   if (isElected(context, group)) return `muster why ${quote(context.state.tables.groups.get(roleOf(group))!.name)}`;
@@ -170,10 +170,7 @@ function commandThatHelps(context: StepContext, group: GroupRecord): string {
   return paused === undefined ? "muster node list" : `muster node resume ${context.nodeName(paused)}`;
 }
 
-/**
- * Groups that could not go anywhere are looked at again when what stood in their way has changed. Returns whether there
- * are any.
- */
+/** Rechecks the groups that had no possible node, after their obstacles have changed. Returns whether there are any. */
 export function touchFreed(context: StepContext): boolean {
   const { state } = context;
   const changed = [...context.changed];
@@ -181,7 +178,7 @@ export function touchFreed(context: StepContext): boolean {
   const { waiting } = state.placement;
   if (changed.length === 0 || waiting.count(WAITING) === 0) return context.touched.size > 0;
   if (capacityMatters(state) || state.tables.loads.size > 0) {
-    // What has stopped in this very step takes no capacity any more.
+    // A role that has stopped in this step no longer uses capacity.
     context.forgetLoads();
     context.touchWaiting();
   }

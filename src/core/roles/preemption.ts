@@ -19,8 +19,8 @@ import { priorityOf } from "../state/start-priority.ts";
 import { wantsAnything } from "../state/wanted.ts";
 
 /**
- * Preemption (Windows: choice of a node): a role that fits nowhere may push out roles of lower priority. They go
- * offline and wait until there is capacity; what they shall be is not changed by it.
+ * Preemption (Windows: choice of a node): a role that fits nowhere may displace roles of lower priority. They go
+ * offline and wait until there is capacity; their desired state does not change.
  */
 
 interface Sacrifice {
@@ -77,7 +77,7 @@ function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, 
     !isOnHold(context.state, other);
   /** An instance is as important as the roles that need it. */
   const mayLeave = (other: GroupRecord): boolean => [other, ...rolesThatNeed(context.state, other)].every(mayGo);
-  /** What must be together goes together. */
+  /** Roles that must run together are preempted together. */
   const take = (other: GroupRecord): boolean => {
     const unit = unitOf(context, other);
     if (!unit.every(mayLeave)) return false;
@@ -113,7 +113,7 @@ function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, 
   return victims.size > 0 ? [...victims.values()] : null;
 }
 
-/** How dear it is: the highest priority that would go. */
+/** The cost: the highest priority that would be preempted. */
 function costs(victims: readonly GroupRecord[]): number {
   return victims.reduce((highest, victim) => Math.max(highest, priorityOf(victim)), 0);
 }
@@ -133,7 +133,7 @@ export function isPreempted(context: StepContext, group: GroupId): boolean {
   return context.state.tables.preempted.has(group);
 }
 
-/** It has capacity again, or is not wanted any more. */
+/** The role has capacity again, or is no longer set to online. */
 export function endPreemption(context: StepContext, group: GroupId): void {
   if (!isPreempted(context, group)) return;
   context.state.tables.preempted.remove(group);
@@ -141,8 +141,8 @@ export function endPreemption(context: StepContext, group: GroupId): void {
 }
 
 /**
- * Why a role that has its node is not started there yet; null = it may be. Its capacity is still taken by those who
- * make it.
+ * Why a role that has its node is not started there yet; null = it may be. Its capacity is still taken by the roles
+ * that it preempts.
  */
 export function whyCapacityIsTaken(context: StepContext, group: GroupRecord): string | null {
   const { preempted } = context.state.tables;

@@ -6,8 +6,8 @@ import type { TakeoverWaitRow } from "../state/records.ts";
  *
  * - `gatedNetwork`: the kernel's gate closes when the lease of that node runs out. A guest that is frozen as a whole is
  *   not covered: its clocks stand still too.
- * - `process`: the monitor of that node ends the processes when their permit runs out. A monitor that is frozen too is
- *   not covered: only a watchdog or fencing ends the copy then. A promise to freeze them shortens the wait
+ * - `process`: the monitor of that node kills the processes when their permit expires. A monitor that is frozen too is
+ *   not covered: only a watchdog or fencing stops the copy then. A promise to freeze them shortens the wait
  *   (`frozen-programs.ts`).
  * - `diskReservation` and `machineLock`: the same as `process`. A lock on a machine protects nothing between machines,
  *   and only a fence that Muster enforces shortens the wait (`isCoveredByFence`).

@@ -35,12 +35,12 @@ function whatItWaitsFor(context: StepContext, group: GroupRecord, queued: Queued
   return `to ${where} waits: ${quoted(names)} ${areOrIs(names)} locked`;
 }
 
-/** Of the role and of those that move with it: they would be torn apart otherwise. */
+/** Covers the role and those that move with it, which would otherwise be separated. */
 function lockedOfAll(context: StepContext, group: GroupRecord, { flags }: QueuedMove): ResourceRecord[] {
   return [group, ...companionsOf(context, group, flags)].flatMap((one) => lockedResources(context, one));
 }
 
-/** Begins a queued move as soon as nothing is locked; gives it up when nobody can take the group any more. */
+/** Begins a queued move as soon as nothing is locked; cancels it when no node can take the group. */
 export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: QueuedMove): boolean {
   const { owner, cause, reason } = context.group(group.id);
   if (lockedOfAll(context, group, queued).length > 0) {
@@ -85,7 +85,7 @@ export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: 
   return true;
 }
 
-/** Whether something that is to be online has been stopped, or is about to end. */
+/** Whether something that is to be online has been stopped, or is about to stop. */
 function isInterrupted(context: StepContext, group: GroupRecord): boolean {
   return context.resourcesOf(group.id).some((resource) => {
     const { state } = context.resource(resource.id);

@@ -28,9 +28,9 @@ const LIMITS: Readonly<Record<number, number>> = { 1: 0.8, 2: 0.7, 3: 0.6 };
 const AGAIN_MS = 30 * 60_000;
 /** A node that has come up gets roles when it has been steady for so long. */
 const STEADY_MS = 10 * 60_000;
-/** Of the capacity: what does not change more than that is left alone. */
+/** As a fraction of capacity: a move that improves the balance by no more than this is skipped. */
 const MARGIN = 0.05;
-/** The least used nodes are looked at; the others are no better. */
+/** Only the least loaded nodes are considered; the others are no better. */
 const TARGETS_MAX = 4;
 
 interface Shift {
@@ -96,7 +96,7 @@ class Plan {
     return null;
   }
 
-  /** What leaves the two nodes most alike. */
+  /** Choose the move that leaves the two nodes most even. */
   #best(from: NodeId, targets: readonly NodeId[]): Shift | null {
     const [context, scale] = [this.#context, this.#scale];
     let best: (Shift & { readonly highest: number }) | null = null;

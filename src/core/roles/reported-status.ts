@@ -15,8 +15,8 @@ import { endCopy } from "./leftovers.ts";
 import { companionsOf } from "./moving.ts";
 
 /**
- * What a type says beside the state (Windows: resource states and flags, restart and failover policy), by a report or,
- * after a new view, by an inventory.
+ * The status that a type reports in addition to the state (Windows: resource states and flags, restart and failover
+ * policy), by a report or, after a new view, by an inventory.
  */
 
 export interface StatusSource {
@@ -29,7 +29,7 @@ export interface StatusSource {
 /** Bits of a resource that is online and does not do its work. */
 const UNHEALTHY = ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed;
 
-/** Only what runs has a status; one that stopped has none any more. */
+/** Only a running resource has a status. */
 export function noteStatus(
   context: StepContext,
   resource: ResourceRecord,
@@ -115,7 +115,7 @@ export function recoverAfterHold(context: StepContext, group: GroupRecord): void
 
 /**
  * The application inside failed although the resource runs (Windows: restart and failover policy): its monitor has
- * ended nothing yet.
+ * stopped nothing yet.
  */
 function embeddedFailure(
   context: StepContext,

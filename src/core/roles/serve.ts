@@ -16,7 +16,7 @@ export function serveTouched(context: StepContext): void {
     context.touched.clear();
     for (const id of batch) {
       advanceGroup(context, id);
-      // What it did to itself it has seen.
+      // The group has already handled its own changes.
       context.touched.delete(id);
     }
   }

@@ -21,7 +21,7 @@ import { wantsAnything } from "../state/wanted.ts";
  * stopped for the sake of order.
  */
 
-/** Opens the gate of a group whose turn it is. Returns whether its starts may go on. */
+/** Opens the gate of a group whose turn it is. Returns whether its starts may proceed. */
 export function mayStart(context: StepContext, group: GroupRecord): boolean {
   const row = context.group(group.id);
   if (row.startGate === "open") return true;
@@ -29,7 +29,7 @@ export function mayStart(context: StepContext, group: GroupRecord): boolean {
   if (context.resourcesOf(group.id).some((resource) => isRunning(context.resource(resource.id))))
     return open(context, group);
   if (row.startGate === "byHand") {
-    // It had no node for a while, and said that instead.
+    // The group had no node for a while, which replaced its reason.
     if (row.reason.rule === WAITING)
       context.setGroup(group.id, { reason: context.reason("by hand", ONLY_BY_HAND, startCommand(group)) });
     return false;
@@ -89,7 +89,7 @@ interface Wait {
   readonly sinceMs: number;
   /** Ids of groups and group sets. */
   readonly waitsFor: readonly string[];
-  /** When to look again. */
+  /** When to check again. */
   readonly lookAtMs: number;
   readonly rule: ReasonRule;
   readonly text: string;
@@ -140,8 +140,8 @@ export function startsAfter(state: ClusterState, group: GroupRecord): string[] {
 }
 
 /**
- * After the loss of its node a group that was running waits only for those that are being started anew themselves:
- * a provider that was taken offline long ago did not hold it up before.
+ * After the loss of its node a group that was running waits only for those that are being restarted themselves: a
+ * provider that was taken offline long ago did not hold it up before.
  */
 function notReady(context: StepContext, group: GroupRecord, continuing: boolean): string[] {
   return startsAfter(context.state, group).filter((id) => {
@@ -169,7 +169,7 @@ function isRoleReady(context: StepContext, role: GroupId, setting: number, delay
 
 function isGroupReady(context: StepContext, id: GroupId, setting: number, delayMs: number): boolean {
   const row = context.group(id);
-  // A role without resources has nothing that could start or show a heartbeat: nobody shall wait for that.
+  // A role without resources has nothing that could start or show a heartbeat: no role must wait for it.
   if (!context.state.someResourceOf(id, () => true)) return row.announced === "Online";
   switch (setting) {
     case ReadySetting.Delay:
@@ -244,7 +244,7 @@ export function describeProviders(context: StepContext, ids: readonly string[]):
 
 // ---- what closes the gate ------------------------------------------------------------
 
-/** After a start of the whole cluster, a group that nobody runs waits for its turn, or for somebody's hand. */
+/** After a start of the whole cluster, a group that runs nowhere waits for its turn, or for a manual start. */
 export function closeAtColdStart(context: StepContext, group: GroupRecord): void {
   if (context.resourcesOf(group.id).some((resource) => isRunning(context.resource(resource.id)))) return;
   const setting = numberPropertyOf(groupProperties, group.properties, "ColdStartSetting");
@@ -259,7 +259,7 @@ export function closeAtColdStart(context: StepContext, group: GroupRecord): void
   if (priorityOf(group) === 0) return onlyByHand(context, group, "its Priority is 0");
 }
 
-/** Its node was lost: it goes on elsewhere, by itself unless its priority is 0. */
+/** Its node was lost: it starts elsewhere, automatically unless its priority is 0. */
 export function closeAfterLoss(context: StepContext, group: GroupRecord, before: GroupRow): void {
   if (before.startGate !== "open") return;
   context.setGroup(group.id, { startGate: "continuing", automatic: true, gateSinceMs: null, startedAtMs: null });

@@ -66,7 +66,7 @@ export function protectedResources(state: ClusterState, group: GroupId): readonl
   const hasGate = resources.some((resource) => clientAddressOf(resource) !== null);
   const uncovered = resources.filter((resource) => !isCoveredByFence(state, resource));
   const protectionOf = ({ type, privateProperties }: ResourceRecord): ProtectionClass => {
-    // Of a type that does not say, nothing but its process is known.
+    // A type that declares no protection class gets `process`.
     const protection = types.find((one) => one.name === type)?.protection ?? "process";
     if (protection === "gatedNetwork")
       return hasGate || builtInResourceTypes.some(({ name }) => name === type) ? protection : "process";

@@ -25,7 +25,7 @@ export function waitForCopies(context: StepContext, group: GroupRecord, id: Reso
   const blocking = blockingCopy(context.state, group);
   const hasReason = (resource: ResourceId): boolean => context.resource(resource).reason.text === blocking?.text;
   if (context.resource(id).waitsFor !== "copy") context.setResource(id, { waitsFor: "copy" });
-  // During a check the resource keeps its reason, which says whether this is a restart.
+  // During a check the resource keeps its reason, which shows whether this is a restart.
   if (blocking === null || hasReason(id)) return;
   if (!context.state.someResourceOf(group.id, hasReason))
     context.event("GroupWaiting", {

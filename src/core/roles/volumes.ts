@@ -95,7 +95,7 @@ export function waitsForUnmounts(context: StepContext, group: GroupRecord, resou
   return true;
 }
 
-/** The roles that use a volume of this group look again. */
+/** Rechecks the roles that use a volume of this group. */
 export function touchVolumeUsers({ state, touched }: StepContext, group: GroupRecord): void {
   if (!state.hasVolumeUsers) return;
   for (const { name } of sharedVolumes(state).filter((volume) => volume.group.id === group.id))

@@ -26,8 +26,8 @@ export function findAlert(state: ClusterState, name: unknown, field = "alert"): 
 }
 
 /**
- * Who sends what stands in the log: the member of the view whose service has run for the longest time. So a node that
- * comes back takes nothing out of the hands of another one.
+ * The node that sends the events of the log: the member whose service has run longest. So a returning node never takes
+ * over from another.
  */
 export function alertingNode(state: ClusterState): NodeId | null {
   const members = state.tables.view.get(ONLY)?.members ?? [];
@@ -52,7 +52,7 @@ export function alertsNow(state: ClusterState): AlertRecord[] {
   return allAlerts(state).map((alert) => ({ ...alert, sent: lastSent(alert, epoch) }));
 }
 
-/** Whether an event is still to be sent there, whoever does it. @param alert as {@link alertsNow} has it */
+/** Whether an event is still to be sent there, by any node. @param alert as {@link alertsNow} has it */
 export function isAwaited({ level, sinceWallMs, sent }: AlertRecord, event: ClusterEvent): boolean {
   if (EVENT_LEVELS.indexOf(event.level) > EVENT_LEVELS.indexOf(level)) return false;
   const last = sent[sourceOf(event.id)];

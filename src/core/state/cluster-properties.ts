@@ -27,7 +27,7 @@ export function nodeNumber(state: ClusterState, node: NodeId, name: NodeProperty
   return numberPropertyOf(nodeProperties, state.tables.nodes.get(String(node))?.properties ?? {}, name);
 }
 
-/** The nodes of the newest view that was stepped, with their lives: what events say of nodes agrees with it. */
+/** The nodes of the newest view that was stepped, with their incarnations. This is consistent with the node events. */
 export function steppedMembers(state: ClusterState): readonly Member[] {
   return state.tables.view.get(ONLY)?.members ?? [];
 }

@@ -6,7 +6,7 @@ interface Deadline {
   readonly key: string;
 }
 
-/** What a deadline can belong to. Those of one moment are met in the order of these words, on every node alike. */
+/** The kinds of deadlines. Simultaneous ones are handled in this order on every node. */
 export type DeadlineKind =
   | "balancing"
   | "failback"

@@ -7,7 +7,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline } from "./wanted.ts";
 
-/** What can be read off the tables about replicated disks. */
+/** Queries about replicated disks. */
 
 export interface ReplicatedDisk {
   readonly resource: ResourceRecord;

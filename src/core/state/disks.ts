@@ -6,7 +6,7 @@ import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
 import type { ClusterState } from "./state.ts";
 
-/** What can be read off the tables about cluster disks. */
+/** Queries about cluster disks. */
 
 const UNUSED: DiskRecord = { claims: 0, holder: null, consent: {} };
 

@@ -3,7 +3,7 @@ import { numberPropertyOf, resourceProperties } from "../../model/properties.ts"
 import { typeNamed } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
-/** What follows when something inside the resource fails: as it says itself, or else its type. */
+/** The action for a failure inside the resource: its own setting, or else its type's. */
 export function embeddedFailureAction(state: ClusterState, resource: ResourceRecord): number {
   const ofType = typeNamed(state, resource.type)?.properties;
   return numberPropertyOf(resourceProperties, { ...ofType, ...resource.properties }, "EmbeddedFailureAction");

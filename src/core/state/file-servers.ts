@@ -5,7 +5,7 @@ import { originalId, roleOf } from "./instances.ts";
 import { findGroup } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
-/** Of a role with several instances, only the resource of the first. */
+/** For a role with several instances, only the resource of the first. */
 export function fileServers(state: ClusterState): ResourceRecord[] {
   const { resources } = state.tables;
   return resources

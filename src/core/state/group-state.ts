@@ -39,8 +39,8 @@ export function deriveGroupState(group: GroupRecord, all: readonly ResourceWithR
 }
 
 /**
- * What others use in the place of a resource that failed: in each clause that names it another one is online, or about
- * to be. null = somebody needs it, or nobody depends on it at all.
+ * The alternatives that dependents use instead of a failed resource: in each clause that names it another one is
+ * online, or about to be. null = a dependent needs it, or nothing depends on it at all.
  */
 export function standInsFor(
   failed: ResourceRecord,

@@ -2,7 +2,7 @@ import { sortedText } from "./order.ts";
 import { SharedMap } from "./shared-map.ts";
 
 interface OwnedSet {
-  /** Who may change the set in place. */
+  /** The map that may change the set in place. */
   readonly owner: object;
   readonly members: Set<string>;
 }

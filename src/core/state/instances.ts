@@ -106,7 +106,7 @@ export function titleOf(state: ClusterState, group: GroupRecord): string {
   return hasInstances(state, group.id) ? `Instance '${group.name}#1'` : `Role '${group.name}'`;
 }
 
-/** Of what there can be one only: an address that clients use, a name, or files that follow it. */
+/** Whether the resource can exist only once: a client address, a name, or a resource with checkpoints. */
 export function isForOneNode(resource: Pick<ResourceRecord, "type" | "privateProperties" | "checkpoints">): boolean {
   return (
     resource.checkpoints !== undefined ||

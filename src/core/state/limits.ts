@@ -1,4 +1,4 @@
-/** Every bound of the core, by name. What would pass one is refused with MUSTER_LIMIT or dropped, oldest first. */
+/** All limits of the core. Anything beyond a limit is refused with MUSTER_LIMIT or dropped, oldest first. */
 
 export const GROUPS_MAX = 10_000;
 export const RESOURCES_PER_GROUP_MAX = 256;
@@ -9,7 +9,7 @@ export const TYPE_PROPERTIES_MAX = 256;
 
 export const KEYS_MAX = 100_000;
 export const KEY_LENGTH_MAX = 256;
-/** A value of the free part of the database, as JSON. */
+/** A value of the key-value store, as JSON. */
 export const VALUE_LENGTH_MAX = 16 * 1024;
 export const BATCH_OPERATIONS_MAX = 1_000;
 
@@ -40,11 +40,11 @@ export const ALERTS_MAX = 100;
 /** Free text of an administrator: descriptions, locations. */
 export const TEXT_LENGTH_MAX = 1_024;
 
-/** From the first change that the configuration shall remember until it is asked to. */
+/** Delay from the first unrecorded change until the request to record it. */
 export const RECORD_WAIT_MS = 1_000;
 /** Default owners in one command. */
 export const RECORDS_PER_REQUEST_MAX = 500;
-/** Requests to remember in a row that nothing came of. */
+/** Consecutive requests to record that had no effect. */
 export const RECORD_TRIES_MAX = 5;
 
 /** The window in which the departures of a node are counted (Windows: quarantine). */
@@ -54,7 +54,7 @@ export const DEPARTURES_KEPT = 100;
 
 /** Units without a node for which a place for all is looked for; beyond it each takes the best for itself. */
 export const PIECES_MAX = 64;
-/** Looks at a unit and a node in one step while a place for all is looked for. */
+/** Checks of a unit against a node in one step, while searching for a placement of all roles. */
 export const PLACEMENT_STEPS_MAX = 200_000;
 /** The same while a place is looked for in another fault domain, for roles that must be in one. */
 export const COMPANY_STEPS_MAX = 10_000;
@@ -62,7 +62,7 @@ export const COMPANY_STEPS_MAX = 10_000;
 export const REARRANGED_MAX = 6;
 /** Roles that one run of the balancer moves. */
 export const BALANCING_MOVES_MAX = 100;
-/** How often roles that could go nowhere are looked at again in one step. */
+/** How often roles that could go nowhere are rechecked in one step. */
 export const SERVE_ROUNDS_MAX = 100;
 
 export const INTERFACES_PER_NODE_MAX = 32;
@@ -70,10 +70,10 @@ export const ADDRESSES_PER_INTERFACE_MAX = 32;
 
 /** A network interface that has been found failed for less than this keeps no role away, and moves none. */
 export const INTERFACE_SETTLE_MS = 3_000;
-/** The same of an adapter that has lost its address in the subnet: nodes look at their adapters every five seconds. */
+/** The same for an adapter that has lost its address in the subnet: nodes check their adapters every five seconds. */
 export const ADAPTER_SETTLE_MS = 10_000;
 
-/** What a node finds wrong with itself. */
+/** Problems that a node detects locally. */
 export const FINDINGS_PER_NODE_MAX = 16;
 
 /** Time for a ScoreCommand to run and for its answer to reach the log, beyond ScoreInterval. */

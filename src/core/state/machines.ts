@@ -8,7 +8,7 @@ import { allProviders } from "./dependency.ts";
 import { asRunning } from "./started-values.ts";
 import type { ClusterState } from "./state.ts";
 
-/** What can be read off the tables about virtual machines. */
+/** Queries about virtual machines. */
 
 /** The first Virtual Machine resource of a role; undefined = it has none. */
 export function machineOf(state: ClusterState, group: GroupId): ResourceRecord | undefined {

@@ -12,7 +12,7 @@ import type { MigrationRow } from "./records.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
-/** What can be read off the tables about migrations (docs/safety.md, "Live migration"). */
+/** Queries about migrations (docs/safety.md, "Live migration"). */
 
 /** The live migration of a role that is under way; undefined = none is. */
 export function activeMigration(state: ClusterState, group: GroupId): MigrationRow | undefined {

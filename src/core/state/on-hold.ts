@@ -7,8 +7,8 @@ import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
 /**
- * On hold: the cluster, or one role, changes nothing by itself (docs/safety.md, "On hold"). What a node ran when it
- * was heard last may run on there without a lease, so nobody else starts it until that node is accounted for.
+ * On hold: the cluster, or one role, changes nothing by itself (docs/safety.md, "On hold"). What a node ran when it was
+ * heard last may run on there without a lease, so no other node starts it until that node is accounted for.
  */
 
 /** null = the cluster acts as usual. */
@@ -18,10 +18,10 @@ export function clusterHold(state: ClusterState): ClusterHold | null {
 }
 
 /**
- * Nodes may run their roles without a lease from now on: what was under way has ended, and the configuration knows
+ * Nodes may run their roles without a lease from now on: what was under way has finished, and the configuration knows
  * where each role is.
  *
- * @returns cluster time at which it ends by itself; Infinity = when somebody ends it; null = it is not in force
+ * @returns cluster time at which the hold expires; Infinity = when it is released; null = it is not in force
  */
 export function holdInForceUntilMs(state: ClusterState): number | null {
   const hold = clusterHold(state);
@@ -35,7 +35,7 @@ export const SLOW_CLOCK = 0.25;
 /** The state in which the hold began may have been late at a node. */
 const LATE_MS = 60_000;
 
-/** Cluster time at which a node that nobody hears has ended a hold that begins now, and lasts so long, by itself. */
+/** Cluster time by which a hold of this duration, beginning now, has expired on an unreachable node. */
 export function overEverywhereMs(nowMs: number, lastsMs: number): number {
   return Math.ceil(nowMs + lastsMs * (1 + SLOW_CLOCK)) + LATE_MS;
 }
@@ -56,7 +56,7 @@ export function mayRunOn(state: ClusterState, node: NodeId): boolean {
   return (clusterHold(state) !== null || unheardOf(state).includes(node)) && !state.tables.accounted.has(String(node));
 }
 
-/** Nodes that nobody hears, and that may be running what they had. */
+/** Unreachable nodes that may still be running their roles. */
 export function awayOnHold(state: ClusterState): readonly NodeId[] {
   const isUp = (id: NodeId): boolean => state.tables.nodeRuntime.get(String(id))?.state === "Up";
   return state.nodeIds().filter((id) => !isUp(id) && mayRunOn(state, id));
@@ -78,7 +78,7 @@ export function resourceOnHold(state: ClusterState, group: GroupRecord): Resourc
     });
   const role = roleOf(group);
   const primary = primaryOf(state, role);
-  // What only the primary has and the instances are one role.
+  // The primary and the instances are one role.
   if (!look(group.id) && primary !== undefined) look(primary.id === group.id ? role : primary.id);
   return found;
 }
@@ -98,13 +98,13 @@ export function heldResourcesOn(state: ClusterState, node: NodeId): "all" | read
   });
 }
 
-/** The node that may still be running the role although nobody hears it; null = there is none. */
+/** The node that may still be running the role although it is unreachable; null = there is none. */
 export function unheardOwner(state: ClusterState, id: GroupId): NodeId | null {
   const group = state.tables.groups.get(id);
   if (group === undefined || (unheardOf(state).length === 0 && clusterHold(state) === null)) return null;
   const node = state.tables.groupRuntime.get(id)?.owner ?? lastOwner(state, group);
   if (node === null || !mayRunOn(state, node)) return null;
-  // A node that is back has not been heard before it has said what it runs.
+  // A returning node counts as unreachable until it has sent its inventory.
   const row = state.tables.nodeRuntime.get(String(node));
   return row?.state === "Up" && row.inventoryKnown ? null : node;
 }

@@ -8,7 +8,7 @@ import { foldName } from "./order.ts";
 import type { GroupRow, InterfaceRow } from "./records.ts";
 import type { Tables } from "./tables.ts";
 
-/** What placement looks up, kept beside the tables so that choosing a node does not look at all groups. */
+/** Indices for placement, so that choosing a node does not scan all groups. */
 export interface PlacementIndices {
   /** From a group to the affinity rules that name it. */
   readonly rulesByGroup: IndexMap;
@@ -18,7 +18,7 @@ export interface PlacementIndices {
   readonly failbackGroups: IndexMap;
   /** From a role to its further instances. */
   readonly instances: IndexMap;
-  /** Under {@link WAITING}: the groups that say that no node can take them. */
+  /** Under {@link WAITING}: the groups whose reason is that no node can take them. */
   readonly waiting: IndexMap;
   /** Under {@link LIMITED}: the nodes whose capacity an administrator has stated. */
   readonly limited: IndexMap;
@@ -26,7 +26,7 @@ export interface PlacementIndices {
   readonly failedInterfaces: IndexMap;
 }
 
-/** Rules of reasons as well. */
+/** These are also rule names in reasons. */
 export const WAITING = "waiting";
 export const PREEMPTED = "preempted";
 /** It failed, and would go to another node if one could have it. */
@@ -130,7 +130,7 @@ function roleOfFurther(group: GroupRecord | undefined): string | undefined {
   return group?.instance === undefined || group.instance.number === 0 ? undefined : group.instance.of;
 }
 
-/** What was pushed out, or failed where it is, waits like what never had a node. */
+/** A role that was preempted, or failed in place, waits like one that never had a node. */
 function isWaiting(row: GroupRow | undefined): boolean {
   const rule = row?.reason.rule;
   return rule === WAITING || rule === PREEMPTED || rule === STRANDED;

@@ -4,8 +4,8 @@ import { asRunning } from "./started-values.ts";
 import type { ClusterState } from "./state.ts";
 
 /**
- * What the resource names in its dependency, each once and in the order of the expression, with how it is now. A type
- * that publishes what its providers have (Windows: Network Name) cannot learn it elsewhere.
+ * The providers of the resource, each once and in the order of the expression, with their current state. A type that
+ * publishes what its providers have (Windows: Network Name) cannot learn it elsewhere.
  */
 export function providersOf(state: ClusterState, resource: ResourceRecord): ProviderRecord[] {
   const providers: ProviderRecord[] = [];

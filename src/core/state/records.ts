@@ -13,7 +13,7 @@ import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus }
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
 import type { Release } from "../../model/version.ts";
 
-/** The rows of the core that are nobody else's business. */
+/** The rows that are private to the core. */
 
 // ---- durable ---------------------------------------------------------------
 
@@ -38,7 +38,7 @@ export interface RequestRow {
   readonly incarnation: number;
   /** Requests of a node come in the order of their numbers. */
   readonly highest: number;
-  /** Of those that failed, the newest; oldest first. */
+  /** The most recent failed requests, oldest first. */
   readonly failures: readonly (readonly [number, Refusal])[];
 }
 
@@ -64,19 +64,19 @@ export interface ViewRow {
 export interface QuorumRow {
   /** The copies of the full members. */
   readonly stores: readonly (readonly [NodeId, string])[];
-  /** The view stands on the vote of the witness. */
+  /** The view depends on the vote of the witness. */
   readonly claimed: boolean;
   /** Started by force, and a majority of the configured nodes has not been there since (FixQuorum). */
   readonly forced: boolean;
   /** Which forced start the log descends from; absent = none. */
   readonly lineage?: number;
-  /** null = nobody has looked after it yet. */
+  /** null = no node has checked the witness yet. */
   readonly witness: WitnessRow | null;
   readonly sinceMs: number;
 }
 
 export interface WitnessRow {
-  /** Of the configuration it speaks of. */
+  /** Identifies the witness configuration that this refers to. */
   readonly id: string;
   readonly state: "online" | "failed";
   readonly reason: string;
@@ -86,7 +86,7 @@ export interface WitnessRow {
 /** A node that was left out and may still be serving (docs/safety.md, "The lease"); in cluster time. */
 export interface TakeoverWaitRow {
   readonly node: NodeId;
-  /** null = any life of it. */
+  /** null = any incarnation. */
   readonly incarnation: number | null;
   readonly leaseUntilMs: number;
   readonly permitUntilMs: number;
@@ -96,7 +96,7 @@ export interface TakeoverWaitRow {
   readonly promised?: Readonly<Record<ResourceId, true>>;
   /** Its machine did not answer. Only then do the promises count. */
   readonly isUnreachable?: true;
-  /** Which of them ends next. */
+  /** Which of them expires next. */
   readonly nextMs: number | null;
 }
 
@@ -118,7 +118,7 @@ export interface IsolationRow extends ResiliencyRow {
   readonly nextMs: number | null;
 }
 
-/** When the hold of the cluster is looked at next: it ends by itself, or has ended everywhere. */
+/** When to check the cluster's hold next: it expires, or has expired on all nodes. */
 export interface HoldEndRow {
   readonly atMs: number;
 }
@@ -149,14 +149,14 @@ export interface EventRingRow {
 }
 
 export interface NodeRow extends NodeRuntime {
-  /** How its roles leave, while a drain runs or after one failed; null = nobody asked. */
+  /** How its roles leave, while a drain runs or after one failed; null = no drain was requested. */
   readonly drain: DrainOrder | null;
   /** Roles that were online when the drain moved them. It is complete when they are online again. */
   readonly drainAwaits?: readonly GroupId[];
   readonly failbackStatus: NodeDrainStatus;
-  /** Its service is about to stop: it takes nothing any more, and goes once it owns nothing. */
+  /** Its service is about to stop: it takes no more roles, and leaves once it owns nothing. */
   readonly leaving: boolean;
-  /** The service itself has said so, and nobody can take it back. */
+  /** The service itself has announced its stop, which cannot be cancelled. */
   readonly stops?: boolean;
   /** It stops for a restart, and leaves its machines with a resiliency period running. */
   readonly keepsMachines?: boolean;
@@ -169,7 +169,7 @@ export interface NodeRow extends NodeRuntime {
 export interface DrainOrder {
   /** null = each role goes to its best node. */
   readonly target: NodeId | null;
-  /** Also what cannot go gracefully. */
+  /** Also move roles that cannot leave gracefully. */
   readonly force: boolean;
   /** After a failure it is tried again when another node can take roles. */
   readonly retry: boolean;
@@ -200,7 +200,7 @@ export type Election = "first" | "due" | number | "done";
 
 export interface GroupRow extends GroupRuntime {
   readonly moveKind: MoveKind | null;
-  /** What is locked is ended rather than respected. */
+  /** Locked resources are stopped anyway. */
   readonly ignoreLocked: boolean;
   /** Where it goes first when it cannot come online after a move. */
   readonly returnTo: NodeId | null;
@@ -212,7 +212,7 @@ export interface GroupRow extends GroupRuntime {
   readonly automatic: boolean;
   /** Since when it would start if it might; null = it does not want to. */
   readonly gateSinceMs: number | null;
-  /** When its turn must be looked at again; null = nothing depends on time. */
+  /** When its turn must be checked again; null = nothing depends on time. */
   readonly lookAtMs: number | null;
   /** Ids of the groups and group sets it waits for. */
   readonly waitsFor: readonly string[];
@@ -226,11 +226,11 @@ export interface GroupRow extends GroupRuntime {
   readonly reliesOn?: readonly GroupId[];
   /** Nodes that it left after a failure, since it last worked or an administrator started it. */
   readonly failedOn?: readonly NodeId[];
-  /** Of the primary of a role with scores; absent = "first". */
+  /** For the primary of a role with scores; absent = "first". */
   readonly election?: Election;
   /** Since when another instance has had a higher score than that of the running primary. */
   readonly outscoredSinceMs?: number | null;
-  /** Of a role with a virtual machine: how its present move is made. */
+  /** For a role with a virtual machine: how its present move is made. */
   readonly migration?: MigrationKind;
   /** Its present move is given up if the live migration fails. Otherwise the machine is stopped for it. */
   readonly mayStay?: boolean;
@@ -245,7 +245,7 @@ export interface MigrationRow {
   readonly phase: "preparing" | "copying" | "resuming" | "aborting" | "done";
   readonly machine: ResourceRecord;
   readonly source: NodeId;
-  /** Of the copies on the source. */
+  /** The generation of the copies on the source. */
   readonly generation: Generation;
   readonly target: NodeId;
   /** Where the target listens. */
@@ -277,17 +277,19 @@ export interface ResourceRow extends ResourceRuntime {
   readonly status: number;
   /** The order given last; what answers an older one is out of date. */
   readonly lastEffect: EffectId | null;
-  /** What it ordered, should it have to be said again. */
+  /** The action of that order, in case it has to be repeated. */
   readonly pendingAction: Effect["action"];
   /**
-   * The restart delay or the retry period that `restartAtMs` ends, the end of an earlier copy elsewhere, or the program
-   * itself, which runs and is not ready. "subnet": an address that its node has no adapter for, and the role can do
-   * without.
+   * The restart delay or the retry period that lasts until `restartAtMs`, the stop of an earlier copy elsewhere, or the
+   * program itself, which runs and is not ready. "subnet": an address that its node has no adapter for, and the role
+   * can do without.
    */
   readonly waitsFor: "restart" | "retry" | "copy" | "program" | "subnet" | null;
   /** It is stopped only to be started again. */
   readonly isRestarting: boolean;
-  /** Cluster time at which it was online last; null = it has not been since nobody knows what ran, or is. */
+  /**
+   * Cluster time at which it was last online; null = it is online, or has not been since the run-time state was lost.
+   */
   readonly servedUntilMs: number | null;
   /** How long it waited for its last attempt, while no other node could have its group; null = it did not. */
   readonly pauseMs: number | null;
@@ -306,8 +308,8 @@ export interface ResourceRow extends ResourceRuntime {
 }
 
 /**
- * A copy of a resource that must end: deleted by force, failed by hand, or found on a node that
- * should not have it. While one is known, the resource is started nowhere.
+ * A copy of a resource that must stop: deleted by force, failed by hand, or found on a node that should not have it.
+ * While one is known, the resource is started nowhere.
  */
 export interface LeftoverRow {
   readonly resource: ResourceRecord;
@@ -320,17 +322,17 @@ export interface LeftoverPlace {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly generation: Generation;
-  /** The order to end it, given again when the copy is still reported. */
+  /** The order to stop it, given again when the copy is still reported. */
   readonly effect: EffectId;
   readonly action: "terminate" | "offline";
 }
 
-/** A group got an owner that its DefaultOwner does not say yet. */
+/** A group got an owner that is not yet recorded as its DefaultOwner. */
 export interface UnrecordedRow {
   readonly node: NodeId;
 }
 
-/** When the configuration is asked to remember what the state has found, and how often it was asked in vain. */
+/** When to request the recording of run-time facts, and how many requests had no effect. */
 export interface RecordingRow {
   readonly atMs: number;
   readonly tries: number;
@@ -349,7 +351,7 @@ export interface OwnerWaitRow {
   readonly isRestart?: true;
 }
 
-/** The group shall go back to this node, from that time on; null = as soon as it is online. */
+/** The group fails back to this node, from that time on; null = as soon as it is online. */
 export interface FailbackRow {
   readonly node: NodeId;
   readonly atMs: number | null;
@@ -357,14 +359,14 @@ export interface FailbackRow {
   readonly isAfterDrain?: true;
 }
 
-/** When the load of the nodes is looked at next. */
+/** When the load of the nodes is checked next. */
 export interface RebalancingRow {
   readonly atMs: number;
-  /** Not for a reason, but because it is time again. */
+  /** A periodic check, not one triggered by an event. */
   readonly isRegular: boolean;
 }
 
-/** Cluster local time, as the orderer told it last. */
+/** Cluster local time, as the orderer reported it last. */
 export interface LocalTimeRow {
   readonly utcOffsetMinutes: number;
 }
@@ -387,14 +389,14 @@ export interface PreemptedRow {
   readonly by: GroupId;
 }
 
-/** What a member said last of its interfaces, in the present view. */
+/** A member's latest report of its interfaces in the current view. */
 export interface ConnectivityRow {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly interfaces: ConnectivityInput["interfaces"];
 }
 
-/** What a node finds wrong with itself, and since when; a node that finds nothing has no row. */
+/** A node's local problems, and when each began. A healthy node has no row. */
 export interface FindingsRow {
   readonly findings: readonly (NodeFinding & { readonly sinceMs: number })[];
 }

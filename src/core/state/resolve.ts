@@ -16,7 +16,7 @@ import { NAME_LENGTH_MAX } from "./limits.ts";
 import { compareText, foldName } from "./order.ts";
 import type { ClusterState } from "./state.ts";
 
-/** From what an administrator wrote to the records it means; every refusal names the field. */
+/** Resolves the names in a command to records. Every refusal names the field. */
 
 const NAME = /^[A-Za-z0-9 ._-]+$/;
 

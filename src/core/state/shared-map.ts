@@ -45,7 +45,7 @@ export class SharedMap<Value> {
     else this.#change(key, GONE);
   }
 
-  /** In no particular order: whoever decides by it sorts first. */
+  /** In no particular order: sort the result before basing a decision on it. */
   keys(): string[] {
     const keys: string[] = [];
     for (const key of this.#base.keys()) if (this.#own === null || !this.#own.has(key)) keys.push(key);
@@ -53,7 +53,7 @@ export class SharedMap<Value> {
     return keys;
   }
 
-  /** Keys set or deleted on this side since it was forked; null when that is not known any more. */
+  /** Keys set or deleted on this side since it was forked; null when that is no longer known. */
   changedKeys(): Iterable<string> | null {
     return this.#shared ? (this.#own?.keys() ?? []) : null;
   }

@@ -16,6 +16,6 @@ export interface Sight {
   readonly waitsFor: readonly NodeId[];
   /** What its resource monitor has that is not offline. */
   readonly runs: ReadonlyMap<ResourceId, ReportedState>;
-  /** Its roles go on without a majority, because the cluster is on hold. */
+  /** Its roles keep running without a majority, because the cluster is on hold. */
   readonly isOnHold: boolean;
 }

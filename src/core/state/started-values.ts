@@ -11,7 +11,7 @@ import type { ClusterState } from "./state.ts";
  * for all others the configuration has them.
  */
 
-/** Of a resource that runs: the values of its start that differ from the configuration. */
+/** For a resource that runs: the values of its start that differ from the configuration. */
 export function staleValuesOf(state: ClusterState, resource: ResourceRecord): PropertyBag {
   const row = state.tables.resourceRuntime.get(resource.id);
   if (row?.startedWith === undefined || row.state === "Offline" || row.state === "Failed") return {};

@@ -32,7 +32,7 @@ const EVERY_GROUP = "*";
 
 type AnyTable = Table<object>;
 
-/** What follows from the tables and is kept beside them, so that no step looks at everything. */
+/** Indices derived from the tables, so that no step scans everything. */
 interface Indices {
   readonly groupNames: IndexMap;
   readonly resourceNames: IndexMap;
@@ -61,8 +61,8 @@ export class ClusterState {
   #nodeIds: readonly NodeId[] | null = null;
   #revision = 0;
   /**
-   * Cluster time at which somebody looks at the state, for "how long": between entries the clock goes on.
-   * Not part of the state and not used by any decision.
+   * Cluster time of the current query, for durations: time also passes between entries. Not part of the state and not
+   * used by any decision.
    */
   lookedAtMs = 0;
   /**
@@ -166,7 +166,7 @@ export class ClusterState {
     return this.#revision;
   }
 
-  /** Hears of each record that a step has changed, when the step is over. A fork has none. */
+  /** Called for each record that a step has changed, when the step is over. A fork has none. */
   set observer(observer: Observer | null) {
     this.#guard.observer = observer;
   }
@@ -188,7 +188,7 @@ export class ClusterState {
     return tableNames.reduce((sum, name) => sum + this.table(name).size, 0);
   }
 
-  /** The same from all records, for tests and for an administrator who doubts. */
+  /** The same, recomputed from all records, for tests and verification. */
   recomputeHash(kind: TableKind | "all"): Hash {
     let sum = ZERO_HASH;
     for (const name of tableNames)

@@ -9,7 +9,7 @@ import type { TableName } from "./state.ts";
 
 /** How a state is made, stored, copied and compared. */
 
-/** What a cluster begins with: every node is given the same. */
+/** The initial configuration of a cluster, which is the same on every node. */
 export interface Genesis {
   readonly clusterId: string;
   readonly clusterName: string;
@@ -86,7 +86,7 @@ export function durableRows(state: ClusterState): DurableRow[] {
 }
 
 /**
- * Everything, run-time state and events included; {@link restore} makes a state that goes on exactly like this one.
+ * Everything, run-time state and events included; {@link restore} makes a state that behaves exactly like this one.
  *
  * @param show what is kept of a record; null = nothing
  */
@@ -108,7 +108,7 @@ export function snapshot(
 /**
  * The state of a snapshot. One that the previous release's core wrote is upgraded.
  *
- * @param rehearses for a state that is looked at and thrown away: it keeps no hash, which is half of the work
+ * @param rehearses for a state that is queried and discarded: it keeps no hash, which is half of the work
  */
 export function restore(text: string, rehearses = false): ClusterState {
   const stored = JSON.parse(text) as { version: number; tables: Record<string, [string, object][]> };

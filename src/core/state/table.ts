@@ -14,19 +14,19 @@ export type Phase = "idle" | "configure" | "react";
 
 export interface PhaseGuard {
   phase: Phase;
-  /** A rehearsal is thrown away: nobody asks for its hash, and making it costs half of a step. */
+  /** A rehearsal is discarded, so it skips the hash, which costs half of a step. */
   readonly rehearses: boolean;
   /** Sum of the hashes of all tables: it costs what a step changed, not what there is. */
   sum: Hash;
   /** Tables that the step has changed, in the order of their first change. */
   changed: Changeable[];
-  /** Hears of each record that a step has changed, for those who are told of changes; no decision depends on it. */
+  /** Called for each record that a step has changed, to notify watchers. No decision depends on it. */
   observer: Observer | null;
 }
 
 export type Observer = (table: string, key: string, before: object | undefined, after: object | undefined) => void;
 
-/** A table, whatever is in it, as whoever ends a step knows it. */
+/** A table of any row type, as seen by the code that commits a step. */
 export interface Changeable {
   readonly name: string;
   commit(): { readonly key: string; readonly value: string | null }[];
@@ -56,7 +56,7 @@ export class Table<Row extends object> {
   #rows: SharedMap<Row>;
   #hash: Hash;
   #before = new Map<string, Before<Row>>();
-  /** Of the records as they were last committed or loaded; a fork works out those that it needs. */
+  /** Hashes of the records as they were last committed or loaded; a fork works out those that it needs. */
   readonly #hashes = new Map<string, Hash>();
   #hook: Hook<Row> | null = null;
 
@@ -122,7 +122,9 @@ export class Table<Row extends object> {
     return this.#before;
   }
 
-  /** Ends a step: its changes become part of the hash. Returns them sorted by key; `value` is JSON, null = deleted. */
+  /**
+   * Commits a step: its changes become part of the hash. Returns them sorted by key; `value` is JSON, null = deleted.
+   */
   commit(): { readonly key: string; readonly value: string | null }[] {
     if (this.#before.size === 0) return [];
     if (this.#guard.rehearses) {
@@ -184,7 +186,7 @@ export class Table<Row extends object> {
     }
   }
 
-  /** Keys changed since this table was forked; null when that is not known any more. */
+  /** Keys changed since this table was forked; null when that is no longer known. */
   changedKeys(): Iterable<string> | null {
     return this.#rows.changedKeys();
   }

@@ -141,7 +141,7 @@ export interface Rows {
   readonly readiness: ReadinessRow;
   /** By node. */
   readonly unmanagedCopies: UnmanagedCopiesRow;
-  /** By the id of the disk: its claim is over, although the durable table may not say so yet. */
+  /** By the id of the disk: its claim is over, although the durable table may not show that yet. */
   readonly endedClaims: EndedClaimRow;
   /** By the id of the disk. */
   readonly watchdogPromises: WatchdogPromiseRow;
@@ -237,13 +237,10 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
 
-/** Where each stands among {@link tableNames}. */
+/** The index of each in {@link tableNames}. */
 export const tablePlaces: ReadonlyMap<string, number> = new Map(tableNames.map((name, place) => [name, place]));
 
-/**
- * Who may ask, what users write, what is told to people, which requests came, and how far the log is: no decision reads
- * it.
- */
+/** Tables that no decision reads: users, user data, notifications, handled requests and the log position. */
 export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "users",
   "alerts",

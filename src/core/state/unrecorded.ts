@@ -5,7 +5,7 @@ import { RECORD_WAIT_MS } from "./limits.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
-/** Noting what the configuration is to remember (see recording.ts): the state, and the cluster time. */
+/** Notes the facts that must become durable (see recording.ts): the state, and the cluster time. */
 interface Noting {
   readonly state: ClusterState;
   readonly now: number;

@@ -5,7 +5,7 @@ import type { NodeUpdate, RestartKind, UpdateRun, UpdateSettings } from "../../m
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
-/** What can be read off the durable tables about update runs. */
+/** Queries about update runs. They read only durable tables. */
 
 export function updateSettings(state: ClusterState): UpdateSettings {
   return state.tables.updateSettings.get(ONLY) ?? { properties: {}, dueUntilWallMs: 0 };

@@ -4,21 +4,19 @@ import { groupProperties, numberPropertyOf, ownPropertyOf } from "../../model/pr
 import { resourceProperties } from "../../model/properties/resource.ts";
 import type { ClusterState } from "./state.ts";
 
-/**
- * What the administrator wants, from the configuration alone (Windows: group properties "Meaning of PersistentState").
- */
+/** The desired state, from the configuration alone (Windows: group properties "Meaning of PersistentState"). */
 
 export function groupWantedOnline(group: GroupRecord): boolean {
   return numberPropertyOf(groupProperties, group.properties, "PersistentState") === 1;
 }
 
-/** A resource's own wish stands above its group's. */
+/** A resource's own desired state takes precedence over its group's. */
 export function resourceWantedOnline(group: GroupRecord, resource: ResourceRecord): boolean {
   const own = ownPropertyOf(resourceProperties, resource.properties, "PersistentState");
   return own === undefined ? groupWantedOnline(group) : own === 1;
 }
 
-/** True when anything of the group shall be online; an empty group has only its own wish. */
+/** True when anything of the group is set to online; an empty group has only its own desired state. */
 export function wantsAnything(state: ClusterState, id: GroupId): boolean {
   const group = state.tables.groups.get(id);
   if (group === undefined) return false;

@@ -13,9 +13,9 @@ import { awaitedNodes, noteReturn, recordForcedStart } from "./lost-claims.ts";
 import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
 
 /**
- * Disks without a fence (docs/safety.md, "Cluster disks"). The end of a lease kills processes, but the kernel goes on
+ * Disks without a fence (docs/safety.md, "Cluster disks"). The expiry of a lease kills processes, but the kernel keeps
  * writing what they left in its cache. So a node's claim on such a disk is made durable before it mounts the disk, and
- * no other node gets a claim before that one is known to be over. Time ends a claim only through a watchdog.
+ * no other node gets a claim before that one is known to be over. A claim expires only through a watchdog.
  */
 
 /** A request can get lost with the orderer's queue. */
@@ -142,7 +142,7 @@ function release(context: StepContext, id: string): void {
   touchRolesOf(context, id);
 }
 
-/** The role with this disk looks again. */
+/** Rechecks the role with this disk. */
 export function touchRolesOf(context: StepContext, id: string): void {
   const { resources } = context.state.tables;
   for (const key of resources.keys())
@@ -150,7 +150,7 @@ export function touchRolesOf(context: StepContext, id: string): void {
       context.touched.add(resources.get(key)!.group);
 }
 
-/** The roles with a disk without a fence look again. */
+/** Rechecks the roles that have a disk without a fence. */
 export function touchUnfencedRoles(context: StepContext): void {
   const { resources } = context.state.tables;
   for (const key of resources.keys())

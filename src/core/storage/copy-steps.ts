@@ -56,7 +56,7 @@ export function nextCopyStep(situation: CopySituation): CopyStep | null {
   const isAwaited = ledger.fresh.some(({ copy, isUnconfirmed }) => copy === peer && isUnconfirmed);
   if (isAwaited && status?.disk === "UpToDate" && ledger.complete.includes(own))
     return { kind: "record", change: { kind: "confirm", version: ledger.version } };
-  // It may not have noticed a cut, after which its peer went on with an entry that the forced start has lost.
+  // It may not have noticed a cut, after which its peer continued with an entry that the forced start has lost.
   if (ledger.complete.length === 0 && !situation.wasDisconnected) return { kind: "disconnect" };
   const complete = completeCopies(situation);
   const isNews = complete.length !== ledger.complete.length || complete.some((one) => !ledger.complete.includes(one));

@@ -28,7 +28,7 @@ export type MountStep =
   | { readonly kind: "mount" }
   /** Stop its users, send its writes, and unmount it. */
   | { readonly kind: "unmount" }
-  /** Report that there is no client any more, so that the coordinator bars it. */
+  /** Report that the client is gone, so that the coordinator bars it. */
   | { readonly kind: "abandon"; readonly problem: string | null }
   /** Disconnect it for good, kill its users, and drop its unsent writes. */
   | { readonly kind: "discard" };

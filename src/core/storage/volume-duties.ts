@@ -35,7 +35,7 @@ export interface ServingDuty {
   readonly clients: readonly string[];
   /** Nodes that may be running and have not reported yet. What they have is left as it is. */
   readonly unknown: readonly NodeId[];
-  /** Every client has reclaimed its locks, so the grace period can end. */
+  /** Every client has reclaimed its locks, so the grace period can be lifted. */
   readonly hasAllReclaimed: boolean;
 }
 

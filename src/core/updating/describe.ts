@@ -40,7 +40,7 @@ function viewOfNode(state: ClusterState, run: UpdateRun, node: NodeUpdate, nowWa
   const { resources, ...restarts } = all;
   const { groups, resources: records } = state.tables;
   const roles = new Set(resources.flatMap((id) => groups.get(records.get(id)?.group ?? "")?.name ?? []));
-  // The step of a scanned node is a rehearsal, which is too much work for each question.
+  // The step of a scanned node is a rehearsal, which is too much work for each query.
   const step = isFinal(node.phase) || node.phase === "Scanning" ? null : nextNodeStep({ state, run, node, nowWallMs });
   const waitsFor = step?.kind === "wait" ? step.why : null;
   return { ...shown, restarts: { ...restarts, roles: [...roles] }, waitsFor, activity: null };

@@ -19,14 +19,14 @@ import { mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go
 import type { Verdict } from "./may-go-down.ts";
 
 /**
- * The way of one node through an update run: its next step as a function of the state and the time. Every phase has a
- * time limit, and every final phase resumes the node, so a run always finishes and leaves no node paused.
+ * The progress of one node through an update run: its next step as a function of the state and the time. Every phase
+ * has a time limit, and every final phase resumes the node, so a run always finishes and leaves no node paused.
  */
 
 type Advance = Omit<CommandOf<"update.advance">, "verb" | "run" | "node" | "step">;
 
 export type NodeStep =
-  /** @property why as a clause; null = there is nothing to say */
+  /** @property why as a clause; null = no reason to report */
   | { readonly kind: "wait"; readonly why: string | null }
   /** The node carries this out, and reports the result. */
   | { readonly kind: "task"; readonly task: UpdateTask }

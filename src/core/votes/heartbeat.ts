@@ -14,8 +14,8 @@ import { knownWeights, wantedWeights } from "./votes.ts";
 /** The token that the heartbeat properties ask for (docs/safety.md, "The token changes"). Reads durable tables only. */
 
 /**
- * The weights that should follow the current ones: other votes, another token, or both. A token is changed only when
- * nobody acts by an earlier one any more.
+ * The weights that should follow the current ones: other votes, another token, or both. A token is changed only when no
+ * node still uses an earlier one.
  *
  * @param profileTokenMs token of the profile the cluster was created with; null = this engine has none
  */
@@ -62,7 +62,7 @@ function wantedToken(state: ClusterState, profileTokenMs: number, changes: Prope
     HEARTBEAT_PROPERTIES.map((name) => [name, numberPropertyOf(clusterProperties, bag, name)]),
   );
   const within = tokenFromHeartbeat(properties, [], profileTokenMs);
-  // Who is where is looked at only where it matters: this is asked after every entry.
+  // Node locations are checked only when they matter, because this runs after every entry.
   const matters = DISTANCES.some(
     (distance) => tokenFromHeartbeat(properties, [distance], profileTokenMs).tokenMs !== within.tokenMs,
   );
@@ -73,7 +73,7 @@ const DISTANCES: readonly Distance[] = ["CrossSubnet", "CrossSite"];
 
 /**
  * Between nodes of different sites the properties for sites win (Windows: heartbeats); where a site is not known the
- * subnets tell.
+ * subnets decide.
  */
 function distancesIn(state: ClusterState): readonly Distance[] {
   const prefixes = allNetworks(state).flatMap((network) => network.prefixes);
@@ -94,8 +94,8 @@ function distancesIn(state: ClusterState): readonly Distance[] {
 }
 
 /**
- * Whether two nodes are in no subnet together on any link. An address in a subnet that no node has told of yet says
- * nothing.
+ * Whether two nodes are in no subnet together on any link. An address in a subnet that no node has reported yet is
+ * ignored.
  *
  * @param links the subnets that each address of the node is in
  */

@@ -25,7 +25,7 @@ export function nodesWithoutWitness(state: ClusterState): NodeId[] {
   return state.nodeIds().filter((node) => findings.get(String(node))?.findings.some(({ code }) => code === "witness"));
 }
 
-/** The copy of a node that has a vote, or had one: which one it comes back with nobody knows before. */
+/** The copy of a node that has a vote, or had one: the copy that it will return with is not known in advance. */
 export function storeOf(state: ClusterState, node: NodeId): string {
   const admitted = knownWeights(state).votes.find((vote) => vote.node === node)?.store;
   return admitted ?? new Map(state.tables.quorum.get(ONLY)?.stores ?? []).get(node) ?? "";

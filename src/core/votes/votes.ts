@@ -13,8 +13,8 @@ import type { ClusterState } from "../state/state.ts";
 /** The votes the state asks for (docs/safety.md, rule 10, Windows: dynamic quorum). Reads only. */
 
 /**
- * The votes that should follow the current ones; null = they are as they should be, or nobody can tell yet.
- * The log numbers what comes of it, one change at a time.
+ * The votes that should follow the current ones; null = they are correct, or that is not known yet. The log numbers the
+ * result, one change at a time.
  */
 export function wantedWeights(state: ClusterState, current: Weights): Weights | null {
   const rules = votingRules(state, current);
@@ -48,7 +48,7 @@ export function votingRules(state: ClusterState, current: Weights): VotingRules 
     lowerQuorumPriorityNode: numberPropertyOf(clusterProperties, cluster.properties, "LowerQuorumPriorityNodeID"),
     preferredSite: foldName(String(ownPropertyOf(clusterProperties, cluster.properties, "PreferredSite") ?? "")),
     current,
-    // The number of the change: who draws the lot differs from time to time, and is the same on every node.
+    // Seeded by the number of the change, so the random choice varies over time and is the same on every node.
     seed: current.version,
   };
 }
@@ -65,7 +65,7 @@ function votingNode(state: ClusterState, node: NodeRecord, stores: ReadonlyMap<N
   };
 }
 
-/** Name of the site a node stands in; null = none. */
+/** Name of the site a node is in; null = none. */
 function siteNameOf(state: ClusterState, node: NodeId): string | null {
   const site = domainsOf(state, node).find((domain) => domain.type === "Site");
   return site === undefined ? null : foldName(site.name);
@@ -87,7 +87,7 @@ export function configuredWitness(state: ClusterState): WitnessRecord | null {
   return state.tables.cluster.get(ONLY)?.witness ?? null;
 }
 
-/** What was last heard of the configured witness; null = nobody has looked after it yet. */
+/** The last report about the configured witness; null = no node has checked it yet. */
 export function witnessState(state: ClusterState): WitnessRow | null {
   const known = state.tables.quorum.get(ONLY)?.witness ?? null;
   return known?.id === configuredWitness(state)?.id ? known : null;
@@ -98,10 +98,7 @@ export function voteOf(state: ClusterState, id: NodeId): number {
   return knownWeights(state).votes.find((vote) => vote.node === id)?.votes ?? 0;
 }
 
-/**
- * Whether the votes have followed what happened: who is about to stop has given its vote up, where somebody can take
- * it.
- */
+/** Whether the votes are up to date: a node that is about to stop has given up its vote, if another can take it. */
 export function votesAreSettled(state: ClusterState): boolean {
   return wantedWeights(state, knownWeights(state)) === null;
 }

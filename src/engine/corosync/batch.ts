@@ -45,7 +45,7 @@ export class Batch {
     if (this.#buffer.length > FIRST_BYTES) this.#buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   }
 
-  /** What is there, in memory of its own that can be handed to another thread. */
+  /** The collected data, in its own buffer that can be transferred to another thread. */
   take(): Uint8Array<ArrayBuffer> {
     const taken = new Uint8Array(this.#bytes);
     taken.set(this.#buffer.subarray(0, this.#bytes));

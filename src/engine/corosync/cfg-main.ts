@@ -1,7 +1,8 @@
 import { reloadConfiguration } from "./cfg.ts";
 
 /**
- * A process of its own, so that it can be ended when corosync does not answer. Says what went wrong, if something did.
+ * A process of its own, so that it can be killed when corosync does not answer. Prints what went wrong, if something
+ * did.
  */
 try {
   reloadConfiguration();

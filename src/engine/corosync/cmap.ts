@@ -37,7 +37,7 @@ export class LinkReader {
     this.#handle = handle[0]!;
   }
 
-  /** Shutting it down ends the waiting for an answer. */
+  /** Shutting it down interrupts the wait for an answer. */
   get descriptor(): number {
     const descriptor = [-1];
     check("cmap_fd_get", library.descriptor(this.#handle, descriptor) as number);

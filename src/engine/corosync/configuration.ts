@@ -7,7 +7,7 @@ import type { Profile } from "../../model/heartbeat.ts";
 import { LINKS_MAX, NODES_MAX } from "../../model/identifiers.ts";
 
 /**
- * What corosync is told: pure text, the same on every node but for its paths. There is no quorum provider: its
+ * corosync's configuration: pure text, the same on every node but for its paths. There is no quorum provider: its
  * device stalls all senders when one process hangs (docs/architecture.md); a view is made by the log.
  */
 
@@ -59,7 +59,7 @@ export function corosyncConfiguration(input: ConfigurationInput): string {
   const body = [
     section("totem", [
       ["version", 2],
-      // Only tells clusters apart in logs; what keeps strangers out is the key.
+      // Only distinguishes clusters in logs. The key is what keeps other machines out.
       ["cluster_name", input.clusterName],
       ["transport", "knet"],
       // Passive changes the link too late for a short token. Also with one link: a second one may come later, and
@@ -186,8 +186,8 @@ const NAME = /^[\w.-]{1,255}$/;
 const LARGE_CLUSTER_NODES = 32;
 const SEND_JOIN_MS = 80;
 /**
- * Decoupled from the token: the default (token/4 and token/2) makes links flap below a token of 300 ms, because
- * libknet looks at its links about every 200 ms (reference corosync 5).
+ * Decoupled from the token: the default (token/4 and token/2) makes links flap below a token of 300 ms, because libknet
+ * checks its links about every 200 ms (reference corosync 5).
  */
 const PING_TIMEOUT_MS = 2_000;
 const PING_INTERVAL_MS = 200;

@@ -2,12 +2,12 @@ import type { NodeId } from "../../model/identifiers.ts";
 
 /**
  * Partial connectivity (docs/safety.md, "The log"): A and B do not reach each other, and both reach C. corosync does
- * not relay, so it forms one membership after the other without end. Heartbeats of our own tell who hears whom, and
- * each node works out alone, by the same rule, which one withdraws: it stops its own corosync until all reach
- * each other again.
+ * not relay, so it forms one membership after the other without end. Heartbeats of our own show which nodes reach each
+ * other, and each node works out alone, by the same rule, which one withdraws: it stops its own corosync until all
+ * reach each other again.
  */
 
-/** Whom a node hears, as it said itself. */
+/** The peers that a node hears, by its own report. */
 export interface Row {
   readonly node: NodeId;
   readonly heard: readonly NodeId[];
@@ -20,9 +20,9 @@ export interface KnownVotes {
 }
 
 /**
- * Who withdraws so that the others all reach each other. Of those that lack a connection the one with the fewest votes
- * goes first, or the others could not continue without it; of equals the one that lacks the most connections, and of
- * equals again the one with the highest number: the same answer on every node that knows the same rows.
+ * Which nodes withdraw so that the others all reach each other. Of those that lack a connection the one with the fewest
+ * votes goes first, or the others could not continue without it; of equals the one that lacks the most connections, and
+ * of equals again the one with the highest number: the same answer on every node that knows the same rows.
  *
  * @param rows of the nodes that were heard lately, directly or through others; `self` among them
  * @param votes the newest that any of them knows
@@ -72,7 +72,7 @@ export const BLIP_MS = 750;
 /** Flapping links must not stop and start an engine all the time. */
 export const BACK_AFTER_MS = 5_000;
 
-/** Turns what the rule says at each moment into what is done. */
+/** Turns the rule's momentary result into an action. */
 export class StandingAside {
   readonly #asideAfterMs: number;
   #isAside = false;
@@ -93,7 +93,7 @@ export class StandingAside {
     return this.#isAside;
   }
 
-  /** @param shouldBe what the rule says now @returns whether anything is to be done about it */
+  /** @param shouldBe the rule's current result @returns whether anything is to be done about it */
   next(nowMs: number, shouldBe: boolean): boolean {
     if (shouldBe === this.#isAside || nowMs < this.#newcomerUntilMs) {
       this.#otherwiseAtMs ??= nowMs;

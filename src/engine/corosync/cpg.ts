@@ -16,7 +16,7 @@ export interface CpgCallbacks {
   onChange(members: readonly Address[], left: readonly Address[], joined: readonly Address[]): void;
   /** After a round of the above: what belongs together may be passed on. */
   onRound(): void;
-  /** Called once: corosync has ended or closed the connection. */
+  /** Called once: corosync has exited or closed the connection. */
   onLost(problem: string): void;
 }
 
@@ -106,11 +106,11 @@ export function copyMessage(target: Uint8Array, source: unknown, bytes: number):
 
 /**
  * One connection to corosync. `connect`, `join` and `leave` wait for its answer, for as long as it takes. It must be
- * closed before its thread ends: a descriptor that is still watched then ends the process with SIGABRT.
+ * closed before its thread exits: a descriptor that is still watched then kills the process with SIGABRT.
  */
 export class CpgConnection {
   readonly callbacks: CpgCallbacks;
-  /** What the kernel tells its events by. */
+  /** The descriptor through which the kernel signals its events. */
   readonly descriptor: number;
   /** The number of the node that corosync runs as. */
   readonly nodeid: number;
@@ -197,7 +197,7 @@ export class CpgConnection {
     library.finalize(this.#handle);
   }
 
-  /** The kernel tells again of what is left over. */
+  /** The kernel signals again if data is left over. */
   #dispatch(): void {
     let result: number = Result.ok;
     for (let count = 0; count < DISPATCH_MESSAGES_MAX && result === Result.ok && !this.#isClosed; count++) {

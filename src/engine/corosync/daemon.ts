@@ -24,7 +24,7 @@ export interface CorosyncDaemonOptions {
   readonly key: Uint8Array;
   /**
    * `supervise`: corosync is a child of this process. `attach`: another program (systemd) runs it with this
-   * configuration file; it is neither started nor ended here.
+   * configuration file; it is neither started nor stopped here.
    */
   readonly mode: "supervise" | "attach";
   readonly program?: string;
@@ -64,7 +64,7 @@ const KILL_MS = 5_000;
 const STARTING_MS = 5_000;
 const BACK_OFF_FIRST_MS = 250;
 const BACK_OFF_LAST_MS = 30_000;
-/** Who ran for so long is started again at once. */
+/** A corosync that ran for this long is restarted at once. */
 const STABLE_MS = 60_000;
 const ERRORS_CHARACTERS_MAX = 4_000;
 const RELOAD_MS = 15_000;
@@ -111,7 +111,8 @@ export class CorosyncDaemon {
   }
 
   /**
-   * Writes the files and begins; how it goes is told by `onState`, and tried again for as long as it takes.
+   * Writes the files and starts corosync. `onState` reports the progress, and failures are retried for as long as it
+   * takes.
    *
    * @throws MusterError MUSTER_INTERNAL when the files cannot be written
    */
@@ -165,7 +166,7 @@ export class CorosyncDaemon {
     return done;
   }
 
-  /** Ends corosync, unless another program runs it. */
+  /** Stops corosync, unless another program runs it. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#wake?.();
@@ -379,7 +380,7 @@ export class CorosyncDaemon {
   async #apply(text: string): Promise<void> {
     const configuration = this.#read(text);
     const { configurationFile } = this.#options;
-    // One that is just starting may have read the former file: it is to read the new one, too.
+    // A corosync that is just starting may have read the former file: it must read the new one, too.
     await this.#until(() => this.#state.state !== "starting", STARTING_MS);
     const former = this.#fileText();
     writeWhole(configurationFile, text, 0o644);

@@ -29,7 +29,7 @@ const NUMBER_BYTES = 8;
 const INCARNATION_AT = 2;
 const SALT_AT = INCARNATION_AT + NUMBER_BYTES;
 const NUMBER_AT = SALT_AT + SALT_BYTES;
-/** Node, incarnation, salt of the sender's life, number of the message. */
+/** Node, incarnation, salt of the sender's incarnation, number of the message. */
 const HEADER_BYTES = NUMBER_AT + NUMBER_BYTES;
 /** What a message grows by. */
 export const SEAL_BYTES = HEADER_BYTES + TAG_BYTES;
@@ -62,7 +62,7 @@ export class DatagramCipher {
     return Buffer.concat([header, cipher.update(payload), cipher.final(), cipher.getAuthTag()]);
   }
 
-  /** Whose it says it is; `open` proves it. */
+  /** The claimed sender; `open` verifies it. */
   senderOf(message: Buffer, members: readonly Member[]): Member | null {
     if (message.length < SEAL_BYTES) return null;
     const node = message.readUInt16BE(0);

@@ -67,7 +67,7 @@ export class Datagrams {
   /** To the other members; one that is too long is lost, like any other. */
   send(payload: Uint8Array, { only, awaitedBy }: Recipients = {}): void {
     if (payload.length > DATAGRAM_BYTES_MAX || this.#sockets.size === 0) return;
-    // Encrypted once, and not at all if nobody gets it.
+    // Encrypted once, and not at all if there is no recipient.
     let message: Buffer | undefined;
     const sendWhere = (isAwaited: boolean): void => {
       for (const { node } of this.#members)

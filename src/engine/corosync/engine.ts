@@ -34,14 +34,14 @@ export interface CorosyncEngineOptions {
   readonly linkIntervalMs?: number;
   /** Which links are read; asked each time. Default: none. */
   readonly linkNames?: () => readonly LinkName[];
-  /** Its links to the other nodes were looked at again. */
+  /** Its links to the other nodes were checked again. */
   readonly onLinks?: () => void;
-  /** Told what an operator may want to know. */
+  /** Receives notices for the operator. */
   readonly onNotice?: (text: string) => void;
 }
 
 export interface CorosyncEngine extends Engine {
-  /** The links to the other nodes as corosync last told; empty without corosync. */
+  /** The links to the other nodes as corosync last reported them; empty without corosync. */
   links(): readonly LinkState[];
   /** This node has other addresses: fetches are answered there as well. */
   listenOn(addresses: readonly string[]): void;
@@ -55,7 +55,7 @@ export interface Refusal {
   readonly problem: string;
 }
 
-/** Who was refused tries again every few seconds; who has not for so long has given up. */
+/** A refused node retries every few seconds. One that has not for this long has given up. */
 const REFUSAL_MS = 60_000;
 const LINK_INTERVAL_MS = 2_000;
 /** Most bytes that wait for this process alone, while there is no corosync. */
@@ -63,8 +63,8 @@ const OWN_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * The engine for many machines (docs/architecture.md). Members are the processes of one closed process group of
- * corosync that have said who they are; without corosync the only member is this one. corosync itself is the daemon's
- * (daemon.ts) or systemd's: this engine connects whenever there is one.
+ * corosync that have identified themselves; without corosync the only member is this one. corosync itself is the
+ * daemon's (daemon.ts) or systemd's: this engine connects whenever there is one.
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
@@ -136,7 +136,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   }
 
   /**
-   * Resolves after the first membership has been told: this node alone when there is no corosync.
+   * Resolves after the first membership has been delivered: this node alone when there is no corosync.
    *
    * @throws MusterError MUSTER_VERSION_MISMATCH, MUSTER_NODE_IN_USE, MUSTER_INVALID_ARGUMENT (another node's corosync)
    */
@@ -236,7 +236,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
 
   #onMembers(members: readonly Member[]): void {
     if (this.#isOver) return;
-    // What was sent while alone belongs to the membership before this one.
+    // Messages sent while alone belong to the membership before this one.
     this.#deliverOwn();
     if (this.#isOver) return;
     this.#isAlone = false;

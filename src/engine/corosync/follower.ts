@@ -35,7 +35,7 @@ export class ConfigurationFollower {
     if (!this.#isFollowing) void this.#follow();
   }
 
-  /** What was not taken so far is no longer tried. */
+  /** Stops retrying a configuration that has not been accepted yet. */
   stop(): void {
     this.#wanted = null;
     this.#problem = null;

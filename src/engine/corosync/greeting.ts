@@ -3,7 +3,7 @@ import { MEMBER_BYTES, readMember, writeMember } from "../local/frames.ts";
 import { lowestOf } from "./hello.ts";
 import type { Versions } from "./hello.ts";
 
-/** What a caller of a transfer says first: protocol versions, who it is, whom it means, and of which cluster. */
+/** The first message of a transfer: protocol versions, the caller, the intended recipient, and the cluster. */
 export interface Greeting extends Versions {
   readonly from: Member;
   readonly to: Member;

@@ -4,13 +4,13 @@ import type { NodeId } from "../../model/identifiers.ts";
 const CALM_MS = 1_000;
 /** Half of the time after which a node counts as not heard: heartbeats are back before it has passed. */
 const DATAGRAM_MS = 500;
-/** One heartbeat that is late does not end the calm; one that is lost does. */
+/** A late heartbeat does not break the calm state; a lost one does. */
 const SAID_MS = 1_500;
 
 /**
  * When a heartbeat can be left out; pure. The members of a view send each other ticks as datagrams, which prove as well
- * as a heartbeat that one hears the other. A node that gets them from all others is *calm*, and says so. While all are,
- * one heartbeat a second is enough. A node of an earlier release never says it, and gets all of them.
+ * as a heartbeat that one hears the other. A node that gets them from all others is *calm*, and announces that. While
+ * all are, one heartbeat a second is enough. A node of an earlier release never announces it, and gets all of them.
  */
 export class HeartbeatPace {
   readonly #datagramAtMs = new Map<NodeId, number>();

@@ -15,7 +15,7 @@ export interface HeartbeatOptions {
   readonly self: NodeId;
   /** Fingerprint of this machine's key: a number is given to another one when its machine was evicted. */
   readonly machine: string;
-  /** Of the cluster; what is not signed with it is not listened to. */
+  /** The cluster's key material. Heartbeats that are not signed with it are ignored. */
   readonly key: KeySource;
   readonly port: number;
   /** All nodes and where they are reached; asked each time, because nodes come and go. */
@@ -35,12 +35,12 @@ export interface HeartbeatOptions {
   /** The votes as far as this node knows them. */
   readonly votes: () => KnownVotes;
   /**
-   * Whether this node is in a view: only then is its list of the nodes the cluster's, and may it tell a machine that it
-   * is none.
+   * Whether this node is in a view: only then is its list of the nodes the cluster's, and may it notify a machine that
+   * it is not a member.
    */
   readonly hasView: () => boolean;
   readonly nowMs: () => number;
-  /** Of the profile. With a long one, this node waits longer before it withdraws. */
+  /** The token of the profile. With a long one, this node waits longer before it withdraws. */
   readonly tokenMs?: number;
   /** This node is to stop its engine, and why; null = it may run again. */
   readonly onAside: (reason: string | null) => void;
@@ -97,7 +97,7 @@ const PERIOD_OF_MANY_MS = 500;
 const MANY_NODES = 16;
 /** So many periods without a message are silence. */
 const HEARD_PERIODS = 4;
-/** What is known of others through others is a little older. */
+/** Relayed information about other nodes is a little older. */
 const ROW_PERIODS = 8;
 const GRACE_MS = 10_000;
 /** A node of which nothing came for so long is not heard. */
@@ -116,7 +116,7 @@ export class Heartbeat {
   readonly #keys: () => readonly KeyObject[];
   readonly #incarnation: number;
   readonly #standing: StandingAside;
-  /** Newest row of each node, told by itself or passed on. */
+  /** Newest row of each node, received directly or relayed. */
   readonly #rows = new Map<NodeId, Known>();
   /** The newest heartbeat that came from each node itself. Unlike its row, it is kept when the node is silent. */
   readonly #newest = new Map<NodeId, { readonly incarnation: number; readonly sequence: number }>();
@@ -177,7 +177,7 @@ export class Heartbeat {
     this.#sockets.clear();
   }
 
-  /** Whether the node itself says something, in a view or not. */
+  /** Whether the node itself sends heartbeats, in a view or not. */
   hears(node: NodeId): boolean {
     return this.#options.nowMs() - this.#pace.heartbeatAtMs(node) < HEARD_MS;
   }
@@ -238,7 +238,7 @@ export class Heartbeat {
   }
 
   #send(message: Buffer, address: string): void {
-    // What cannot be sent is not heard: that is all there is to it.
+    // Ignore send errors: the heartbeat simply counts as lost.
     this.#sockets.get(familyOf(address))?.send(message, address);
   }
 

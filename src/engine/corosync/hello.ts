@@ -21,16 +21,16 @@ export function lowestOf({ protocolVersion, lowestVersion = protocolVersion }: V
 }
 
 /**
- * What processes of a group say about themselves before anything else. Every message begins with its type:
- * `Frame.Hello` or `Frame.Multicast`. The layout of a hello never changes, so that versions can tell each other:
+ * The first message of each process in a group. Every message begins with its type: `Frame.Hello` or `Frame.Multicast`.
+ * The layout of a hello never changes, so that versions can recognize each other:
  *
- * type (1) magic (4) protocol version (32 bits) member (12) connection (8, chance) flags (1) lowest version (32 bits)
+ * type (1) magic (4) protocol version (32 bits) member (12) connection (8, random) flags (1) lowest version (32 bits)
  */
 export interface Hello extends Versions {
   readonly member: Member;
-  /** Tells a process its own hello, whatever number corosync knows it by. */
+  /** Lets a process recognize its own hello, whatever number corosync knows it by. */
   readonly connection: string;
-  /** The sender has told its service of a membership: it is one of us, not one who asks. */
+  /** The sender has delivered a membership to its service: it is a member, not a candidate. */
   readonly isWelcome: boolean;
   /** The sender lacks the hello of a process. */
   readonly wantsAnswer: boolean;

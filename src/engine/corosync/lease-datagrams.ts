@@ -7,7 +7,7 @@ import { Datagrams } from "./datagrams.ts";
 export interface LeaseDatagramOptions {
   readonly clusterId: string;
   readonly self: Member;
-  /** Of the cluster: the first one encrypts, and all are accepted. */
+  /** The cluster keys: the first one encrypts, and all are accepted. */
   readonly keys: readonly Uint8Array[];
   /** The same on all nodes, and not that of the engine's own datagrams. */
   readonly port: number;
@@ -17,7 +17,7 @@ export interface LeaseDatagramOptions {
 /** What a sender knows of how its last ticks went. */
 export interface TickCare {
   readonly isUnanswered: boolean;
-  /** While all is healthy, something of each member comes more often. */
+  /** In a healthy cluster, messages from each member arrive more often than this. */
   readonly quietMs: number;
 }
 
@@ -28,7 +28,7 @@ export type NodeAddresses = readonly (readonly [NodeId, readonly string[]])[];
 const MEMBERS_MAX = 16;
 
 /**
- * Ticks of the lease as datagrams, over one link after the other. They say by themselves whether they arrive: as all
+ * Ticks of the lease as datagrams, over one link after the other. They show by themselves whether they arrive: as all
  * members answer, one that is quiet may not have got them, or knows them from the group alone.
  */
 export class LeaseDatagrams {
@@ -62,7 +62,7 @@ export class LeaseDatagrams {
     this.#datagrams.start();
   }
 
-  /** Those in the view: nobody else has an answer that counts. */
+  /** The members of the view. Only their answers count. */
   follow(members: readonly Member[]): void {
     this.#datagrams.follow(members);
     this.#others = members.filter((member) => !sameMember(member, this.#self));

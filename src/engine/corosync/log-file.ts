@@ -7,7 +7,7 @@ const READ_BYTES_MAX = 256 * 1024;
 const PORT_HELD =
   /knet_link_set_config failed: Address already in use|Unable to bind listener socket: Address already in use/;
 const PROBLEM = /\b(?:error|crit|alert|emerg)\s+\[\w+\s*\]\s*(.*)$/;
-/** Says that it ends, not why. */
+/** These lines show that corosync exits, but not why. */
 const EPILOGUE = /Corosync Cluster Engine exiting with status/;
 
 export class LogFile {
@@ -18,7 +18,7 @@ export class LogFile {
     this.#path = path;
   }
 
-  /** What comes from now on is looked at. */
+  /** Only lines written from now on are read. */
   mark(): void {
     try {
       this.#offset = statSync(this.#path).size;

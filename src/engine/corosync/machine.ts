@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 
-/** What the supervisor of corosync looks at and does on its machine. */
+/** The checks and actions of corosync's supervisor on the local machine. */
 
 /** Services of corosync that clients talk to; the names are in the names of their shared memory. */
 const SERVICES = "cpg|cmap|cfg|quorum|votequorum";
@@ -40,7 +40,7 @@ export function lockHolder(lockFile: string): ProcessFound | null {
   try {
     pid = Number(readFileSync(lockFile, "utf8").trim());
   } catch {
-    return null; // it never started, or it ended in order
+    return null; // it never started, or it exited cleanly
   }
   return isCorosync(pid) ? { pid, words: wordsOf(pid) } : null;
 }
@@ -65,7 +65,7 @@ function wordsOf(pid: number): string[] {
   }
 }
 
-/** The configuration file that a corosync was started with, as far as its words say. */
+/** The configuration file that a corosync was started with, according to its command line. */
 export function configurationOf(found: ProcessFound): string | null {
   const at = found.words.indexOf("-c");
   return at < 0 ? null : (found.words[at + 1] ?? null);

@@ -2,7 +2,7 @@ import type { ErrorBody } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { LinkName, LinkState } from "./cmap.ts";
 
-/** What the engine and its thread say to each other. A session is one connection to corosync; they are numbered. */
+/** Messages between the engine and its thread. A session is one connection to corosync; they are numbered. */
 
 export interface WorkerOptions {
   readonly self: Member;
@@ -15,7 +15,7 @@ export interface WorkerOptions {
 export type ToWorker =
   /** Frames of type Multicast, for this session only. */
   | { readonly type: "send"; readonly session: number; readonly frames: Uint8Array }
-  /** Ends this session if it is still the present one, and begins another. */
+  /** Closes this session if it is still the present one, and begins another. */
   | { readonly type: "drop"; readonly session: number; readonly problem: string }
   | { readonly type: "readLinks"; readonly names: readonly LinkName[] }
   | { readonly type: "stop" };
@@ -24,7 +24,7 @@ export type FromWorker =
   /** Frames of type Members and Deliver; the first of a session is its first membership. */
   | { readonly type: "batch"; readonly session: number; readonly frames: Uint8Array }
   | { readonly type: "lost"; readonly session: number; readonly problem: string }
-  /** There is no corosync to connect to; tried again until there is. Told once until there is a session. */
+  /** There is no corosync to connect to; tried again until there is. Sent once until there is a session. */
   | { readonly type: "unreachable"; readonly problem: string }
   | { readonly type: "notice"; readonly text: string }
   /** A node is in the group and cannot be a member. */

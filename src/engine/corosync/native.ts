@@ -2,7 +2,7 @@ import koffi from "koffi";
 
 /** What the bindings of corosync's libraries share. Loaded in threads and children of their own only. */
 
-/** Results of corosync's libraries (corotypes.h); only those that are told apart. */
+/** Results of corosync's libraries (corotypes.h); only those that are handled separately. */
 export const Result = { ok: 1, library: 2, tryAgain: 6, badHandle: 9, access: 11, notExist: 12, exist: 14 } as const;
 
 const NAMES: Readonly<Record<number, string>> = {
@@ -77,7 +77,7 @@ export function bind<Name extends string>(
 }
 
 /**
- * A function that may be called from C: an exception that leaves it would end the process with SIGSEGV, so it is
+ * A function that may be called from C: an exception that leaves it would kill the process with SIGSEGV, so it is
  * thrown again outside.
  */
 export function guarded<Values extends unknown[]>(callback: (...values: Values) => void): (...values: Values) => void {

@@ -3,8 +3,8 @@ import { shareVersion } from "./hello.ts";
 import type { Hello, Versions } from "./hello.ts";
 
 /**
- * Who is in the process group, and which of the processes are members: those whose hello was heard since they came,
- * with a version in common with us, of each node the highest incarnation. Pure.
+ * Tracks which processes are in the process group, and which of them are members: those whose hello was heard since
+ * they came, with a version in common with us, of each node the highest incarnation. Pure.
  */
 
 /** A process as corosync names it. */
@@ -55,7 +55,7 @@ export class Roster {
     return this.#selfKey !== null;
   }
 
-  /** Processes that have not said who they are. */
+  /** Processes that have not identified themselves. */
   get unknown(): number {
     return [...this.#processes.values()].filter((process) => process.hello === null).length;
   }
@@ -88,7 +88,7 @@ export class Roster {
     };
     for (const { nodeid, pid } of left) remove(keyOf(nodeid, pid));
     const joinedKeys = new Set(joined.map(({ nodeid, pid }) => keyOf(nodeid, pid)));
-    // A process that joins while it is listed has been away: what it said before no longer counts.
+    // A process that joins while it is listed has been away: its earlier hello no longer counts.
     for (const key of joinedKeys) remove(key);
     const presentKeys = new Set(present.map(({ nodeid, pid }) => keyOf(nodeid, pid)));
     for (const key of this.#processes.keys()) if (!presentKeys.has(key)) remove(key);
@@ -110,7 +110,7 @@ export class Roster {
     return { isChanged, hasNew };
   }
 
-  /** A process has said who it is. */
+  /** A process has identified itself. */
   hear(nodeid: number, pid: number, hello: Hello): Meaning {
     const process = this.#processes.get(keyOf(nodeid, pid));
     if (process === undefined) return NOTHING;

@@ -28,7 +28,7 @@ export interface SessionOptions extends Versions {
   readonly onOver: (error: MusterError) => void;
 }
 
-/** How long the first membership waits for those who have not said who they are. */
+/** How long the first membership waits for processes that have not identified themselves. */
 const WELCOME_MS = 300;
 /** How long a hello may be missing before it is asked for; doubled up to the second figure. */
 const ASK_FIRST_MS = 500;
@@ -41,7 +41,7 @@ const SENT_KEPT_MAX = 1_024;
 /** So many messages are sent at one go, so that receiving is not starved. */
 const SEND_MESSAGES_MAX = 256;
 const BATCH_BYTES_MAX = 256 * 1024;
-/** What waits for the first membership; beyond, it is told at once. */
+/** The limit on data that waits for the first membership. Beyond it, the membership is delivered at once. */
 const HELD_BYTES_MAX = 4 * 1024 * 1024;
 
 export class Session implements CpgCallbacks {
@@ -56,13 +56,13 @@ export class Session implements CpgCallbacks {
   #isPumping = false;
   #isPumpDue = false;
   #isJoined = false;
-  /** Set when the engine has been told of a membership. */
+  /** Set when the engine has been notified of a membership. */
   #isWelcome = false;
   /** No hello is missing. */
   #isLate = false;
   #isHelloDue = false;
   #wantsAnswer = false;
-  /** The members have changed since the engine was told. */
+  /** The members have changed since the engine was notified. */
   #isStale = false;
   #askMs = ASK_FIRST_MS;
   #isAsking = false;
@@ -82,7 +82,7 @@ export class Session implements CpgCallbacks {
     }
   }
 
-  /** What the kernel tells its events by. */
+  /** The descriptor through which the kernel signals its events. */
   get descriptor(): number {
     return this.#cpg.descriptor;
   }
@@ -140,7 +140,7 @@ export class Session implements CpgCallbacks {
   onMessage(nodeid: number, pid: number, source: unknown, bytes: number): void {
     if (this.#isOver || bytes === 0) return;
     const member = this.#roster.memberOf(nodeid, pid);
-    // Who is not a member is only asked for its name.
+    // A process that is not a member is only asked to identify itself.
     if (member === null && bytes > MESSAGE_OF_STRANGER_BYTES_MAX) return;
     if (member !== null && this.#isStale && this.#isWelcome) this.#tellMembers();
     const message = this.#batch.reserve(bytes);
@@ -163,7 +163,7 @@ export class Session implements CpgCallbacks {
     }
     if (isChanged) {
       this.#isStale = true;
-      // What was held of a process that is gone would come after the membership without it.
+      // Buffered messages of a process that is gone would come after the membership without it.
       if (!this.#isWelcome) this.#batch.clear();
     }
     if (!hasNew) return;
@@ -201,7 +201,7 @@ export class Session implements CpgCallbacks {
 
   #tellMembers(): void {
     this.#isStale = false;
-    // Until it has heard itself there are no members; it is told when it has.
+    // There are no members until it has received its own hello. The engine is notified then.
     if (this.#roster.isHeard) this.#batch.members(this.#roster.members);
   }
 
@@ -283,7 +283,7 @@ export class Session implements CpgCallbacks {
       this.#later(0, () => this.#lose(error.message));
     } finally {
       this.#isPumping = false;
-      // What was sent is let go of, also when there is always more.
+      // Release sent messages even if the queue never empties.
       if (this.#queueHead === this.#queue.length || this.#queueHead > SENT_KEPT_MAX) {
         this.#queue = this.#queue.slice(this.#queueHead);
         this.#queueHead = 0;

@@ -1,6 +1,6 @@
 /**
- * Words that the engine and its thread share, so that either can look at the other without waiting for it. Counters of
- * bytes go round at 2^32; only their differences are looked at.
+ * Words that the engine and its thread share, so that either can observe the other without waiting for it. Counters of
+ * bytes wrap at 2^32; only their differences are used.
  */
 
 export const Word = {

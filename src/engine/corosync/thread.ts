@@ -13,8 +13,8 @@ import { createWords, DESCRIPTORS, distance, Waits, Word } from "./shared.ts";
 
 /**
  * The engine's side of its thread: bounds what waits for it, watches whether it is held up, and replaces it. A thread
- * that waits in a call cannot be ended (and must not be: see CpgConnection); shutting its descriptors down ends the
- * waiting, or corosync does by answering or dying.
+ * that waits in a call cannot be terminated (and must not be: see CpgConnection); shutting its descriptors down
+ * interrupts the wait, or corosync does by answering or dying.
  */
 
 export interface CorosyncThreadOptions {
@@ -38,7 +38,7 @@ export interface CorosyncThreadOptions {
 
 /** Most bytes that wait for the thread; beyond, the connection is given up. */
 const UNSENT_BYTES_MAX = 8 * 1024 * 1024;
-/** Looks at the thread in the time after which it counts as held up. */
+/** The number of checks of the thread within the time after which it counts as stalled. */
 const LOOKS = 6;
 /** How long a thread is given to close. */
 const STOP_MS = 2_000;
@@ -46,7 +46,7 @@ const STOP_MS = 2_000;
 const SHUTDOWN_MS = 2_500;
 /** How long the end of the process waits for the thread to leave. */
 const EXIT_MS = 500;
-/** A thread that ended by itself is started again after this. */
+/** A thread that exited by itself is started again after this. */
 const RESTART_MS = 1_000;
 /** So many threads that do not come back from a call are left behind; then this incarnation is over. */
 const ABANDONED_MAX = 2;
@@ -138,7 +138,7 @@ export class CorosyncThread {
     this.#unsentBytes += HEADER_BYTES + payload.length;
   }
 
-  /** @returns when the thread has ended, or has been left behind because it waits in a call */
+  /** @returns when the thread has exited, or has been left behind because it waits in a call */
   async stop(): Promise<void> {
     if (this.#isOver) return;
     this.#flush();
@@ -339,7 +339,7 @@ export class CorosyncThread {
     });
   }
 
-  /** Ends what the thread waits for, and its membership at the others. */
+  /** Interrupts the thread's blocking call, and drops its membership on the other nodes. */
   #shutDown(): void {
     for (const word of DESCRIPTORS) {
       const descriptor = Atomics.load(this.#words, word);
@@ -348,8 +348,9 @@ export class CorosyncThread {
   }
 
   /**
-   * The process ends without `stop`, or with a thread that was left behind. Node would end the thread in the middle of
-   * what it does, or wait for it for ever: so it is asked to close, and otherwise the process ends without it.
+   * The process exits without `stop`, or with a thread that was left behind. Node would terminate the thread in the
+   * middle of what it does, or wait for it for ever: so it is asked to close, and otherwise the process exits without
+   * it.
    */
   #leaveAtExit(code: number): void {
     if (!this.#isOver) this.#post({ type: "stop" });

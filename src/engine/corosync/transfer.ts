@@ -76,7 +76,7 @@ export class Transfer {
   }
 
   /**
-   * Listens on every address that is there; the others are tried again, and told of.
+   * Listens on every address that is there; the others are retried and logged.
    *
    * @throws MusterError MUSTER_ADDRESS_IN_USE and others when none can be listened on
    */
@@ -240,7 +240,7 @@ export class Transfer {
     };
   }
 
-  /** @returns the caller when it is who it says it is, and means this member */
+  /** @returns the caller when its identity is verified, and it addresses this member */
   #admit(channel: Channel, socket: TLSSocket, type: number, body: Buffer): Member | null {
     const { clusterId, self, protocolVersion } = this.#options;
     const greeting = type === Frame.Hello ? decodeGreeting(body) : null;

@@ -52,7 +52,7 @@ function handle(message: ToWorker): void {
   }
 }
 
-// Ending with a descriptor that is still watched would end the process: see CpgConnection.
+// Exiting with a descriptor that is still watched would crash the process: see CpgConnection.
 process.on("uncaughtException", (error) => {
   end(() => tell({ type: "over", error: MusterError.from(error).toBody() }));
 });
@@ -63,7 +63,7 @@ function tell(message: FromWorker, handedOver: ArrayBuffer[] = []): void {
   port.postMessage(message, handedOver);
 }
 
-/** Says what is waited for while it is. */
+/** Publishes what the thread is waiting for, for the duration of the call. */
 function waiting<Result>(what: number, call: () => Result): Result {
   Atomics.store(words, Word.waits, what);
   try {
@@ -160,7 +160,7 @@ function closeLinks(): void {
   tell({ type: "links", links: [] });
 }
 
-/** Closes everything; then the thread ends by itself, because nothing is left to wait for. */
+/** Closes everything; then the thread exits by itself, because nothing is left to wait for. */
 function end(last: () => void): void {
   if (isOver) return;
   isOver = true;

@@ -119,7 +119,7 @@ export class DirectServer {
 /**
  * Asks another member.
  *
- * @param onOpen hands over what ends the attempt early
+ * @param onOpen gets a function that cancels the attempt
  * @throws MusterError MUSTER_LIMIT, MUSTER_NOT_REACHABLE, MUSTER_TIMEOUT, MUSTER_BUSY, MUSTER_VERSION_MISMATCH
  */
 export function fetchFrom(

@@ -48,7 +48,7 @@ export class FrameReader {
   }
 
   /**
-   * @param onFrame is called for each frame; false ends the reading (the connection is gone)
+   * @param onFrame is called for each frame; false stops the reading (the connection is gone)
    * @throws MalformedFrame when a frame is longer than allowed
    */
   push(chunk: Buffer, onFrame: (type: number, body: Buffer) => boolean): void {

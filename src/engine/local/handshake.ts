@@ -6,16 +6,16 @@ import { Frame, frame, MalformedFrame, MEMBER_BYTES, readMember, writeMember } f
 import { GRACE_MS } from "./timing.ts";
 
 /**
- * Abstract sockets have no permissions: any process on the machine may bind or connect. So both sides first prove
- * that they hold the key of the cluster, by HMAC-SHA256 over everything said: roles, versions, members, both
- * nonces, and the name of the socket (so that a stranger cannot pass our words on to a socket of another name).
+ * Abstract sockets have no permissions: any process on the machine may bind or connect. So both sides first prove that
+ * they hold the key of the cluster, by HMAC-SHA256 over everything exchanged: roles, versions, members, both nonces,
+ * and the name of the socket (so that a stranger cannot relay our messages to a socket of another name).
  *
- * caller  Hello(role, version, member, nonce)
- * callee  Challenge(version, member, nonce, proof)
- * caller  Proof(proof)
- * callee  Welcome | Refused(reason)
+ * caller Hello(role, version, member, nonce)
+ * callee Challenge(version, member, nonce, proof)
+ * caller Proof(proof)
+ * callee Welcome | Refused(reason)
  *
- * Layout of Hello and Challenge never changes, so that different versions can tell each other.
+ * Layout of Hello and Challenge never changes, so that different versions can recognize each other.
  */
 
 export const Role = { member: 1, probe: 2, direct: 3 } as const;
@@ -100,8 +100,8 @@ export function call(
 }
 
 /**
- * The called side. `onPeer` is called when the caller has proved the key and speaks our version; it answers with
- * {@link welcome} or {@link refuse}. A caller that fails is told and closed.
+ * The called side. `onPeer` is called when the caller has proved the key and speaks our version; it answers with {@link
+ * welcome} or {@link refuse}. A caller that fails is notified and disconnected.
  */
 export function answer(
   channel: Channel,

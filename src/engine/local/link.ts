@@ -12,7 +12,7 @@ import type { Timing } from "./timing.ts";
 
 export type LinkEnd =
   | CallFailure
-  /** No process listens, or the connection ended. */
+  /** No process listens, or the connection closed. */
   | { readonly kind: "gone" }
   /** Connected, but no handshake in time. */
   | { readonly kind: "silent" }
@@ -23,7 +23,7 @@ export interface LinkOptions {
   readonly socketName: string;
   readonly credentials: Credentials;
   readonly timing: Timing;
-  /** `probe` only finds out whether a sequencer of ours listens: it is welcomed and ends. */
+  /** `probe` only finds out whether a sequencer of ours listens: it is welcomed and disconnects. */
   readonly role: typeof Role.member | typeof Role.probe;
   readonly onWelcome: (sequencer: Member) => void;
   readonly onMembers: (members: readonly Member[]) => void;
@@ -140,5 +140,5 @@ export class Link {
 }
 
 function nothing(): void {
-  // the end has been told
+  // The close has already been reported.
 }

@@ -27,7 +27,7 @@ export interface LocalEngineOptions {
   readonly hangTimeoutMs?: number;
   /** Default: a sixth of the hang time-out. */
   readonly pingIntervalMs?: number;
-  /** Told what an operator may want to know: strangers on our names, a sequencer that moved. */
+  /** Receives notices for the operator: strangers on our names, a sequencer that moved. */
   readonly onNotice?: (text: string) => void;
 }
 
@@ -77,14 +77,14 @@ class LocalEngine implements Engine {
   #sequencer: Sequencer | null = null;
   #watching: NodeJS.Timeout | null = null;
   #link: Link | null = null;
-  /** Ends connections that are being tried. */
+  /** Cancels pending connection attempts. */
   readonly #attempts = new Set<() => Promise<void>>();
   #seeking: Promise<void> = Promise.resolve();
   /** Set with the first membership of a connection: before, nothing can be sent. */
   #isMember = false;
   /** Lower generations are behind us. */
   #floor = 1;
-  /** Who is awaited when this node becomes the sequencer: the last members without the last sequencer. */
+  /** The nodes to wait for when this node becomes the sequencer: the last members without the last sequencer. */
   #expected: readonly Member[] | null = null;
   #lastSequencer: Member | null = null;
   #wake: (() => void) | null = null;
@@ -98,7 +98,7 @@ class LocalEngine implements Engine {
   }
 
   /**
-   * Resolves after the first membership has been told.
+   * Resolves after the first membership has been delivered.
    *
    * @throws MusterError MUSTER_VERSION_MISMATCH, MUSTER_NODE_IN_USE
    */
@@ -322,7 +322,7 @@ class LocalEngine implements Engine {
     }
   }
 
-  /** The connection that made this node a member ended. */
+  /** The connection that made this node a member has closed. */
   #onDisconnect(generation: number, end: LinkEnd): void {
     this.#link = null;
     this.#isMember = false;

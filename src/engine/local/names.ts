@@ -38,7 +38,7 @@ export class Generations {
   }
 
   /**
-   * One look at who listens. Both answers come from the same look: a node that sees no sequencer must want the same
+   * One scan of the listeners. Both answers come from the same scan: a node that sees no sequencer must want the same
    * number as all others who saw none.
    *
    * @param floor lower generations are of no interest
@@ -70,7 +70,7 @@ export class Generations {
     this.#mark(generation, performance.now() + SILENT_MS);
   }
 
-  /** The listener closed before it said anything: it is ending, or a stranger. */
+  /** The listener closed before it sent anything: it is exiting, or a stranger. */
   strike(generation: number): void {
     const listener = this.#find(generation);
     if (listener === undefined) return;

@@ -145,7 +145,7 @@ export class Sequencer {
     connection.heardAt = performance.now();
     switch (type) {
       case Frame.Multicast:
-        // Before its first membership a member has nothing to say.
+        // Before its first membership a member has nothing to send.
         if (this.#members.get(connection.member.node) !== connection) return;
         return this.#append(deliverHeader(connection.member, body.length), body);
       case Frame.Pong:

@@ -1,6 +1,6 @@
 /** Times of the embedded engine, all derived from one. In milliseconds. */
 export interface Timing {
-  /** Between two pings, and between two looks at who has been silent. */
+  /** The interval between pings, and between checks for silent members. */
   readonly pingMs: number;
   /** Silence after which the other side counts as hung: noticed within `hangTimeoutMs`. */
   readonly silenceMs: number;
@@ -24,8 +24,8 @@ export function timingOf(hangTimeoutMs: number, pingIntervalMs?: number): Timing
 }
 
 /**
- * Looks at the clock at every turn and tells how long this process itself stood still, so that it does not
- * take its own pause for the silence of others.
+ * Reads the clock at every turn and reports how long this process itself was stalled, so that it does not take its own
+ * pause for the silence of others.
  */
 export class PauseMeter {
   readonly #expectedMs: number;
@@ -40,7 +40,7 @@ export class PauseMeter {
     return Math.max(0, performance.now() - this.#last - this.#expectedMs);
   }
 
-  /** Begins a new turn. @returns what {@link peek} would have said */
+  /** Begins a new turn. @returns what {@link peek} would have returned */
   turn(): number {
     const pausedMs = this.peek();
     this.#last = performance.now();
@@ -49,7 +49,7 @@ export class PauseMeter {
 }
 
 /**
- * Most bytes that wait in the sequencer for one member; who is further behind is dropped. Generous, because a
+ * Most bytes that wait in the sequencer for one member; a member that is further behind is dropped. Generous, because a
  * process that the machine does not run for a few hundredths of a second in a flood is not slow: it waits its turn.
  */
 export const MEMBER_QUEUE_BYTES_MAX = 32 * 1024 * 1024;
@@ -57,5 +57,5 @@ export const MEMBER_QUEUE_BYTES_MAX = 32 * 1024 * 1024;
 export const SENDER_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** The common stream is passed on when it has this size, at the latest. */
 export const STREAM_BYTES_MAX = 1024 * 1024;
-/** How long the last bytes of a connection that ends may take, in milliseconds. */
+/** How long the last bytes of a closing connection may take, in milliseconds. */
 export const GRACE_MS = 100;

@@ -8,9 +8,9 @@ export function isEvidence(terms: LeaseTerms, echoing: readonly LeaseMember[]): 
 }
 
 /**
- * The newest tick for which there is evidence; 0 = none. `echoed` is what each peer was heard to
- * echo under these very terms, `vouched` what this node vouches for by the same rule. Ticks up to `known` are not
- * looked at: it is the answer if there is no newer one.
+ * The newest tick for which there is evidence; 0 = none. `echoed` is what each peer was heard to echo under these very
+ * terms, `vouched` what this node vouches for by the same rule. Ticks up to `known` are not checked: it is the answer
+ * if there is no newer one.
  */
 export function newestEvidence(
   terms: LeaseTerms,

@@ -7,11 +7,11 @@ export interface Renewal {
   readonly leaseMs: number;
 }
 
-/** So many of them within the window are no accident any more. */
+/** This many late renewals within the window indicate a real problem. */
 const LATE_MIN = 3;
 const LATE_KEPT = 16;
 const WINDOW_MS = 300_000;
-/** A change of the view lets every lease run out and says nothing of the machine; it takes a few leases. */
+/** Every lease expires in a view change, which implies nothing about the machine. The change takes a few leases. */
 const VIEW_CHANGE_LEASES = 8;
 
 /** Whether less was left than the time from one tick to the next: one more that is lost, and it runs out. */
@@ -20,7 +20,7 @@ export function isLate({ leftMs, leaseMs }: Pick<Renewal, "leftMs" | "leaseMs">)
 }
 
 /**
- * Whether the lease is renewed late again and again, because the machine or its network is too slow. It begins with the
+ * Whether the lease is repeatedly renewed late, because the machine or its network is too slow. It begins with the
  * third time in five minutes, and is over when there was none for as long.
  */
 export class LateRenewals {

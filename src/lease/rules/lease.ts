@@ -23,7 +23,7 @@ export class LeaseWorker {
   #number = 0;
   /** The newest own tick that this node echoes itself, by the rule for all echoes. */
   #vouched = 0;
-  /** The first tick of these terms: an older one is nobody's evidence under them. */
+  /** The first tick of these terms: an older one never counts as evidence under them. */
   #firstOfTerms = 1;
   /** The newest tick for which evidence was gathered. */
   #evidenced = 0;
@@ -99,7 +99,7 @@ export class LeaseWorker {
     yield* this.#sayHeld(true);
   }
 
-  /** The cluster is on hold until then; null = not any more: the next evidence opens the gate for one lease again. */
+  /** The cluster is on hold until then; null = no longer: the next evidence opens the gate for one lease again. */
   hold(untilMs: number | null): void {
     this.#heldUntilMs = untilMs;
   }
@@ -123,7 +123,7 @@ export class LeaseWorker {
     if (terms !== null && this.#pace.isDue(nowMs, this.tickMs)) yield* this.#round(terms);
   }
 
-  /** Ends everything if the main loop stands still. */
+  /** Shuts everything down if the main loop stalls. */
   *#goesOn(nowMs: number): LeaseProgram<boolean> {
     const aliveMs = yield { do: "load", cell: "mainAlive", node: OWN };
     if (nowMs - aliveMs <= this.#lengths.acting(this.#terms?.weights ?? []).mainLoopLimitMs) return true;
@@ -166,11 +166,13 @@ export class LeaseWorker {
     if (isNew) yield* this.#reply(terms, known === undefined);
   }
 
-  /** A message that says the last tick's number again is that tick, doubled, with newer echoes: nobody answers it. */
+  /**
+   * A message that repeats the last tick's number is a duplicate of that tick with newer echoes, and is not answered.
+   */
   *#reply(terms: LeaseTerms, isFirst: boolean): LeaseProgram {
     const nowMs = yield { do: "readClock" };
     const answer = this.#pace.answer(nowMs, this.tickMs, isFirst);
-    // Who always answers with a tick has no beat.
+    // A node that always answers with a tick has no beat.
     if (answer === "nothing" || !(yield* this.#goesOn(nowMs))) return;
     if (answer === "tick") return yield* this.#round(terms);
     const heard = yield* this.#echoes(terms);
@@ -233,8 +235,8 @@ export class LeaseWorker {
   }
 
   /**
-   * The echo rule. What passes the checks after `lastEcho` was stored may be sent at any later time: who accepts has
-   * seen the store.
+   * The echo rule. What passes the checks after `lastEcho` was stored may be sent at any later time: the accepting
+   * thread has seen the store.
    */
   *#echoes(terms: LeaseTerms): LeaseProgram<readonly (readonly [NodeId, number])[]> {
     const echoes: (readonly [NodeId, number])[] = [];
@@ -290,7 +292,7 @@ export class LeaseWorker {
     yield { do: "held", isHeld };
   }
 
-  /** Those that are over, of ticks that are not pointed at any more. */
+  /** Drops the expired entries of ticks that the gate no longer points at. */
   #forgetPermits(nowMs: number): void {
     for (const [number, { untilMs }] of this.#permits) {
       if (untilMs > nowMs || number > this.#number - GATE_SLOTS) return;
@@ -299,9 +301,9 @@ export class LeaseWorker {
   }
 }
 
-/** In P: everybody answers the ticks of those that tick most. */
+/** In units of P: every node answers the ticks of the nodes that tick most often. */
 const QUIET_TICKS = 2.5;
-/** In whole steps, so that the kernel is told the same for a while; the others wait longer than that. */
+/** In whole steps, so that the kernel gets the same value for a while; the others wait longer than that. */
 const HELD_STEP_MS = 10_000;
 
 function heldLengthMs(leftMs: number): number {

@@ -6,7 +6,7 @@ import { OWN, weightsNumber } from "./steps.ts";
 import type { LeaseMember, LeaseProgram, LeaseTerms } from "./steps.ts";
 import { TakeoverWaitBook, waitSince, longerWait } from "./takeover-waits.ts";
 
-/** What of ACTIVE matters here. */
+/** The fields of ACTIVE that the lease needs. */
 export interface ActiveView {
   readonly epoch: number;
   readonly members: readonly LeaseMember[];
@@ -15,19 +15,19 @@ export interface ActiveView {
   readonly holds: readonly TakeoverWait[];
 }
 
-/** What of an INSTALL matters here. */
+/** The fields of an INSTALL that the lease needs. */
 export interface AcceptedInstall {
   readonly epoch: number;
-  /** Configured nodes that are no members. */
+  /** Configured nodes that are not members. */
   readonly excluded: readonly NodeId[];
   /** In force in the base: the newest first, and its predecessor if none of the STATEs knew it to be committed. */
   readonly weights: readonly Weights[];
 }
 
 /**
- * The main thread's side of the lease: it hands terms to the worker and knows what it has to say
- * in an ACCEPT. Its programs are run to their end before the main thread sends anything that
- * follows from them: the ACCEPT, or an acknowledgement under the new terms.
+ * The main thread's side of the lease: it hands terms to the worker and knows what it has to report in an ACCEPT. Its
+ * programs are run to completion before the main thread sends anything that follows from them: the ACCEPT, or an
+ * acknowledgement under the new terms.
  */
 export class LeaseLedger {
   readonly #self: Member;
@@ -45,7 +45,7 @@ export class LeaseLedger {
   readonly #assumedAtMs = new Map<NodeId, number>();
   /** The newest incarnation of a node that was seen in a view. */
   readonly #incarnations = new Map<NodeId, number>();
-  /** Incarnations up to this one serve nothing any more. */
+  /** Incarnations up to this one no longer serve anything. */
   readonly #released = new Map<NodeId, number>();
 
   /** @param parameters for weights that carry no token */
@@ -60,7 +60,7 @@ export class LeaseLedger {
     return this.#terms?.weights ?? [];
   }
 
-  /** The loop came round. */
+  /** Records an iteration of the main loop. */
   *alive(): LeaseProgram {
     const nowMs = yield { do: "readClock" };
     yield { do: "store", cell: "mainAlive", node: OWN, value: nowMs };
@@ -98,7 +98,7 @@ export class LeaseLedger {
   *weightsCommitted(): LeaseProgram {
     const terms = this.#terms;
     if (terms === null || terms.weights.length < 2) return;
-    // Before the old weights stop to count anywhere: who echoed under them alone may be in no later view.
+    // Before the old weights stop counting anywhere: a node that echoed under them alone may be in no later view.
     yield* this.#assume(terms.members);
     const committed = { ...terms, weights: terms.weights.slice(0, 1) };
     this.#committed = Math.max(this.#committed, weightsNumber(terms));
@@ -145,7 +145,7 @@ export class LeaseLedger {
     { takeoverWaitMs, permitWaitMs, freezeWaitMs }: LeaseParameters,
   ): TakeoverWait {
     const incarnation = this.#incarnations.get(node) ?? null;
-    // Who was never seen may have incarnations that this one knows nothing of.
+    // A node that was never seen may have incarnations that this one knows nothing of.
     if (incarnation !== null && (this.#released.get(node) ?? 0) >= incarnation)
       return { node, incarnation, leaseMs: 0, permitMs: 0 };
     const lastEchoMs = Math.max(workerMs, this.#assumedAtMs.get(node) ?? 0, this.#startedAtMs);

@@ -24,7 +24,7 @@ export class LeaseLengths {
     return this.#under(weights).acting;
   }
 
-  /** P: as often as somebody may still expect it who acts by the former token. */
+  /** P: as often as a node that still uses the former token may expect. */
   sending(weights: WeightsInForce): LeaseParameters {
     return this.#under(weights).sending;
   }

@@ -1,12 +1,12 @@
 /**
- * When a node sends its ticks. Nothing of the safety of a lease rests on it: a slot is armed before its tick, opens
- * only with evidence and ends L later, however rare ticks are. It is about being open all the time, and about what that
- * costs.
+ * When a node sends its ticks. The safety of the lease does not depend on this: a slot is armed before its tick, opens
+ * only with evidence and expires L later, however rare ticks are. It is about being open all the time, and about what
+ * that costs.
  *
  * In a healthy cluster there is a tick every two P. A node answers a tick at once, so its evidence is as old at the
  * next tick as it was when echoes waited for a timer of P. Most answers are ticks that were due anyway, so all nodes
- * send at the same moment, and each wakes up once. A node that owns addresses and has no answer after P ticks again.
- * So does every node for one L after the terms have changed, or when evidence gets old.
+ * send at the same moment, and each wakes up once. A node that owns addresses and has no answer after P ticks again. So
+ * does every node for one L after the terms have changed, or when evidence gets old.
  */
 export class TickPace {
   #armedAtMs = Number.NEGATIVE_INFINITY;
@@ -17,7 +17,9 @@ export class TickPace {
   #isEvidenced = false;
   #owns = false;
 
-  /** How long after its last tick a node looks again. Who owns nothing lets those who own something go first. */
+  /**
+   * How long after its last tick a node checks again. A node without addresses lets the nodes with addresses go first.
+   */
   beatMs(tickMs: number): number {
     return this.#owns ? tickMs : tickMs + Math.trunc(tickMs / 8);
   }
@@ -53,8 +55,8 @@ export class TickPace {
 
   /** Whether it is time for a tick: asked every {@link beatMs}, which may be a little early. */
   isDue(nowMs: number, tickMs: number): boolean {
-    // Who owns nothing and has answered out of turn waits for that peer's next tick. Otherwise the two would take turns
-    // for ever, with twice the messages.
+    // A node that owns nothing and has answered out of turn waits for that peer's next tick. Otherwise the two would
+    // take turns for ever, with twice the messages.
     const lastMs = this.#owns ? this.#armedAtMs : Math.max(this.#armedAtMs, this.#sentAtMs);
     if (nowMs - lastMs >= 2 * tickMs - tickMs / 4) return true;
     const isPressing =
@@ -75,7 +77,7 @@ export class TickPace {
   }
 }
 
-/** In ticks: one who is never first has its evidence with the tick after its own, some four and a half. */
+/** In ticks: a node that is never first has its evidence with the tick after its own, about four and a half. */
 const EVIDENCE_OLD = 5;
 /** For each change of the terms. Every answer goes to all members, so large clusters need a limit. */
 const PROMPT_ANSWERS = 8;

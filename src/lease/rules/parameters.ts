@@ -18,7 +18,7 @@ export interface LeaseParameters {
   readonly takeoverWaitMs: number;
   /** g: how late the kernel's timers may be. It is part of H. */
   readonly granularityMs: number;
-  /** Lp: for processes that only their own deadline ends. */
+  /** Lp: for processes that only their own deadline stops. */
   readonly permitMs: number;
   /** The same as H for the permit, with the time that killing takes. */
   readonly permitWaitMs: number;
@@ -90,7 +90,7 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
       });
   }
   const leaseMs = leaseFor(tokenMs);
-  // A permit that ends before the lease would make processes flap where the gate stays open.
+  // A permit that expires before the lease would make processes flap where the gate stays open.
   if (permitMs < leaseMs)
     throw new MusterError("MUSTER_PROPERTY_RANGE", {
       field: "permitMs",
@@ -131,8 +131,8 @@ export function forToken({ bounds }: Pick<LeaseParameters, "bounds">, tokenMs: n
 }
 
 /**
- * What a cut of the network does: the engine sends again what was lost for one token, and who hears no majority for
- * longer has ended everything when its permit is over.
+ * The effect of a network outage: the engine resends lost messages for one token, and a node that reaches no majority
+ * for longer has stopped everything when its permit expires.
  */
 export function cutUnder(profile: Pick<LeaseParameters, "bounds">, tokenMs: number): CutView {
   const { permitMs, bounds } = forToken(profile, tokenMs);

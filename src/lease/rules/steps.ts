@@ -2,9 +2,9 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { Voter, WeightsInForce } from "../../model/votes.ts";
 
 /**
- * What the lease code asks of the world, one step at a time. The code is written as programs
- * that yield steps and are told the answer: whoever runs them can stop between any two, as a
- * scheduler of a real machine can, and safety must not depend on where.
+ * The side effects of the lease code, one step at a time. The code is written as programs that yield steps and receive
+ * the results. Their driver can pause between any two steps, as a real scheduler can, and safety must not depend on
+ * where.
  */
 export type LeaseStep =
   | { readonly do: "readClock" }
@@ -19,7 +19,7 @@ export type LeaseStep =
   | { readonly do: "close" }
   /** The addresses that pass the gate while it is open. */
   | { readonly do: "own"; readonly addresses: readonly string[] }
-  /** Tells the main thread that its order with this number has been carried out. */
+  /** Notifies the main thread that its order with this number has been carried out. */
   | { readonly do: "answer"; readonly order: number }
   /** The gate is open without evidence from now on, because the cluster is on hold; or evidence is needed again. */
   | { readonly do: "held"; readonly isHeld: boolean }
@@ -83,10 +83,10 @@ export function weightsNumber(terms: LeaseTerms): number {
   return terms.weights[0]?.version ?? 0;
 }
 
-/** What a channel goes by that has a cheap way and a sure one. */
+/** Hints for a channel that has both a cheap and a reliable path. */
 export interface TickCare {
   /** There is no evidence for the last ones. */
   readonly isUnanswered: boolean;
-  /** While all is healthy, something of each member comes more often. */
+  /** In a healthy cluster, messages from each member arrive more often than this. */
   readonly quietMs: number;
 }

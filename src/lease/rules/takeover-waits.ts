@@ -4,11 +4,11 @@ import type { TakeoverWait } from "../../model/votes.ts";
 
 /**
  * Takeover waits (docs/safety.md, "The lease"): how long a node that a view leaves out may still be serving. Each
- * accepting member says what it knows, the view takes the maximum, takers count it on their own
- * clock from the delivery of ACTIVE.
+ * accepting member reports what it knows, the view takes the maximum, takers count it on their own clock from the
+ * delivery of ACTIVE.
  */
 
-/** wait_m[h] = max(0, lastEcho + H - now). A member that never echoed says its process start for lastEcho. */
+/** wait_m[h] = max(0, lastEcho + H - now). A member that never echoed uses its process start for lastEcho. */
 export function waitSince(lastEchoMs: number, takeoverWaitMs: number, nowMs: number): number {
   return Math.max(0, lastEchoMs + takeoverWaitMs - nowMs);
 }
@@ -46,7 +46,7 @@ function isElapsed(wait: TakeoverWait): boolean {
 
 /** The takeover waits that run, on this node's clock. They outlive the view that began them. */
 export class TakeoverWaitBook {
-  /** Their lengths are moments here. */
+  /** Here the lengths are stored as points in time. */
   readonly #until = new Map<NodeId, TakeoverWait>();
 
   /** ACTIVE was delivered here just now. */
@@ -60,7 +60,7 @@ export class TakeoverWaitBook {
     }
   }
 
-  /** RELEASED, or a clean inventory of a later incarnation: nothing of incarnations up to this one serves any more. */
+  /** RELEASED, or a clean inventory of a later incarnation: incarnations up to this one no longer serve anything. */
   released(node: NodeId, incarnation: number): void {
     const known = this.#until.get(node);
     if (known !== undefined && known.incarnation !== null && known.incarnation <= incarnation) this.#until.delete(node);

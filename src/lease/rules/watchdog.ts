@@ -20,15 +20,15 @@ const OPEN_AGAIN_MS = 10_000;
 
 /**
  * A watchdog resets the machine when it has not been fed for about as long as a permit lasts, before other nodes start
- * its roles. It is fed while there is a permit. When the permit has expired, the node has the same time again to
- * prove that its roles have ended; one that cannot is reset.
+ * its roles. It is fed while there is a permit. When the permit has expired, the node has the same time again to prove
+ * that its roles have stopped; one that cannot is reset.
  */
 export function watchdogStep(
   { isOpen, isRefused, isNeeded, permitUntilMs, triedMs }: WatchdogSight,
   nowMs: number,
 ): WatchdogStep {
   const sinceMs = nowMs - triedMs;
-  // Without a role it is tried for the administrator, who may have mended it.
+  // Retry even without a role, because an administrator may have fixed the device.
   if (!isNeeded) return isOpen ? "close" : isRefused && sinceMs >= OPEN_AGAIN_MS ? "open" : "nothing";
   if (nowMs >= permitUntilMs) return "nothing";
   if (isOpen) return sinceMs >= FEED_EVERY_MS ? "feed" : "nothing";

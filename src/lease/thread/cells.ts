@@ -15,7 +15,7 @@ const CELLS: Readonly<Record<Cell, number>> = {
   permit: 4,
   freeze: 5,
 };
-/** Nodes are numbered from 1; place 0 is for cells of which there is one. */
+/** Nodes are numbered from 1; index 0 is for cells of which there is one. */
 const PLACES = NODES_MAX + 1;
 
 export function makeCellMemory(): SharedArrayBuffer {

@@ -2,12 +2,12 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { TickCare } from "../rules/steps.ts";
 
 /**
- * How ticks travel. A channel is made inside the worker, so that no other thread can hold a tick
- * up, from a description that can be handed to it. It may lose messages, double them and change
- * their order, and it may bring a node its own; it must not wait for anybody.
+ * How ticks travel. A channel is made inside the worker, so that no other thread can hold a tick up, from a description
+ * that can be handed to it. It may lose messages, duplicate them and change their order, and it may bring a node its
+ * own; it must not block.
  */
 export interface LeaseChannel {
-  /** Does the slow part of `start` in advance, while this thread goes on. What fails is left to `start`. */
+  /** Does the slow part of `start` in advance, while this thread continues. What fails is left to `start`. */
   prepare?(): Promise<void>;
   /** @param onMessage called in the worker's loop, one message at a time; the bytes are not used after it returns */
   start(onMessage: (bytes: Uint8Array) => void): void | Promise<void>;
@@ -22,7 +22,7 @@ export interface LeaseChannel {
   close(): void;
 }
 
-/** A channel that a module of another room makes: this room does not know the engines. */
+/** A channel that another module creates, because this module does not know the engines. */
 export interface ModuleDescription {
   readonly kind: "corosync";
   /** The closed process group of the ticks: not the one of the log. */
@@ -45,8 +45,8 @@ export type NodeAddresses = readonly (readonly [NodeId, readonly string[]])[];
 export type ChannelDescription = UdpDescription | ModuleDescription;
 
 /**
- * Ticks as plain datagrams. Nothing proves who sent one but its address: it is for networks on
- * which nobody else can send, such as loopback and namespaces. Clusters use their engine's channel.
+ * Ticks as plain datagrams. Nothing proves who sent one but its address: it is for networks on which no other machine
+ * can send, such as loopback and namespaces. Clusters use their engine's channel.
  */
 export interface UdpDescription {
   readonly kind: "udp";

@@ -1,2 +1,2 @@
-/** How the process ends when its main loop stood still for too long: the lease thread ends it. */
+/** The exit code with which the lease thread terminates the process when the main loop has stalled for too long. */
 export const LEASE_EXIT_CODE = 82;

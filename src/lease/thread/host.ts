@@ -49,15 +49,13 @@ export interface LeaseHostOptions {
   /** Processes without a gate are killed at the first time, and frozen at the second (CLOCK_MONOTONIC, ms). */
   onPermit(untilMs: number, freezeAtMs: number): void;
   /**
-   * Nothing is left of an incarnation of another node: its service died, and its monitor has ended everything. May be
-   * told again.
+   * Nothing is left of an incarnation of another node: its service died, and its monitor has stopped everything. May be
+   * called repeatedly.
    */
   onReleased?(member: ReleasedMember): void;
-  /** Somebody else had changed the gate's tables, and it was made anew. For a short time nothing was gated. */
+  /** Another program had changed the gate's tables, and they were rebuilt. For a short time nothing was gated. */
   onRepaired(problem: string): void;
-  /**
-   * The worker is gone: nothing is renewed any more, and the gate is closed or closes within the lease. Called once.
-   */
+  /** The worker is gone: renewals have stopped, and the gate is closed or closes within the lease. Called once. */
   onExit(reason: string): void;
 }
 
@@ -69,7 +67,7 @@ export interface LeaseStatus extends WorkerStatus {
   readonly holder: Member;
   /** As the token in force has them; `waitingTokenMs` is longer than it while the token changes. */
   readonly parameters: ReturnType<LeaseLengths["show"]>;
-  /** What is left of the bound on everybody's lease that this node counts. */
+  /** The remaining time of this node's bound on the leases of all nodes. */
   readonly holds: readonly TakeoverWait[];
   readonly realTime: RealTimeOutcome | null;
 }
@@ -83,8 +81,8 @@ interface Waiting {
 const ORDERS_MAX = 1_024;
 
 /**
- * The main thread's side of the lease: it runs the ledger, tells the worker the terms and asks it
- * for what only the worker may do. {@link alive} must be called more often than every three seconds.
+ * The main thread's side of the lease: it runs the ledger, sends the worker the terms and asks it for what only the
+ * worker may do. {@link alive} must be called more often than every three seconds.
  */
 export class LeaseHost {
   readonly #options: LeaseHostOptions;
@@ -112,9 +110,9 @@ export class LeaseHost {
   }
 
   /**
-   * Makes the gate anew, closed, and starts the worker.
+   * Rebuilds the gate, closed, and starts the worker.
    *
-   * @throws MusterError MUSTER_LIBRARY_MISSING, MUSTER_NEEDS_CAPABILITY, MUSTER_PACKET_FILTER, or what the channel says
+   * @throws MusterError MUSTER_LIBRARY_MISSING, MUSTER_NEEDS_CAPABILITY, MUSTER_PACKET_FILTER, or the channel's error
    */
   async start(): Promise<void> {
     const { self, clusterId, parameters, table, clustered, exempt, channel, realTimePriority } = this.#options;
@@ -179,9 +177,9 @@ export class LeaseHost {
     return { tokenMs, detectionMs, leaseMs: takeoverWaitMs, freezeMs: freezeWaitMs, permitMs: permitWaitMs };
   }
 
-  // ---- what the main thread tells ------------------------------------------
+  // ---- inputs from the main thread ------------------------------------------
 
-  /** The loop came round. It may be told of a permit now. */
+  /** Called on each iteration of the main loop. It may deliver a new permit. */
   alive(): void {
     this.#run(this.#ledger.alive());
     this.#tellPermit({ untilMs: this.#cells.load("permit", OWN), freezeAtMs: this.#cells.load("freeze", OWN) });
@@ -238,7 +236,7 @@ export class LeaseHost {
     return this.#isHeld;
   }
 
-  /** What the node's watchdog is to do; told as often as one likes. */
+  /** Sets the desired state of the node's watchdog. Idempotent. */
   watch(order: WatchdogOrder): void {
     const { device, isNeeded } = this.#watchdogOrder;
     if (!this.#hasStarted || (device === order.device && isNeeded === order.isNeeded)) return;
@@ -291,10 +289,10 @@ export class LeaseHost {
   }
 
   /**
-   * Closes the gate for good, and ends the worker. The tables stay, closed, unless `remove` says that no
-   * clustered address is left on this machine. Where something of a role may be left (`isEmpty` is false), the watchdog
-   * continues counting, and resets the machine. With `keep` the gate stays as it is, for the next incarnation
-   * (docs/safety.md, "On hold").
+   * Closes the gate for good, and stops the worker. The tables stay, closed, unless `remove` states that no clustered
+   * address is left on this machine. Where something of a role may be left (`isEmpty` is false), the watchdog continues
+   * counting, and resets the machine. With `keep` the gate stays as it is, for the next incarnation (docs/safety.md,
+   * "On hold").
    */
   async close(
     options: { readonly remove?: boolean; readonly isEmpty?: boolean; readonly keep?: boolean } = {},
@@ -306,7 +304,7 @@ export class LeaseHost {
     // The worker exits after its answer, and a busy main thread gets both in one turn.
     this.#isClosing = true;
     try {
-      // One that has failed has let go of its channel, and waits for nothing but its end.
+      // A failed worker has released its channel, and only waits to be terminated.
       if (!this.#isOver) await this.#ask((order) => ({ type: "close", remove, isEmpty, keep, order }));
       isClosed = !this.#isOver;
     } finally {
@@ -418,7 +416,7 @@ export class LeaseHost {
     this.#waiting.clear();
     if (this.#isOver) return;
     this.#isOver = true;
-    // A start that fails is told by throwing.
+    // A failed start is reported by throwing.
     if (this.#hasStarted && !this.#isClosing) this.#options.onExit(reason);
   }
 }

@@ -24,9 +24,7 @@ export interface WorkerOptions {
   readonly channel: ChannelDescription;
   /** 1 to 99; null = none is asked for. */
   readonly realTimePriority: number | null;
-  /**
-   * An earlier incarnation has left the gate open until then, because the cluster is on hold; null = it is made anew.
-   */
+  /** An earlier incarnation has left the gate open until then, because the cluster is on hold; null = it is rebuilt. */
   readonly heldUntilMs: number | null;
 }
 
@@ -74,9 +72,9 @@ export type FromWorker =
   | { readonly type: "held"; readonly isHeld: boolean }
   /** Little was left of the lease when it was renewed, or nothing. */
   | { readonly type: "late"; readonly renewal: Renewal }
-  /** The monitor of a service that died says that nothing of that incarnation is left. */
+  /** The monitor of a service that died reports that nothing of that incarnation is left. */
   | { readonly type: "released"; readonly member: ReleasedMember }
-  /** Somebody else had changed the gate's tables; it is whole again. */
+  /** Another program had changed the gate's tables, and they have been restored. */
   | { readonly type: "repaired"; readonly problem: string }
   | { readonly type: "watchdog"; readonly view: WatchdogView | null }
   | { readonly type: "ended"; readonly reason: string };

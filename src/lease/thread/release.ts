@@ -8,9 +8,9 @@ import type { ChannelDescription, LeaseChannel } from "./channel.ts";
 import { openChannel, prepareChannel } from "./open-channel.ts";
 
 /**
- * RELEASED (docs/safety.md, "The lease", ending a lease on purpose): said by the monitor of a service that died, after
- * it has closed the gate and ended everything. It travels where the ticks travel, because that is what is left of the
- * node.
+ * RELEASED (docs/safety.md, "The lease", releasing a lease on purpose): sent by the monitor of a service that died,
+ * after it has closed the gate and stopped everything. It travels where the ticks travel, because that is what is left
+ * of the node.
  */
 
 const MARK = 0x4d4c5231;
@@ -59,7 +59,7 @@ function markOf(clusterId: string): Buffer {
 }
 
 /**
- * Loads what telling the others needs: when it is needed, clients wait.
+ * Preloads the code that notifies the other nodes, because clients are waiting by the time it is needed.
  *
  * @throws MusterError, Error when a library or module is not there
  */
@@ -67,13 +67,13 @@ export async function prepareRelease({ channel }: ReleaseOptions): Promise<void>
   await prepareChannel(channel);
 }
 
-/** Nothing of a clustered address passes any more, whatever is left of the lease. @throws MusterError */
+/** Blocks all traffic of clustered addresses, whatever is left of the lease. @throws MusterError */
 export function closeGate(table: string): void {
   // The socket goes with this process: to close it now would wait for the kernel to tidy up.
   new NftablesSocket().run(closeBatch(table));
 }
 
-/** Opens the way on which the others are told, without holding up the end of the roles. @throws Error */
+/** Opens the channel for notifying the other nodes, without delaying the stop of the roles. @throws Error */
 export async function openRelease({ channel: description }: ReleaseOptions): Promise<LeaseChannel> {
   const channel = await openChannel(description);
   await channel.prepare?.();
@@ -81,7 +81,7 @@ export async function openRelease({ channel: description }: ReleaseOptions): Pro
 }
 
 /**
- * Tells the others that nothing of this incarnation is left. Resolves when it was said often enough.
+ * Notifies the others that nothing of this incarnation is left. Resolves when it was sent often enough.
  *
  * @param opened by {@link openRelease}; it is closed afterwards
  * @param keepsMachines virtual machines are left running for their resiliency periods

@@ -12,14 +12,14 @@ export interface LeaseFigures {
   /** Age of the newest tick with evidence; null = none yet. */
   readonly evidenceAgeMs: number | null;
   readonly ticksReceived: number;
-  /** Messages that were no ticks of this cluster, and those that said they were. */
+  /** Messages that were not ticks of this cluster, and malformed ones that claimed to be. */
   readonly foreign: number;
   readonly malformed: number;
-  /** How often somebody else had changed the gate's tables. */
+  /** How often another program had changed the gate's tables. */
   readonly repairs: number;
 }
 
-/** Renewals over which the margin is told: about three quarters of a minute. */
+/** Renewals over which the margin is reported: about three quarters of a minute. */
 const RENEWALS_KEPT = 256;
 
 export class LeaseStatistics {

@@ -5,8 +5,8 @@ import { hasAt, readNumber, writeNumber } from "../../platform/wire.ts";
 import type { LeaseTick } from "../rules/steps.ts";
 
 /**
- * A tick as bytes: a mark, eight bytes that stand for the cluster, then fixed fields in network
- * order. What is not exactly that is no tick: a lease must not rest on a message that was guessed.
+ * A tick as bytes: a mark, eight bytes that stand for the cluster, then fixed fields in network order. Anything else is
+ * rejected: a lease must not rest on a message that was guessed.
  */
 const MARK = 0x4d4c5431;
 const CLUSTER_BYTES = 8;
@@ -16,7 +16,7 @@ const HEADER_BYTES = COUNT_AT + 1;
 const ECHO_BYTES = 1 + 8;
 export const TICK_BYTES_MAX = HEADER_BYTES + NODES_MAX * ECHO_BYTES;
 
-/** `foreign`: of another cluster, or another protocol altogether. `malformed`: says that it is ours, and is not. */
+/** `foreign`: of another cluster, or another protocol altogether. `malformed`: claims to be ours, and is not. */
 export type DecodedTick =
   | { readonly kind: "tick"; readonly tick: LeaseTick }
   | { readonly kind: "foreign" }

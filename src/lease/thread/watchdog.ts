@@ -21,7 +21,7 @@ export interface Permit {
 /** "Magic close": without it the device continues counting when it is closed. */
 const STOP = "V";
 const FEED = "\0";
-/** What is stopped at once may count by any time. */
+/** The timeout does not matter for a device that is stopped at once. */
 const LEFT_SECONDS = 5;
 
 const REFUSALS: Readonly<Record<string, string>> = {
@@ -176,7 +176,7 @@ export class WatchdogKeeper {
   }
 }
 
-/** For one that a thread which is gone left counting: nothing of a role is left, so the machine need not be reset. */
+/** Stops a watchdog that a dead thread left running: nothing of a role is left, so the machine need not be reset. */
 export function stopWatchdog(device: string): void {
   const keeper = new WatchdogKeeper(() => undefined);
   keeper.order({ device, isNeeded: false }, 0, { untilMs: 0, seconds: LEFT_SECONDS });

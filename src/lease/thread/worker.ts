@@ -47,7 +47,7 @@ class LeaseThread {
   #beatAtMs = 0;
   #terms: Extract<ToWorker, { type: "terms" }>["terms"] | null = null;
   #newestPermit = NO_PERMIT;
-  /** An order of the main thread asked for the end: the process goes on. */
+  /** The main thread ordered the stop, so the process continues. */
   #isClosing = false;
 
   constructor(options: WorkerOptions, send: (message: FromWorker) => void) {
@@ -117,7 +117,7 @@ class LeaseThread {
         this.#channel?.follow?.(message.terms.members);
         this.#guarded(() => {
           this.#run(this.#worker.changeTerms(message.terms));
-          // Before the channel is open it ticks for nobody.
+          // Ticks reach no peer before the channel is open.
           if (this.#timer !== null) this.#planBeat();
         });
         return;
@@ -163,7 +163,7 @@ class LeaseThread {
     this.#answer(order);
   }
 
-  /** Also before a thread ends that has failed: a channel of corosync must be closed in its own thread. */
+  /** Also before a failed thread exits: a channel of corosync must be closed in its own thread. */
   #release(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
@@ -172,7 +172,7 @@ class LeaseThread {
     this.#channel = null;
   }
 
-  /** What fails here cannot be mended: nothing is renewed any more, so the gate closes, and the main thread is told. */
+  /** A failure here is not recoverable: renewals stop, so the gate closes, and the main thread is notified. */
   #guarded(action: () => void): void {
     try {
       action();
@@ -269,8 +269,8 @@ class LeaseThread {
   }
 
   /**
-   * A command fails when somebody else changed the tables (`nft flush ruleset`, say). They are made
-   * anew, closed, and the command is given again: pointing at a slot that is not armed opens nothing.
+   * A command fails when another program changed the tables (`nft flush ruleset`, for example). They are rebuilt,
+   * closed, and the command is given again: pointing at a slot that is not armed opens nothing.
    */
   #withGate(command: () => void): void {
     try {
@@ -286,7 +286,7 @@ class LeaseThread {
   #exit(reason: string): void {
     if (this.#isClosing) return;
     this.#send({ type: "ended", reason });
-    // The main thread may not read messages any more.
+    // The main thread may have stopped reading messages.
     writeSync(
       STANDARD_ERROR,
       `muster: node ${this.#options.self.node}: ${reason}. The gate is closed and the service stops\n`,

@@ -1,6 +1,6 @@
 import type { ErrorDefinition } from "./definition.ts";
 
-/** What was asked is wrong, or contradicts what is there. */
+/** The request is invalid, or conflicts with the configuration. */
 export const requestsErrors = {
   MUSTER_INVALID_ARGUMENT: {
     httpStatus: 400,

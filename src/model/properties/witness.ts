@@ -1,7 +1,7 @@
 import type { PropertyTable } from "../property-definition.ts";
 import type { WitnessKind } from "../states.ts";
 
-/** What each kind of witness must be told (Windows: private properties, witnesses). */
+/** The settings of each kind of witness (Windows: private properties, witnesses). */
 export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
   disk: [
     {

@@ -7,9 +7,9 @@ import { endLeftovers, leftText } from "./leftovers.ts";
 import { monitorPrefix } from "./token.ts";
 
 /**
- * The monitor processes that a node has beside its common one. Each notes itself before it starts anything, and until
- * all it started has ended: when their service dies, the common one tells the other nodes that nothing is left, and
- * must know of whom it speaks.
+ * The monitor processes that a node has in addition to its common one. Each is registered from before it starts
+ * anything until all its resources have stopped. When their service dies, the common monitor notifies the other nodes
+ * that nothing is left, so it must know them all.
  */
 
 interface Node {
@@ -19,7 +19,7 @@ interface Node {
   readonly nodeId: NodeId;
 }
 
-/** Time for the others to end by themselves, as they do without their service. */
+/** Time for the others to exit by themselves, as they do without their service. */
 const END_LIMIT_MS = 1_000;
 const LOOK_MS = 5;
 
@@ -42,7 +42,7 @@ export function forgetMonitors(node: Node): void {
 /**
  * Resolves when nothing is left of what the others had started, except for the machines of a kept monitor.
  *
- * @throws Error when something does not end
+ * @throws Error when something does not exit
  */
 export async function othersEnded(node: Node): Promise<void> {
   for (let waitedMs = 0; notedMonitors(node).length > 0; waitedMs += LOOK_MS) {

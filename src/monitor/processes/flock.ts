@@ -11,12 +11,12 @@ import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 
 const LOCK_EXCLUSIVE = 2;
 const LOCK_NONBLOCKING = 4;
-/** A call that waits would hold up everything else; this is a moment beside what ends a role. */
+/** A blocking call would stall everything else. This pause is short compared with stopping a role. */
 const LOOK_MS = 5;
 
 let call: ((descriptor: number, operation: number) => number) | null = null;
 
-/** Takes the lock if it is free now. @throws MusterError MUSTER_INTERNAL with what the system said */
+/** Takes the lock if it is free now. @throws MusterError MUSTER_INTERNAL with the system's error */
 export function tryLock(descriptor: number): boolean {
   call ??= koffi.load(null).func("int flock(int descriptor, int operation)") as (
     descriptor: number,

@@ -25,7 +25,7 @@ export interface FreezerGroup {
 
 const NAME = /^muster-(.+)\.\w+\.freezer$/;
 
-/** @param part tells the groups of one start apart: letters and digits */
+/** @param part distinguishes the groups of one start: letters and digits */
 export function freezerGroupName(token: RoleToken, part: string): string {
   return `muster-${formatRoleToken(token)}.${part}.freezer`;
 }

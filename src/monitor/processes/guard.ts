@@ -3,14 +3,14 @@ import { spawn } from "node:child_process";
 import { sleepMs } from "../../platform/clock.ts";
 
 /**
- * A small shell process beside each monitor that ends the roles' processes when the monitor can no longer:
- * it reads what runs from a pipe whose other end only the monitor holds, and acts when the pipe ends. It is
- * in a session of its own and holds no lock, no output and no connection of other processes.
+ * A small shell process beside each monitor that kills the roles' processes when the monitor no longer can: it reads
+ * what runs from a pipe whose other end only the monitor holds, and acts when the pipe closes. It is in a session of
+ * its own and holds no lock, no output and no connection of other processes.
  *
  * Lines: `expect TOKEN MARK` (before a start), `add TOKEN GROUP STARTTICKS` (after it), `made TOKEN DIRECTORY` (a
  * control group, to be removed), `remove TOKEN`. A process group is signalled only while its leader is the process that
  * was added (or gone: then a new process cannot have got its number, because the group still uses it). What left the
- * groups is found by token and mark until two scans in a row find nothing. Then the units of the roles are ended (see
+ * groups is found by token and mark until two scans in a row find nothing. Then the units of the roles are stopped (see
  * role-units.ts), and what systemd had just started for them.
  */
 const guardScript = String.raw`
@@ -119,7 +119,7 @@ interface Guarded {
   readonly made: string[];
 }
 
-/** The monitor's end of its guard; a guard that dies is replaced and told everything again. */
+/** The monitor's end of its guard; a guard that dies is replaced and sent everything again. */
 export class Guard {
   readonly #identity: string;
   readonly #guarded = new Map<string, Guarded>();
@@ -176,7 +176,7 @@ export class Guard {
     if (this.#guarded.delete(token)) this.#send(`remove ${token}`);
   }
 
-  /** Ends the guard; what it still guards it ends first. */
+  /** Stops the guard, which first kills the processes that it still guards. */
   async stop(): Promise<void> {
     this.#stopped = true;
     const guard = this.#process;

@@ -36,7 +36,7 @@ export interface LeftoverSelector {
 export interface LeftoverResult {
   /** Processes that were sent SIGKILL. */
   readonly ended: readonly number[];
-  /** Processes that would not end; empty = proven: nothing is left. */
+  /** Processes that would not exit; empty = proven: nothing is left. */
   readonly remaining: readonly number[];
   /** What else could not be taken away, as sentences; empty = nothing is left. */
   readonly problems: readonly string[];
@@ -49,9 +49,9 @@ export function leftText({ remaining, problems }: LeftoverResult): string | null
 }
 
 /**
- * Ends what earlier lives of a node left behind: its monitors, hung or not, and the process trees of its
- * roles. A node's service does this before it joins (docs/safety.md, rule 15), and again when its monitor died.
- * The caller must have no live monitor of that node, or name the one that died.
+ * Kills what earlier incarnations of a node left behind: its monitors, hung or not, and the process trees of its roles.
+ * A node's service does this before it joins (docs/safety.md, rule 15), and again when its monitor died. The caller
+ * must have no live monitor of that node, or name the one that died.
  */
 export async function endLeftovers(selector: LeftoverSelector): Promise<LeftoverResult> {
   const limitMs = selector.limitMs ?? 5_000;
@@ -69,7 +69,7 @@ export async function endLeftovers(selector: LeftoverSelector): Promise<Leftover
     if (record === null || !isMeant(record)) continue;
     await endResource(realpathSync(path), record, limitMs, ended, remaining);
   }
-  // What a process still uses cannot be taken away.
+  // Things that a process still uses cannot be cleaned up.
   const problems = remaining.size > 0 ? [] : await clearRemainders(selector.directory, isMeant);
   return { ended: [...ended], remaining: [...remaining], problems };
 }
@@ -137,7 +137,7 @@ async function endResource(
       if ((readRecord(descriptor)?.generation ?? 0) > record.generation) return;
       const holders = readLockHolders(path).filter((processId) => processId !== process.pid);
       for (const processId of holders) {
-        // A monitor that holds it now is not of the lives that were ended above: it is taking over.
+        // A monitor that holds it now does not belong to the incarnations that were killed above: it is taking over.
         if (readVariable(processId, MONITOR_VARIABLE) === null && killProcess(processId)) ended.add(processId);
       }
       if (monotonicMs() > deadlineMs) {

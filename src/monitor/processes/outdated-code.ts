@@ -4,12 +4,12 @@ import type { ResourceId } from "../../model/identifiers.ts";
 import { readProcesses, readVariable } from "../../platform/process-table.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken } from "./token.ts";
 
-/** Where programs and libraries are installed: what is deleted elsewhere was made to be. */
+/** Where programs and libraries are installed. Deleted files elsewhere were temporary. */
 const INSTALLED = /^\/(usr|lib\w*|bin|sbin|opt)\//;
 
 /**
- * Programs of roles that still run code of before an update: their file, or one of their libraries, was replaced. No
- * tool of the system restarts them, so that no role is ended by an update of its machine.
+ * Programs of roles that still run code from before an update: their file, or one of their libraries, was replaced. No
+ * tool of the system restarts them, so that no role is stopped by an update of its machine.
  *
  * @returns by resource, one of the files
  */

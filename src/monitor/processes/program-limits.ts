@@ -4,7 +4,7 @@ import { freezerGroupName } from "./freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { rolePrefix } from "./token.ts";
 
-/** What a program and all that it starts may take; absent = as much as there is. */
+/** Limits for a program and its descendants; absent = unlimited. */
 export interface ProgramLimits extends GroupLimits {
   /** Files and connections that each of its processes may have open. */
   readonly openFiles?: number;
@@ -27,7 +27,7 @@ const WITHOUT_GROUP: { readonly [Limit in keyof GroupLimits]-?: string } = {
 };
 
 /**
- * @param number of the program, among those that the resource has started in this life
+ * @param number of the program, among those that the resource has started in this lifecycle
  * @param freezes a process is in only one group of version 2, so that group must be frozen as well
  */
 export function keepLimits(limits: ProgramLimits, token: RoleToken, number: number, freezes = false): KeptLimits {

@@ -4,15 +4,15 @@ import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 
 /**
- * Some roles have more than processes: a mount, an address. When their monitor is killed, nobody is left who knows how
- * to take that away. So it is written down before it is made.
+ * Some roles have more than processes: a mount, an address. If their monitor is killed, no remaining process knows how
+ * to remove those. So the cleanup command is recorded before they are created.
  */
 
-/** A program that takes it away; it may be run as often as it needs. */
+/** The cleanup program. It may be run repeatedly. */
 export interface Remedy {
   readonly command: string;
   readonly words: readonly string[];
-  /** All that it gets. */
+  /** Its complete environment. */
   readonly environment: Readonly<Record<string, string>>;
   readonly limitMs: number;
   /** Exit codes that mean that nothing is left. */
@@ -57,9 +57,9 @@ export function hasRemainder(directory: string, resource: string): boolean {
 }
 
 /**
- * Takes away what dead monitors left. Their processes must have ended.
+ * Cleans up what dead monitors left. Their processes must have exited.
  *
- * @returns what could not be, as sentences with the command to try by hand
+ * @returns the failures, as sentences with the command to try by hand
  */
 export async function clearRemainders(
   directory: string,

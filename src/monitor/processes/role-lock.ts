@@ -9,8 +9,8 @@ import { MONITOR_VARIABLE } from "./token.ts";
 
 /**
  * One lock file per resource. The process that does the resource's work holds it (a flock that the processes of the
- * role inherit), so it is free exactly when the old copy is gone. Its content says for which generation it
- * was last taken, and serves as a fence: an order of a lower generation finds a higher one and is refused.
+ * role inherit), so it is free exactly when the old copy is gone. Its content records for which generation it was last
+ * taken, and serves as a fence: an order of a lower generation finds a higher one and is refused.
  */
 export interface RoleLockRecord {
   readonly resource: ResourceId;
@@ -25,7 +25,7 @@ export interface RoleLockRecord {
 export interface RoleLock {
   /** Given to processes that are to hold the lock; -1 after {@link RoleLock.release}. */
   readonly descriptor: number;
-  /** What had to be ended to get it. */
+  /** The processes that had to be killed to get the lock. */
   readonly ended: readonly number[];
   /** It was last taken for the same generation. */
   readonly isRestart: boolean;
@@ -47,12 +47,12 @@ export function lockPath(directory: string, resource: ResourceId): string {
 }
 
 /**
- * Takes the lock for one start, ending whatever is left of earlier generations: stopped, hung or orphaned
- * processes, and a hung monitor of an excluded node. Proves that nothing of the role runs.
+ * Takes the lock for one start, killing whatever is left of earlier generations: stopped, hung or orphaned processes,
+ * and a hung monitor of an excluded node. Proves that nothing of the role runs.
  *
  * @param limitMs longest time for all of it
  * @param hasPrograms false = the lock alone is the proof
- * @throws SupersededError when a higher generation was here; Error naming the processes that would not end
+ * @throws SupersededError when a higher generation was here; Error naming the processes that would not exit
  */
 export async function takeRoleLock(
   directory: string,
@@ -118,14 +118,14 @@ async function acquire(
   return [...ended];
 }
 
-/** Ends who still holds the lock: processes that shed token and mark, and hung monitors. */
+/** Kills the remaining holders of the lock: processes that shed token and mark, and hung monitors. */
 async function endHolders(descriptor: number, path: string, record: RoleLockRecord): Promise<number[]> {
   const known = readRecord(descriptor);
   const ended: number[] = [];
   for (const processId of readLockHolders(path)) {
     if (processId === process.pid) continue;
     if (readVariable(processId, MONITOR_VARIABLE) !== null && known?.monitorProcessId !== processId) {
-      // A monitor that has just taken the lock and not yet said for which generation: let it say so.
+      // A monitor has just taken the lock and has not yet recorded its generation: give it time.
       await sleepMs(UNKNOWN_HOLDER_MS);
       refuseIfSuperseded(readRecord(descriptor), record);
       if (!readLockHolders(path).includes(processId)) continue;

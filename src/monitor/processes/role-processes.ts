@@ -6,9 +6,9 @@ import type { RoleToken } from "./token.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken, resourceMark } from "./token.ts";
 
 /**
- * Finding and ending the processes of a role, wherever they went: by token, by mark (see token.ts), and by
- * descent, session and process group from those. A process that has both another environment and another
- * mark, and was set free by its parent, cannot be told from a stranger; that needs privileges.
+ * Finds and kills the processes of a role, wherever they went: by token, by mark (see token.ts), and by descent,
+ * session and process group from those. A process that has both another environment and another mark, and was set free
+ * by its parent, cannot be distinguished from an unrelated one; that needs privileges.
  */
 export interface RoleSelector {
   readonly clusterId: string;
@@ -45,8 +45,8 @@ function look(): Look {
 let next: Promise<Look> | null = null;
 
 /**
- * A look that has not begun yet, for all who ask until then. When hundreds of roles start at once, one for each would
- * keep this process from answering for seconds, and it would be taken for one that hangs.
+ * A pending scan, shared by all callers until then. When hundreds of roles start at once, one for each would keep this
+ * process from answering for seconds, and it would be taken for one that hangs.
  */
 function nextLook(): Promise<Look> {
   next ??= new Promise((resolve, reject) => {
@@ -111,7 +111,7 @@ function addRelatives(
   }
 }
 
-/** Sends SIGKILL, which also ends what is stopped. @returns false when there is no such process */
+/** Sends SIGKILL, which also kills stopped processes. @returns false when there is no such process */
 export function killProcess(processId: number): boolean {
   try {
     process.kill(processId, "SIGKILL");
@@ -134,9 +134,9 @@ export interface EndResult {
 }
 
 /**
- * Ends all processes of a role and proves that none is left: two scans in a row must find nothing, because a process
+ * Kills all processes of a role and proves that none is left: two scans in a row must find nothing, because a process
  * may appear behind a scan's back while its parent is being killed. What systemd could still start for the role is
- * ended in between.
+ * stopped in between.
  *
  * @param limitMs longest time; it always scans at least twice
  */

@@ -7,10 +7,10 @@ import { ROLE_TOKEN_VARIABLE, formatRoleToken, parseRoleToken, roleMark } from "
 
 /**
  * Units of systemd that are part of a role. Their processes are started by systemd and not by a monitor, so a drop-in
- * under /run gives them the token and the mark of the role: whoever ends the role's processes finds these as well. The
- * drop-in also binds the unit to a _lifeline_, a scope with one process that dies with the monitor. Without it systemd
- * does not start the unit, however late the order reaches it. The file is the record, too: it is there as long as
- * systemd may start something for the role.
+ * under /run gives them the token and the mark of the role: any code that kills the role's processes finds these as
+ * well. The drop-in also binds the unit to a _lifeline_, a scope with one process that dies with the monitor. Without
+ * it systemd does not start the unit, however late the order reaches it. The file is the record, too: it is there as
+ * long as systemd may start something for the role.
  */
 export interface RoleUnit {
   readonly unit: string;
@@ -34,7 +34,7 @@ export function hasSystemd(): boolean {
 
 /**
  * The unit belongs to the role as soon as systemd has read it again: at once when it does not have it in memory, else
- * after a reload. A socket, timer or path that starts it can be claimed as well, and ends with it.
+ * after a reload. A socket, timer or path that starts it can be claimed as well, and stops with it.
  *
  * @param settings more lines of its `[Service]`
  */
@@ -105,13 +105,13 @@ function namesIn(directory: string): string[] {
   }
 }
 
-/** What systemd may still do for a role: nothing, because it has no unit of it; nothing any more; something. */
+/** Whether systemd may still act for a role: it has no unit of the role, is done with them, or is busy. */
 export type UnitsState = "none" | "ended" | "busy";
 
 /**
- * Brings the units of a role to their end; to be called until it no longer says "busy". When the lifeline has ended,
- * systemd refuses every start that it has not carried out yet, and stops what it had started. Its processes are ended
- * by their token meanwhile, and never by the unit's name: that may be a newer copy's by now.
+ * Stops the units of a role; to be called until it no longer returns "busy". When the lifeline has stopped, systemd
+ * refuses every start that it has not carried out yet, and stops what it had started. Its processes are killed by their
+ * token meanwhile, and never by the unit's name: that may be a newer copy's by now.
  *
  * @param isOurs which of the claimed units are meant
  */
@@ -134,7 +134,7 @@ export async function endRoleUnits(isOurs: (token: RoleToken) => boolean): Promi
   );
   if (ended.includes(false)) return "busy";
   for (const unit of units) releaseUnit(unit);
-  // Nobody waits for it: what comes next for these units reaches systemd later.
+  // There is no need to wait: later requests for these units reach systemd after this one.
   void forget(units);
   return "ended";
 }
@@ -165,7 +165,7 @@ export function releaseUnit(unit: RoleUnit): void {
   }
 }
 
-/** Each start has a file of its own, so that nobody removes that of a newer one. */
+/** Each start has a file of its own, so that a cleanup never removes the file of a newer start. */
 function dropInOf({ unit, lifeline }: Pick<RoleUnit, "unit" | "lifeline">): string {
   return join(DIRECTORY, `${unit}.d`, `zz-${lifeline.replace(/\.scope$/, ".conf")}`);
 }

@@ -43,7 +43,7 @@ export function parseRoleToken(text: string): RoleToken | null {
   }
 }
 
-/** @param number of the process among those of its node's life */
+/** @param number of the process among those of its node's incarnation */
 export function formatMonitorToken(clusterId: string, node: NodeId, incarnation: number, number: number): string {
   return `${monitorPrefix(clusterId, node)}${incarnation}:${number}`;
 }

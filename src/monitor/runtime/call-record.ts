@@ -13,10 +13,10 @@ export interface CallNotes {
   over(entry: string, outcome: CallOutcome, tookMs: number): void;
 }
 
-/** Often enough for people who look; each is a message to the service. */
+/** Frequent enough for display. Each update is a message to the service. */
 const TELL_MS = 2_000;
 
-/** All calls of this process into resource types: who is to blame for its end, and how they go. */
+/** Tracks all calls of this process into resource types: their statistics, and which one caused an exit. */
 export class CallRecord {
   readonly #journal: CallJournal;
   readonly #tell: (figures: readonly CallFigures[]) => void;
@@ -24,7 +24,7 @@ export class CallRecord {
   readonly #counter = new CallCounter();
   #timer: NodeJS.Timeout | null = null;
 
-  /** @param tell hears all figures when some have changed */
+  /** `tell` is called with all figures when some have changed. */
   constructor(journal: CallJournal, tell: (figures: readonly CallFigures[]) => void) {
     this.#journal = journal;
     this.#tell = tell;
@@ -45,7 +45,7 @@ export class CallRecord {
     };
   }
 
-  /** This process ends because of a call. @param call default: the one whose code runs now, if there is one */
+  /** This process exits because of a call. @param call default: the one whose code runs now, if there is one */
   blame(call: Call | undefined = this.#current.getStore()): Call | undefined {
     if (call !== undefined) this.#journal.blame(call);
     return call;

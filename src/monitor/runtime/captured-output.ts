@@ -3,7 +3,7 @@ import { withinMs } from "../../platform/clock.ts";
 import { lastLineOf } from "./role-output.ts";
 
 const TAIL_CHARACTERS = 8192;
-/** What it left running may keep its output open for ever. */
+/** A background child may keep the output open forever. */
 const REST_LIMIT_MS = 100;
 
 /** The end of what a short-lived program writes: it belongs into a reason, not into the log of its role. */
@@ -22,7 +22,7 @@ export class CapturedOutput {
     }
   }
 
-  /** To be called when the program has ended. */
+  /** To be called when the program has exited. */
   async text(): Promise<string> {
     await withinMs(this.#closed, REST_LIMIT_MS, undefined);
     this.#child.stdout?.destroy();
@@ -30,7 +30,7 @@ export class CapturedOutput {
     return this.#text;
   }
 
-  /** The same of its last line. */
+  /** The same for its last line. */
   async lastLine(): Promise<string | null> {
     return lastLineOf(await this.text());
   }

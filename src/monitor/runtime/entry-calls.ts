@@ -31,12 +31,12 @@ export class EntryCalls {
     for (const timers of this.#running) timers.progress();
   }
 
-  /** What runs waits, and knows for what: that is no deadlock, but no progress either. */
+  /** The running call knows what it is waiting for: this is not a deadlock, but not progress either. */
   signOfLife(): void {
     for (const timers of this.#running) timers.armDeadlock();
   }
 
-  /** The limits are not what they were: what runs gets the new ones, from when it made progress last. */
+  /** The limits have changed. Running calls get the new ones, counted from their last progress. */
   limitsChanged(): void {
     for (const timers of this.#running) timers.armLimit();
   }
@@ -45,7 +45,7 @@ export class EntryCalls {
    * Calls an entry point.
    *
    * @param allowed a number is in milliseconds
-   * @throws what the limit says, or what the entry point throws
+   * @throws the limit's error, or what the entry point throws
    */
   run<T>(entry: string, allowed: CallLimit | number, call: () => T | Promise<T>): Promise<T> {
     const limit = typeof allowed === "number" ? fixedLimit(entry, allowed) : allowed;

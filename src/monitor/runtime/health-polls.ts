@@ -9,7 +9,7 @@ export interface PollIntervals {
   readonly isAliveMs: number;
 }
 
-/** Those of the resource; what it leaves open its type says. */
+/** The resource's intervals, with its type's as defaults. */
 export function pollIntervals(type: ResourceType, resource: ResourceRecord): PollIntervals {
   const interval = (name: "LooksAlivePollInterval" | "IsAlivePollInterval"): number => {
     const own = numberPropertyOf(resourceProperties, resource.properties, name);
@@ -99,7 +99,7 @@ export class HealthPolls {
       return health;
     });
     if (cheap === null || this.#stopped) return null;
-    // One that threw or hangs is not asked a second question: the calls would overlap.
+    // Make no second call after one that threw or hangs: the calls would overlap.
     if (!answered) return cheap;
     return this.#ask("IsAlive", this.#options.isAlive);
   }

@@ -118,18 +118,18 @@ export class Monitor {
   }
 
   /**
-   * Ends everything; nothing more is started. Without grace every tree is sent SIGKILL before this
-   * returns its promise, which resolves when all is gone.
+   * Stops everything; nothing more is started. Without grace every tree is sent SIGKILL before this returns its
+   * promise, which resolves when all is gone.
    */
   async endAll(graceful: boolean, reason: string): Promise<void> {
     this.#ended = true;
-    // The permit continues counting: an end with grace may take longer than the node may run its roles.
+    // The permit continues counting: a graceful stop may take longer than the node may run its roles.
     if (graceful) await this.#stopDependentsFirst(reason);
     await this.#kill((runner) => runner.offline(false, 0, reason, null));
     if (this.#permitTimer !== null) clearTimeout(this.#permitTimer);
   }
 
-  /** The permit ends now. Resolves when everything has ended but what is {@link outlasting} it. */
+  /** The permit expires now. Resolves when everything has stopped except what is {@link outlasting} it. */
   loseService(): Promise<unknown> {
     this.#deadlines.endPermit(monotonicMs());
     this.#permitUntilMs = 0;

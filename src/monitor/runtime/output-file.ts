@@ -18,19 +18,19 @@ function inTurn(work: () => Promise<void>): Promise<void> {
 }
 
 /**
- * A file that is written behind the back of who writes: nothing waits for the disk. What a slow or full disk does not
- * take in time is dropped, whole lines at a time, and counted. It is kept with one older file (".1") of the same size.
+ * A file that is written in the background: nothing waits for the disk. What a slow or full disk does not take in time
+ * is dropped, whole lines at a time, and counted. It is kept with one older file (".1") of the same size.
  */
 export class OutputFile {
   readonly #path: string;
   readonly #nodeName: string;
   readonly #bytesMax: number;
-  /** Makes the line that says how many were dropped. */
+  /** Makes the line that reports how many were dropped. */
   readonly #tellDropped: (lines: number) => string;
   #file: FileHandle | null = null;
   #size = 0;
   #waiting: Buffer[] = [];
-  /** Of what waits and of what is being written. */
+  /** Counts both queued data and data that is being written. */
   #waitingBytes = 0;
   #endsLine = true;
   #dropped = 0;
@@ -105,7 +105,7 @@ export class OutputFile {
       await this.#file.appendFile(data);
       this.#size += data.length;
     } catch {
-      // A full disk: it is told when there is space again.
+      // The disk is full. The gap is reported when there is space again.
       this.#dropped += Math.max(1, lines(data));
     }
   }

@@ -1,8 +1,9 @@
 import type { OutputLine } from "../../model/history.ts";
 
 /**
- * How lines stand in the output file of a role: the first of those that come together has the time and the node before
- * it, `2026-05-04T02:13:00.123Z n1 text`, and the others have the same. Old files have times only in lines of ours.
+ * The format of lines in the output file of a role: the first of those that come together has the time and the node
+ * before it, `2026-05-04T02:13:00.123Z n1 text`, and the others have the same. Old files have times only in lines of
+ * ours.
  */
 
 export type LineOfFile = Omit<OutputLine, "resource">;

@@ -9,14 +9,14 @@ interface Waiting {
   readonly timer: NodeJS.Timeout;
 }
 
-/** The service answers when its lease worker has told the kernel: a few milliseconds. */
+/** The service answers when its lease worker has updated the kernel: a few milliseconds. */
 const ANSWER_LIMIT_MS = 5_000;
 /** Far more than a node has adapters and roles for. */
 const ADDRESSES_MAX = 1_024;
 
 /**
- * The addresses that resources of this monitor own. The service is told the whole set whenever it
- * changes, so that nothing is left when a message was lost with its monitor.
+ * The addresses that resources of this monitor own. The service is sent the whole set whenever it changes, so that
+ * nothing is left when a message was lost with its monitor.
  */
 export class OwnedAddresses {
   readonly #report: (report: OwnedReport) => void;
@@ -51,7 +51,7 @@ export class OwnedAddresses {
     }
   }
 
-  /** Resolves when the address no longer passes. @throws MusterError when the service did not say so in time */
+  /** Resolves when the address no longer passes. @throws MusterError when the service did not confirm it in time */
   async disown(address: string): Promise<void> {
     if (this.#owned.delete(address)) await this.#tell();
   }

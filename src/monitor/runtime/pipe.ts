@@ -8,7 +8,7 @@ const CLOSE_ON_EXEC = 0o2000000;
 
 let call: ((descriptors: number[], flags: number) => number) | null = null;
 
-/** @throws MusterError MUSTER_INTERNAL with what the system said */
+/** @throws MusterError MUSTER_INTERNAL with the system's error */
 export function openPipe(): { readonly reader: number; readonly writer: number } {
   call ??= koffi.load(null).func("int pipe2(_Out_ int *descriptors, int flags)") as (
     descriptors: number[],

@@ -30,7 +30,7 @@ interface ContextOptions {
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
 }
 
-/** What one life of a resource does for its type. What can change while it runs is asked for each time. */
+/** What one lifecycle of a resource does for its type. What can change while it runs is asked for each time. */
 interface ContextHost {
   readonly resource: () => ResourceRecord;
   readonly values: () => PrivateValues;

@@ -14,7 +14,7 @@ export interface FreezingHost {
   readonly programs: RolePrograms;
   /** Aborted when its processes are killed. */
   readonly signal: AbortSignal;
-  /** What its type has set up that goes on working while its processes are frozen; null = nothing. */
+  /** What its type has set up that keeps working while its processes are frozen; null = nothing. */
   readonly typeProblem: () => string | null;
   readonly needsLastingProcess: boolean;
   readonly onPromise: (problem: string) => void;

@@ -73,16 +73,16 @@ export interface IncarnationOptions {
   readonly onFailure: (failure: Failure) => void;
   /** Something went wrong, and it keeps running. */
   readonly onWarning: (warning: Omit<ResourceWarning, "number">) => void;
-  /** The type says something new beside the state. */
+  /** The type reports a new status. */
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
-  /** Why it is not online yet; the same may be said again and again. */
+  /** Why it is not online yet; the same may be reported repeatedly. */
   readonly onWaiting: (reason: string) => void;
-  /** It should have ended, but something of it is still there; said again every few seconds. */
+  /** It should have stopped, but something of it is still there; repeated every few seconds. */
   readonly onLingering: (problem: string) => void;
   readonly onDeadlock: (entry: string, limitMs: number) => void;
 }
 
-/** Longest time for ending what an earlier copy left. */
+/** Longest time for killing what an earlier copy left. */
 const END_LIMIT_MS = 5_000;
 /** Terminate and Close are to be immediate; the tree is killed without them. */
 const TERMINATE_LIMIT_MS = 1_000;
@@ -90,13 +90,13 @@ const TERMINATE_LIMIT_MS = 1_000;
 const STOP_TIMEOUT_MS = 5_000;
 const LOOKS_ALIVE_LIMIT_MIN_MS = 2_000;
 const IS_ALIVE_LIMIT_MIN_MS = 5_000;
-/** Between two attempts to take away what is no process. */
+/** Delay between two attempts to clean up things other than processes. */
 const CLEAR_PAUSE_MS = 1_000;
 const CLEAR_PAUSE_MAX_MS = 30_000;
 
 /**
- * One life of a resource, from an order to bring it online to the proof that nothing of it is left. It has
- * its own context, lock and process tree, so that no life can disturb the next.
+ * One lifecycle of a resource, from an order to bring it online to the proof that nothing of it is left. It has its own
+ * context, lock and process tree, so that no lifecycle can disturb the next.
  */
 export class ResourceLifecycle {
   readonly #options: IncarnationOptions;
@@ -105,7 +105,7 @@ export class ResourceLifecycle {
   readonly #abort = new AbortController();
   readonly #polls: HealthPolls;
   readonly #scores: ScorePolls;
-  /** Of this life: what its type forgets to give up is given up with it. */
+  /** The addresses of this lifecycle. Any that its type does not release are released with it. */
   readonly #owned = new Set<string>();
   #resource: ResourceRecord;
   #providers: readonly ProviderRecord[];
@@ -136,7 +136,7 @@ export class ResourceLifecycle {
   #migration: ResourceMigration | null = null;
   /** How it is to be stopped; null = as it is configured. */
   stopMode: StopMode | null = null;
-  /** The limit that ended it; null = none did. */
+  /** The limit that it exceeded; null = none. */
   exceeded: ExceededLimit | null = null;
   /** Why its orderly stop failed, other than by a limit; null = it did not. */
   stopProblem: string | null = null;
@@ -186,7 +186,7 @@ export class ResourceLifecycle {
   }
 
   /**
-   * Takes the lock (ending what earlier copies left) and brings the resource online.
+   * Takes the lock (killing what earlier copies left) and brings the resource online.
    *
    * @throws the reason, in the words people read; the caller must then call {@link end}
    */
@@ -308,7 +308,7 @@ export class ResourceLifecycle {
     this.#providers = providers;
   }
 
-  /** A hold has begun or ended, perhaps that of another resource. */
+  /** A hold has begun or was released, perhaps that of another resource. */
   holdChanged(): void {
     if (!this.#options.isOnHold()) this.#heldFailure?.();
   }
@@ -320,9 +320,9 @@ export class ResourceLifecycle {
   }
 
   /**
-   * Ends the life: with grace (Offline), or at once (Terminate). Called again without grace it cuts a
-   * graceful end short. Resolves when everything is proven gone, however long that takes: a process that
-   * waits for a broken disk cannot be killed, and must not be called offline.
+   * Stops the resource: gracefully (Offline), or at once (Terminate). Called again without grace it cuts a graceful
+   * stop short. Resolves when everything is proven gone, however long that takes: a process that waits for a broken
+   * disk cannot be killed, and must not be called offline.
    */
   end(wantsGrace: boolean, reason: string): Promise<void> {
     // A paused copy writes nothing, so it always gets the moment in which it hands its locks to the other copy.
@@ -483,7 +483,7 @@ export class ResourceLifecycle {
   }
 
   #spawn(command: string, words: readonly string[], options: SpawnOptions): RoleProcess {
-    // An end with grace may need a program, and so may what is left after it.
+    // A graceful stop may need to run a program, and so may the cleanup after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");
     if (!this.#serving && !this.#clearing && !this.#stopping) this.#refuseStart(true);

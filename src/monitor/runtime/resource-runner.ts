@@ -13,7 +13,7 @@ import { StartNews } from "./start-news.ts";
 
 export type OnlineOrder = Extract<MonitorOrder, { kind: "online" }>;
 
-/** What a life needs beside the ears of its runner. */
+/** The options of a lifecycle, other than its runner's callbacks. */
 export type LifeOfOrder = Omit<
   IncarnationOptions,
   "onFailure" | "onLingering" | "onStatus" | "onWaiting" | "onWarning"
@@ -22,7 +22,7 @@ export type LifeOfOrder = Omit<
 export interface RunnerOptions {
   readonly resource: ResourceId;
   readonly report: (report: MonitorReport) => void;
-  /** Makes what a life needs from the order. @throws Error when the type is not known */
+  /** Makes what a lifecycle needs from the order. @throws Error when the type is not known */
   readonly lifeOptions: (order: OnlineOrder) => LifeOfOrder;
   /** The providers that the resource cannot do without, and that have stopped or are stopping. */
   readonly lostProviders?: (order: OnlineOrder) => readonly ResourceRunner[];
@@ -30,7 +30,7 @@ export interface RunnerOptions {
   readonly onStuck?: () => void;
 }
 
-/** How a life that is being ended is reported when it is gone. */
+/** How a stopping lifecycle is reported once it is gone. */
 interface Outcome {
   state: "offline" | "failed";
   reason: string;
@@ -45,7 +45,7 @@ interface End {
   readonly stopProblem?: string | null;
 }
 
-/** The level of one resource, and the orders that change it. Lives never overlap. */
+/** The state of one resource, and the orders that change it. Lifecycles never overlap. */
 export class ResourceRunner {
   readonly #options: RunnerOptions;
   #generation: Generation = 0;
@@ -58,13 +58,13 @@ export class ResourceRunner {
   #copy: ProcessCopy | null = null;
   #stopProblem: string | null = null;
   #warnings = 0;
-  /** What the type of the present life said beside the state, and why. */
+  /** The status that the type has reported in the current lifecycle, and why. */
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
   readonly #startNews = new StartNews(() => this.reportLevel());
   #life: ResourceLifecycle | null = null;
   #outcome: Outcome | null = null;
-  /** Resolves when the newest life has ended. */
+  /** Resolves when the newest lifecycle has finished. */
   #ended: Promise<void> = Promise.resolve();
 
   constructor(options: RunnerOptions) {
@@ -97,7 +97,7 @@ export class ResourceRunner {
     return false;
   }
 
-  /** Says again what the resource is now. */
+  /** Reports the resource's current state again. */
   reportLevel(): void {
     this.#options.report({
       kind: "state",
@@ -172,7 +172,7 @@ export class ResourceRunner {
       this.#life?.migrate(order);
   }
 
-  /** The permit of the node ran out: at once, and told as that. */
+  /** Terminates the resource because the node's permit has expired, and reports that cause. */
   endWithPermit(reason: string): void {
     if (this.#life !== null) this.#end(false, { state: "offline", reason, effect: null, permitEnded: true });
   }
@@ -181,7 +181,7 @@ export class ResourceRunner {
     this.#life?.update(resource);
   }
 
-  /** What it depends on is not as it was. */
+  /** The resource's providers have changed. */
   provide(providers: readonly ProviderRecord[]): void {
     this.#life?.provide(providers);
   }
@@ -249,7 +249,7 @@ export class ResourceRunner {
     }
   }
 
-  /** Stops a life that failed; it is reported failed only when nothing of it is left. */
+  /** Stops a lifecycle that failed; it is reported failed only when nothing of it is left. */
   #failed(life: ResourceLifecycle, { reason, isFinal }: Failure): void {
     if (this.#life !== life || this.#outcome !== null) return;
     life.stopMode = "turnOff";
@@ -259,11 +259,11 @@ export class ResourceRunner {
   #end(graceful: boolean, outcome: Outcome): void {
     const life = this.#life;
     if (life === null) return;
-    // An order that comes while a failed life is being ended makes it offline; a failure of a life that is
-    // being taken offline changes nothing.
+    // An order that arrives while a failed lifecycle is stopping makes it offline. A failure while it is being taken
+    // offline changes nothing.
     const first = this.#outcome === null;
-    // What became of the newest order answers it: when its answer was lost it is given again, and this is all there is
-    // to say.
+    // The outcome of the newest order is its answer. If the answer is lost, the order is repeated and gets the same
+    // one.
     outcome.effect ??= this.#outcome?.effect ?? this.#effect;
     this.#outcome = outcome;
     this.#status = {};
@@ -272,7 +272,7 @@ export class ResourceRunner {
     // The core would take a failure that follows "offlinePending" for the end of a stop that it had ordered.
     if (first && graceful && outcome.state === "offline") this.#set("offlinePending", outcome.reason, outcome.effect);
     if (!first) return;
-    // A life that was ended while it waited for the one before it is gone before that one is.
+    // A lifecycle that was stopped while it waited for its predecessor finishes before the predecessor does.
     this.#ended = Promise.all([gone, this.#ended]).then(() => {
       if (this.#life !== life) return;
       this.#life = null;
@@ -295,7 +295,7 @@ export class ResourceRunner {
     this.#say(life, source === "check" ? { warning, checkFailed: true } : { warning }, null);
   }
 
-  /** A level like the state: told when it changes, and with every later report of this life. */
+  /** Level-triggered like the state: sent when it changes, and with every later report of this lifecycle. */
   #say(life: ResourceLifecycle, change: ReportedStatus, reason: string | null): void {
     if (this.#life !== life || this.#outcome !== null) return;
     const status = { ...this.#status, ...change };

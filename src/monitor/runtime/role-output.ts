@@ -20,7 +20,7 @@ const OUR_LINE = "[muster] ";
 const TAIL_BYTES = 8192;
 /** What a pipe holds. */
 const read = Buffer.allocUnsafeSlow(64 * 1024);
-/** One that writes all the time is not waited for. */
+/** Bounds the wait for a process that writes continuously. */
 const READS_MAX = 16;
 /** A disk that is slower than this does not hold up the end of a role. */
 const CLOSE_LIMIT_MS = 500;
@@ -43,7 +43,7 @@ export class RoleOutput {
   /** The end of what the processes wrote. */
   #tail: Buffer = Buffer.alloc(0);
   #closed = false;
-  /** Hears what the processes say of how far they are; null = nobody wants to know. */
+  /** Receives the progress lines of the processes; null = no listener. */
   onProgress: ((how: string) => void) | null = null;
 
   constructor(directory: string, resource: ResourceId, nodeName: string, bytesMax = OUTPUT_BYTES_MAX) {
@@ -108,7 +108,7 @@ export class RoleOutput {
     if (line !== null) this.onProgress(line.slice(PROGRESS_MARK.length));
   }
 
-  /** What is in the pipe now: a process that has just ended may have said why, and its end is told first. */
+  /** Drains the pipe: a process that has just exited may have printed why, and its exit is signalled first. */
   #readAll(): void {
     if (this.#closed || this.#pipe === null) return;
     const { reader, stream } = this.#pipe;
@@ -130,7 +130,7 @@ function ours(text: string): string {
   return `${OUR_LINE}${text.replaceAll("\n", " ")}`;
 }
 
-/** The last line that says something and is not ours, at most 200 characters; null = there is none. */
+/** The last non-empty line that is not ours, at most 200 characters; null = there is none. */
 export function lastLineOf(text: string, prefix: string | RegExp = ""): string | null {
   const fits = (line: string): boolean => (typeof prefix === "string" ? line.startsWith(prefix) : prefix.test(line));
   const last = text.split("\n").findLast((line) => line.trim() !== "" && fits(line) && !line.startsWith(OUR_LINE));

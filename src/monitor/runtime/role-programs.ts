@@ -22,7 +22,7 @@ export interface RoleProgramsOptions {
   readonly freezeWatch: FreezeWatch | null;
 }
 
-/** What a start of a program needs from the life that it belongs to. */
+/** What a start of a program needs from the lifecycle that it belongs to. */
 export interface Surrounding {
   readonly output: RoleOutput;
   readonly resourceName: string;
@@ -32,7 +32,7 @@ export interface Surrounding {
 /** Longest time for one proof that nothing is left. */
 const END_LIMIT_MS = 5_000;
 
-/** The programs of one life of a resource: told what they belong to, and proven gone in the end. */
+/** The programs of one lifecycle of a resource. They get its identity, and are proven gone afterwards. */
 export class RolePrograms {
   readonly #options: RoleProgramsOptions;
   #tree: RoleTree;
@@ -121,7 +121,7 @@ export class RolePrograms {
     this.#tree = this.#newTree(null);
   }
 
-  /** Resolves when nothing is left, however long that takes. @param onProblem hears what does not end */
+  /** Resolves when nothing is left, however long that takes. @param onProblem gets the processes that do not exit */
   async proveGone(onProblem: (problem: string) => void): Promise<void> {
     while (this.#tree.isUsed) {
       const { remaining } = await this.#tree.end(END_LIMIT_MS);

@@ -36,7 +36,7 @@ export interface TreeStart {
   /** null = the user of the monitor. */
   readonly user: SystemUser | null;
   readonly limits: ProgramLimits;
-  /** Hears what this machine cannot limit. */
+  /** Called with the limits that this machine cannot enforce. */
   readonly onProblem: (problem: string) => void;
   /** Inherited as descriptor 3, so that the process holds the role's lock; -1 = none. */
   readonly lockDescriptor: number;
@@ -45,7 +45,7 @@ export interface TreeStart {
   readonly neverFreezes: boolean;
 }
 
-/** The processes of one start of a resource, and the certainty that they end. */
+/** The processes of one start of a resource, and the guarantee that they exit. */
 export class RoleTree {
   readonly #token: RoleToken;
   readonly #guard: Guard;
@@ -101,7 +101,7 @@ export class RoleTree {
     };
     // With it, a role would be taken for a monitor.
     delete environment[MONITOR_VARIABLE];
-    // A look at a paused volume would block this thread. The new process looks instead.
+    // Accessing a paused volume would block this thread, so the new process does the check.
     const mayBlock = isOnVolume(start.currentDirectory) || isOnVolume(start.command);
     if (!mayBlock) requireProgram(start, environment["PATH"]);
 
@@ -165,7 +165,7 @@ export class RoleTree {
     becomeOrdinary(processId);
     this.#processes.set(processId, child);
     this.#exits.push(exited);
-    // A program that starts many short ones (health checks): those that ended long ago need not be kept.
+    // A program that starts many short ones (health checks): those that exited long ago need not be kept.
     if (this.#exits.length > EXITS_KEPT) this.#exits.splice(1, 1);
     this.#guard.add(token, { processGroup: processId, startTicks: readProcess(processId)?.startTicks ?? 0 });
     return {
@@ -194,10 +194,10 @@ export class RoleTree {
     for (const processId of this.#processes.keys()) this.#signalGroup(processId, "SIGKILL");
   }
 
-  /** Ends everything that belongs to the role and proves it. The guard forgets it only then. */
+  /** Kills everything that belongs to the role and proves it. The guard forgets it only then. */
   async end(limitMs: number): Promise<EndResult> {
     this.killNow();
-    // What was killed needs a moment; looking for it before costs more, and holds up what else is being ended.
+    // Killed processes need a moment to exit. Scanning earlier costs more, and delays other stops.
     await withinMs(Promise.all(this.#exits), EXIT_WAIT_MS, undefined);
     const result = await endRoleProcesses({ ...this.#token, generationMax: this.#token.generation }, limitMs);
     if (result.remaining.length > 0) return result;

@@ -2,10 +2,10 @@ import { monotonicMs } from "../../platform/clock.ts";
 
 /** Most starts are over before it is of interest what they wait for. */
 const FIRST_MS = 3_000;
-/** Each one is an entry of the log: what changes all the time is told at this pace. */
+/** Each report is an entry in the log, so frequent changes are limited to this rate. */
 const NEXT_MS = 10_000;
 
-/** Why a start takes its time, passed on seldom enough for the whole cluster to hear it. */
+/** Reports why a start is slow, at a rate low enough to replicate. */
 export class StartNews {
   readonly #tell: () => void;
   #noted: string | null = null;
@@ -13,7 +13,7 @@ export class StartNews {
   #nextMs = 0;
   #timer: NodeJS.Timeout | null = null;
 
-  /** @param tell called when {@link StartNews.told} is news */
+  /** `tell` is called when {@link StartNews.told} has changed. */
   constructor(tell: () => void) {
     this.#tell = tell;
   }
@@ -23,7 +23,7 @@ export class StartNews {
     return this.#told;
   }
 
-  /** A start begins, or is over: what was said before does not count. */
+  /** A start begins, or is over: earlier reports do not count. */
   reset(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;

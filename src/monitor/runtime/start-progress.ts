@@ -1,7 +1,7 @@
 import { monotonicMs } from "../../platform/clock.ts";
 import type { EntryCalls } from "./entry-calls.ts";
 
-/** What begins so in the output of a role that is being started says how far it is. */
+/** The prefix of progress lines in the output of a starting role. */
 export const PROGRESS_MARK = "MUSTER_PROGRESS=";
 /** Reports restart PendingTimeout until the start has taken that many times as long. */
 const TIMES_MAX = 20;
@@ -15,19 +15,19 @@ export class StartProgress {
   #how: string | null = null;
   #reason: string | null = null;
 
-  /** @param tell hears what people are to be told; the same may come again */
+  /** `tell` gets the text to show, possibly the same one repeatedly. */
   constructor(calls: EntryCalls, pendingMs: () => number, tell: (text: string) => void) {
     this.#calls = calls;
     this.#pendingMs = pendingMs;
     this.#tell = tell;
   }
 
-  /** How far it is, and what it waits for; null = it has not said. */
+  /** How far it is, and what it waits for; null = not reported. */
   get text(): string | null {
     return [this.#how, this.#reason].filter((text) => text !== null).join("; ") || null;
   }
 
-  /** @param how how far it is; without it, nothing but a sign that it goes on, which is always believed */
+  /** @param how how far it is; without it, just a sign of progress, which is always accepted */
   goesOn(how?: string): void {
     if (how === undefined) return this.#calls.progress();
     const isNews = how !== this.#how;

@@ -1,18 +1,18 @@
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { Call, LastCalls } from "../call-journal.ts";
 
-/** Two ends with this much time between them have nothing to do with each other. */
+/** Two crashes this far apart are unrelated. */
 const MEMORY_MS = 3_600_000;
 
 /**
- * Whose calls end monitor processes (Windows: restart and failover policy, the resource that ended its monitor gets one
- * of its own). Certain when the process could still say it, or when only one call was open. Of several the ones that
- * are there the second time as well.
+ * Finds the resources whose calls crash monitor processes (Windows: restart and failover policy, such a resource gets
+ * its own monitor). The cause is certain if the process recorded it, or only one call was open. Of several, those that
+ * are also open at a second crash are blamed.
  */
 export class Culprits {
   readonly #suspectedAtMs = new Map<ResourceId, number>();
 
-  /** @param calls of the process that ended @returns those that are to have a process of their own */
+  /** @param calls of the process that died @returns those that are to have a process of their own */
   find({ blamed, open }: LastCalls, nowMs: number): readonly Call[] {
     for (const [resource, atMs] of this.#suspectedAtMs)
       if (nowMs - atMs > MEMORY_MS) this.#suspectedAtMs.delete(resource);

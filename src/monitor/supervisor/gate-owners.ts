@@ -4,7 +4,7 @@ import type { AddressOwner } from "../contract.ts";
 export class GateOwners<Owner> {
   #gate: AddressOwner | null;
   readonly #complain: (problem: string) => void;
-  /** As each has told last. */
+  /** As each monitor last reported them. */
   readonly #owned = new Map<Owner, readonly string[]>();
   /** All that the present process of each may have put on an adapter. */
   readonly #had = new Map<Owner, Set<string>>();
@@ -52,7 +52,7 @@ export class GateOwners<Owner> {
     return isCommon && others.size === 0 ? null : [...had].filter((address) => !others.has(address));
   }
 
-  /** Resolves when the gate has all that it was told. */
+  /** Resolves when the gate has applied all changes. */
   async settled(): Promise<void> {
     await this.#last;
   }

@@ -47,17 +47,17 @@ export interface MonitorHostOptions {
   readonly resourceTypeDirectory?: string;
   /** The gate; without it (the embedded engine) only loopback addresses are served. */
   readonly addresses?: AddressOwner;
-  /** How the others are told that nothing is left when the service dies; handed on as it is. */
+  /** How the others are notified that nothing is left when the service dies; handed on as it is. */
   readonly release?: unknown;
   /** Default: those of the standard profile. */
   readonly limits?: () => TimeLimits;
   /** A monitor that does not answer for this long is killed; default: `hangMs` of the limits. */
   readonly hangTimeoutMs?: number;
-  /** A monitor beside the common one is ended when it was found without resources twice, this far apart. */
+  /** A monitor beside the common one is stopped when it was found without resources twice, this far apart. */
   readonly idleMs?: number;
   /** Virtual machines with a resiliency period outlast a stop without grace, and are adopted at the next start. */
   readonly keepsMachines?: boolean;
-  /** It is killed when the thread that started it ends; otherwise it ends by itself, unless it hangs. */
+  /** It is killed when the thread that started it exits; otherwise it exits by itself, unless it hangs. */
   readonly diesWithParent?: boolean;
 }
 
@@ -70,15 +70,15 @@ interface Placed {
 /** Ready for whatever needs a monitor of its own next. */
 const SPARE: MonitorName = "spare";
 const GONE: MonitorName = "gone";
-/** What took the last one has the processor first. */
+/** Gives the resource that took the last spare monitor the processor first. */
 const NEXT_SPARE_MS = 10_000;
 /** Beyond the time that the type has. */
 const EXAMINE_MARGIN_MS = 500;
 const IDLE_MS = 30_000;
 
 /**
- * The service's side of the Resource Monitors of a node: one for all that comes with Muster, and others for what could
- * take it along (placement.ts). To the service they are one.
+ * The service's side of the Resource Monitors of a node: one for all that comes with Muster, and others for code that
+ * could crash it (placement.ts). To the service they are one.
  */
 export class ProcessMonitorHost implements MonitorHost {
   readonly #options: MonitorHostOptions;
@@ -88,12 +88,12 @@ export class ProcessMonitorHost implements MonitorHost {
   readonly #placed = new Map<ResourceId, Placed>();
   readonly #levels = new Map<ResourceId, InventoryItem>();
   readonly #culprits = new Culprits();
-  /** Of the present processes, as they have told last. */
+  /** The latest figures of the current processes. */
   readonly #figures = new Map<MonitorProcess, readonly CallFigures[]>();
   #formerFigures: readonly CallFigures[] = [];
   readonly #idle = new Set<MonitorName>();
   readonly #examinations = new Map<number, (problem: Examined) => void>();
-  /** When each monitor checked readiness last. To start it anew for every check would cost more than to keep it. */
+  /** When each monitor checked readiness last. To start it again for every check would cost more than to keep it. */
   readonly #checkedAtMs = new Map<MonitorName, number>();
   #examinationNumber = 0;
   #listener: MonitorListener | null = null;
@@ -111,7 +111,7 @@ export class ProcessMonitorHost implements MonitorHost {
     this.#gate = new GateOwners(options.addresses ?? null, (problem) => this.#complain(problem));
   }
 
-  /** @throws MusterError when leftovers would not end, or no monitor could be started */
+  /** @throws MusterError when leftovers would not exit, or no monitor could be started */
   async start(listener: MonitorListener): Promise<void> {
     this.#listener = listener;
     const kept = this.#kept();
@@ -226,7 +226,7 @@ export class ProcessMonitorHost implements MonitorHost {
         .filter(([, monitor]) => monitor !== common)
         .map(([name, monitor]) => (name === MACHINES && keeps ? monitor.detach() : monitor.stop(options))),
     );
-    // The last word is the common one's: that nothing of this node is left.
+    // The common monitor stops last, because it announces that nothing of this node is left.
     await common?.stop(options, others);
     await others;
     this.#monitors.clear();
@@ -355,7 +355,7 @@ export class ProcessMonitorHost implements MonitorHost {
         });
   }
 
-  /** Those beside the common one cost memory: one that has nothing to do goes. */
+  /** Extra monitors cost memory, so idle ones are stopped. */
   #endIdle(): void {
     const running = [...this.#levels.values()].filter(({ state }) => state !== "offline");
     const used = new Set(running.map(({ resource }) => this.#placed.get(resource)?.name ?? COMMON));
@@ -369,15 +369,15 @@ export class ProcessMonitorHost implements MonitorHost {
         void monitor.stop({ graceful: true, reason: "it has nothing to do" });
       }
     }
-    // What is said of them next is the common one's to answer.
+    // The common monitor answers any further orders for them.
     for (const [resource, { name }] of this.#placed) if (!this.#monitors.has(name)) this.#placed.delete(resource);
   }
 
-  // ---- what they say -----------------------------------------------------------
+  // ---- their reports -----------------------------------------------------------
 
   #onReport(name: MonitorName, monitor: MonitorProcess, report: MonitorReport): void {
     if (report.kind === "addresses") {
-      // What belongs to a monitor that is gone must not be owned after its end was told.
+      // The addresses of a dead monitor must not be owned once its exit has been reported.
       if (!monitor.isSound) return;
       void this.#gate
         .own(monitor, report.owned)
@@ -387,7 +387,7 @@ export class ProcessMonitorHost implements MonitorHost {
     if (report.kind === "calls") this.#figures.set(monitor, report.figures);
     if (report.kind === "examined") this.#examinations.get(report.number)?.(report.problem);
     if (report.kind === "state") {
-      // It was started elsewhere since: what its former monitor says is out of date.
+      // It was started elsewhere since: what its former monitor reports is out of date.
       if ((this.#placed.get(report.resource)?.name ?? COMMON) !== name) return;
       const { resource, generation, state, effect, processId, status, permitEnded } = report;
       const startedWith =

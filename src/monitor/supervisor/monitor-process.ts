@@ -17,12 +17,12 @@ export interface MonitorProcessOptions {
   readonly next: () => Omit<MonitorOptions, "hasJournal">;
   readonly limits: () => TimeLimits;
   readonly diesWithParent: boolean;
-  /** Until when it may run something; null = nobody has said it yet. */
+  /** Until when it may run something; null = no permit yet. */
   readonly permit: () => PermitOrder | null;
   readonly onReport: (report: MonitorReport) => void;
-  /** It ended, or is about to be killed: nothing of it may be served any more. */
+  /** The process has exited, or is about to be killed: nothing of it may be served from now on. */
   readonly onLost: () => void;
-  /** Ends what a process left. @returns what does not end; null = it is proven that nothing is left */
+  /** Kills what a process left. @returns what does not exit; null = it is proven that nothing is left */
   readonly endLeft: (token: string) => Promise<string | null>;
   /** It died or hung; nothing of it is left, and a new process is started. */
   readonly onDied: (reason: string, calls: LastCalls) => void;
@@ -46,7 +46,7 @@ const STOP_LIMIT_MS = 10_000;
 
 /**
  * One Resource Monitor, seen from the service: keeps its process running, notices when it dies or hangs, and has proven
- * that its resources are gone before it says so.
+ * that its resources are gone before it reports that.
  */
 export class MonitorProcess {
   readonly #options: MonitorProcessOptions;
@@ -78,7 +78,7 @@ export class MonitorProcess {
     return this.#process?.pid ?? null;
   }
 
-  /** True when it runs and was not told to die: what it says of itself counts. */
+  /** True while the process runs and is not being killed, so its reports count. */
   get isSound(): boolean {
     return this.#process !== null && !hasExited(this.#process) && this.#deathReason === null;
   }
@@ -144,9 +144,9 @@ export class MonitorProcess {
   }
 
   /**
-   * Ends all its resources, then the process. Resolves when it is gone.
+   * Stops all its resources, then the process. Resolves when it is gone.
    *
-   * @param before what the end of the process has to wait for
+   * @param before what the exit of the process has to wait for
    */
   async stop(
     options: { readonly graceful: boolean; readonly reason: string },
@@ -199,7 +199,7 @@ export class MonitorProcess {
     this.#startedMs = monotonicMs();
     const ready = new Promise<null>((resolve) => {
       monitor.on("message", (report: MonitorReport) => {
-        // Whatever it says, it does not hang: with hundreds of orders at once, the pings wait behind them.
+        // Any message proves that it does not hang: with hundreds of orders at once, the pings wait behind them.
         this.#silentMs = 0;
         if (report.kind === "ready") {
           this.#becomeReady(monitor);
@@ -247,7 +247,7 @@ export class MonitorProcess {
       this.#send(this.#waiting.shift()!);
   }
 
-  /** What a monitor that is gone does not get is lost: its end is told, and then all is looked at again. */
+  /** Messages to a dead monitor are lost. Its exit is reported, and then everything is checked again. */
   #send(order: MonitorOrder): void {
     const monitor = this.#process;
     if (monitor === null || !monitor.connected) return;
@@ -296,7 +296,7 @@ export class MonitorProcess {
     this.#recovery = this.#recover(this.#deathReason ?? text, isKilledByOthers);
   }
 
-  /** Ends what the monitor left, says so, and starts the next one; tries until it works or this is stopped. */
+  /** Kills what the monitor left, reports that, and starts the next one; tries until it works or this is stopped. */
   async #recover(reason: string, isKilledByOthers: boolean): Promise<void> {
     if (monotonicMs() - this.#startedMs > STEADY_MS) this.#backoffMs = BACKOFF_FIRST_MS;
     const noted = this.#closeJournal();
@@ -349,7 +349,7 @@ function hasExited(child: MonitorHandle): boolean {
   return child.exitCode !== null || child.signalCode !== null;
 }
 
-/** The end of a monitor process, in words. */
+/** Describes how a monitor process exited. */
 function exitOf(child: MonitorHandle): Promise<string> {
   if (hasExited(child)) return Promise.resolve(describeMonitorExit(child.exitCode, child.signalCode));
   return new Promise((resolve) => {

@@ -8,7 +8,7 @@ import { builtInResourceTypes } from "../../model/resource-types.ts";
 /** The name of a monitor process of a node. */
 export type MonitorName = string;
 
-/** What comes with Muster shares it. */
+/** The built-in types share this monitor. */
 export const COMMON: MonitorName = "";
 
 /** Runs the virtual machines to which a resiliency period can apply. It can outlive its service (kept-monitor.ts). */
@@ -32,7 +32,7 @@ export function monitorOf(resource: ResourceRecord, keepsMachines = false): Moni
   return monitorOfKind(resource, keepsMachines && dependencies.length === 0);
 }
 
-/** That of such resources that have none of their own. */
+/** The monitor for such resources when they have none of their own. */
 export function monitorOfKind(
   { type, privateProperties }: Pick<ResourceRecord, "type" | "privateProperties">,
   keepsMachines: boolean,

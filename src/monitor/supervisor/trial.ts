@@ -13,7 +13,7 @@ import { ProcessMonitorHost } from "./host.ts";
 /** A resource that is only tried: started, checked and stopped by a monitor of its own, without a cluster. */
 export interface Trial {
   readonly type: string;
-  /** Of a type that is made from its description: an OCF agent's. */
+  /** For a type that is made from its description: an OCF agent's. */
   readonly record?: ResourceTypeRecord;
   /** The module with the type; null = it comes with Muster, or from its description. */
   readonly module: string | null;
@@ -34,7 +34,7 @@ export interface TrialStep {
 type StateReport = Extract<MonitorReport, { kind: "state" }>;
 
 const ID = "trial";
-/** It is asked this often, so that a few seconds say something. */
+/** The poll interval, short enough for a test of a few seconds to be meaningful. */
 const POLLS: PropertyBag = { LooksAlivePollInterval: 250, IsAlivePollInterval: 1_000 };
 const WATCHED_MS = 2_500;
 const LOOK_MS = 20;
@@ -42,11 +42,11 @@ const OUTPUT_LINES_MAX = 20;
 const INTERRUPTED = "it was interrupted";
 
 /**
- * Takes the resource through all entry points of its type. Ends after the first step that went wrong; nothing of it is
+ * Takes the resource through all entry points of its type. Stops after the first step that went wrong; nothing of it is
  * left behind.
  *
- * @param onStep hears each step as soon as it is over
- * @param signal ends it early
+ * @param onStep gets each step as soon as it is over
+ * @param signal aborts it early
  * @returns the end of what it wrote
  */
 export async function tryResource(
@@ -175,7 +175,7 @@ class Runner {
   /** Its time may be hours away. */
   async #runsNow(): Promise<string | null> {
     const isOver = (): boolean => this.#last?.status?.busy === false;
-    // A run of its schedule says as much.
+    // A scheduled run is an equally good test.
     if (!isOver()) this.#host.send({ kind: "update", resource: this.#record({ [RUN_REQUEST]: 1 }) });
     const endMs = monotonicMs() + this.#trial.limitMs;
     while (!isOver()) {

@@ -22,7 +22,7 @@ export class ConnectionListing {
     if (this.#link === null) throw new Error("this kernel lists no connections");
   }
 
-  /** @throws MusterError as {@link loadObject}; Error when this kernel cannot tell */
+  /** @throws MusterError as {@link loadObject}; Error when this kernel cannot list connections */
   static async open(): Promise<ConnectionListing> {
     const object = await loadObject(OBJECT_PATH);
     try {

@@ -3,7 +3,7 @@
 /** Given to the thread when it starts. */
 export interface ConnectionsOptions {
   /**
-   * Which connections are told: all that are new or have gone on; or only those that stand still, with numbers that
+   * Which connections are reported: all that are new or have advanced; or only those that are idle, with numbers that
    * are right when they arrive.
    */
   readonly tells: "changed" | "still";

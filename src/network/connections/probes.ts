@@ -8,7 +8,7 @@ import { EXPECTED_AT, LOCAL_PORT_AT, MAPPED, NEXT_AT, RECORD_BYTES, REMOTE_PORT_
  *
  * - probe: one bare acknowledgement from the address, like a probe of keep-alive, makes it answer; this node knows no
  *   such connection and resets it. A connection that lives is not harmed by it.
- * - reset: ends it at once, if the numbers are still right. For addresses that several hosts share: the client's answer
+ * - reset: closes it now, if the numbers are still right. For addresses that several hosts share: the client's answer
  *   would reach none that resets it.
  */
 export type PacketKind = "probe" | "reset";
@@ -20,8 +20,8 @@ const FLAGS: Readonly<Record<PacketKind, number>> = { probe: 0x10, reset: 0x04 }
 const WINDOW = 1_024;
 const TCP_BYTES = 20;
 /**
- * What is for clients that are gone waits in its socket for their hardware address, and fills it after some 256. The
- * loop has its turn in between.
+ * Packets for clients that are gone wait in the socket for their hardware address, and fill it after some 256. The loop
+ * has its turn in between.
  */
 const PER_SOCKET = 50;
 
@@ -110,7 +110,7 @@ function receiverSix(to: Buffer): Buffer {
   return address;
 }
 
-/** Of the Internet: the complement of the sum of 16-bit words. */
+/** The Internet checksum: the complement of the sum of 16-bit words. */
 function checksum(bytes: Buffer): number {
   let sum = 0;
   for (let at = 0; at < bytes.length; at += 2) sum += bytes.readUInt16BE(at);

@@ -1,9 +1,9 @@
 import { parseAddress } from "../../model/addresses.ts";
 
 /**
- * Connections of clients to clustered addresses, as the kernel lists them (list.bpf.c) and as nodes tell each other:
- * who takes an address over can then end the connections that were lost with its last owner. What is told is bounded,
- * may be lost, and is told again.
+ * Connections of clients to clustered addresses, as the kernel lists them (list.bpf.c) and as nodes exchange them: a
+ * node that takes an address over can then reset the connections that were lost with its last owner. The reports are
+ * bounded, may be lost, and are repeated.
  */
 
 /** Address here, address of the client, both ports, the next number to send, the next one expected. */
@@ -19,7 +19,7 @@ export const CONNECTIONS_MARK = 1;
 const RECORDS_PER_DATAGRAM = 1_300;
 /** Of one node. */
 const CONNECTIONS_MAX = 20_000;
-/** So many bytes may pass before the numbers are told again: a firewall in between takes them as belonging to it. */
+/** This many bytes may pass before the numbers are sent again: a firewall in between takes them as belonging to it. */
 const NUMBERS_STEP = 16 * 1024;
 const TELL_AGAIN_MS = 10_000;
 /** More than two tellings that were lost. */
@@ -34,7 +34,7 @@ interface Told extends Numbers {
   readonly atMs: number;
 }
 
-/** What this node has told the others of its connections. */
+/** The connections that this node has reported to the others. */
 export class ToldConnections {
   readonly #tells: "changed" | "still";
   #told = new Map<string, Told>();
@@ -43,7 +43,7 @@ export class ToldConnections {
     this.#tells = tells;
   }
 
-  /** @param list all of them, one record after the other @returns datagrams with what is new or was told long ago */
+  /** @param list all of them, one record after the other @returns datagrams with what is new or was sent long ago */
   changes(list: Buffer, nowMs: number): readonly Buffer[] {
     const told = new Map<string, Told>();
     const changed: Buffer[] = [];
@@ -79,18 +79,18 @@ interface Known {
   readonly atMs: number;
 }
 
-/** What other nodes have told of theirs. */
+/** The connections that other nodes have reported. */
 export class KnownConnections {
   readonly #known = new Map<string, Known>();
 
-  /** What is malformed is passed over. */
+  /** Malformed records are skipped. */
   learn(datagram: Uint8Array, nowMs: number): void {
     if ((datagram.length - 1) % RECORD_BYTES !== 0) return;
     // The bytes are the channel's.
     const bytes = Buffer.from(datagram);
     for (let at = 1; at < bytes.length; at += RECORD_BYTES) {
       const key = bytes.toString("latin1", at, at + KEY_BYTES);
-      // Those told last stand last.
+      // The most recently reported come last.
       this.#known.delete(key);
       this.#known.set(key, { record: bytes.subarray(at, at + RECORD_BYTES), atMs: nowMs });
     }

@@ -9,7 +9,9 @@ export interface ConnectionsThreadOptions extends ConnectionsOptions {
   readonly log: (line: string) => void;
 }
 
-/** The thread that lists connections and frees clients. It starts with the first order, and again when it has ended. */
+/**
+ * The thread that lists connections and frees clients. It starts with the first order, and again when it has exited.
+ */
 export class ConnectionsThread {
   readonly #options: ConnectionsThreadOptions;
   #worker: Worker | null = null;

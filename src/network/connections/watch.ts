@@ -15,9 +15,9 @@ export interface ConnectionWatchOptions {
 const THREAD_AFTER_MS = 300;
 
 /**
- * Frees clients that wait for a node that is gone: nodes tell each other the connections of their roles' addresses, and
- * who takes an address over makes the clients of its former owner notice. A node without an address has no thread for
- * it.
+ * Frees clients that wait for a node that is gone: nodes exchange the connections of their roles' addresses, and the
+ * node that takes an address over makes the clients of its former owner notice. A node without an address has no thread
+ * for it.
  */
 export class ConnectionWatch {
   readonly #thread: ConnectionsThread;
@@ -57,7 +57,7 @@ export class ConnectionWatch {
     }
   }
 
-  /** What another node told of its connections. */
+  /** Another node's report of its connections. */
   heard(datagram: Uint8Array): void {
     this.#known.learn(datagram, monotonicMs());
   }

@@ -10,7 +10,7 @@ export const ROOT = "/sys/kernel/config/target";
 export const STORES = `${ROOT}/core/fileio_3260`;
 const MODULES = ["target_core_mod", "target_core_file", "iscsi_target_mod"];
 const LOAD_LIMIT_MS = 30_000;
-/** A session closes only when its commands have ended, and these may be waiting for a disk that is lost. */
+/** A session closes only when its commands have completed, and these may be waiting for a disk that is lost. */
 const REMOVE_LIMIT_MS = 60_000;
 
 /** Each target has one portal group. */
@@ -81,10 +81,10 @@ server() { close "$1"; each target "$1"; for one in ${STORES}/$1-*; do store "$o
 type Removal =
   | readonly ["initiator" | "target" | "store", path: string]
   | readonly ["disk", store: string, group: string, lun: string]
-  /** `close` ends all sessions of a server, and leaves its objects. */
+  /** `close` closes all sessions of a server, and leaves its objects. */
   | readonly ["close" | "server", owner: string];
 
-/** What does not exist counts as removed. */
+/** An object that does not exist counts as removed. */
 export async function remove(...removal: Removal): Promise<void> {
   await runScript("the kernel's iSCSI target has not released it", REMOVALS, removal, REMOVE_LIMIT_MS);
 }

@@ -80,7 +80,7 @@ export const iscsiTargetServer = defineResourceType<Running>({
 
   async clear(context, running) {
     running.server = null;
-    // What is still under way may create more, so the removal must be repeated after it.
+    // A change in progress may create more, so the removal must be repeated after it.
     const isLast = await isIdle(running);
     running.isWhole = false;
     try {

@@ -48,12 +48,12 @@ function list(directory: string): string[] {
 export async function readAgent(name: AgentName): Promise<ResourceTypeRecord> {
   const { answer, output } = await ask(name, "meta-data", {}, METADATA_LIMIT_MS);
   if (answer?.code !== 0) throw new Error(`'${agentPath(name)} meta-data' gave no description`);
-  // Its parser is not needed before somebody uses an agent.
+  // The parser is loaded only when an agent is first used.
   const { typeOfAgent } = await import("./metadata.ts");
   return typeOfAgent(name, output);
 }
 
-/** Asks an agent beside all roles. It runs in a process group of its own, which is ended with the answer. */
+/** Asks an agent outside any role. It runs in a process group of its own, which is killed after the answer. */
 export async function ask(
   name: AgentName,
   action: "meta-data" | "validate-all",

@@ -28,7 +28,7 @@ export interface AgentCall {
   readonly limitMs: number;
 }
 
-/** How long to wait for an agent that says it needs this long. */
+/** How long to wait for an agent that declares this timeout. */
 export function waitFor(statedMs: number): number {
   return Math.round(statedMs / SHARE);
 }

@@ -30,15 +30,15 @@ import type { Held } from "./traces.ts";
 import { whyNotHere } from "./why-not-here.ts";
 
 /**
- * Any OCF agent as a resource type. The agent is told what to do, and what it answers is a claim: what runs, and above
- * all what does not run any more, is proven without it.
+ * Any OCF agent as a resource type. The agent's answers are only claims: whether something runs, and above all whether
+ * it has stopped, is verified independently.
  */
 
 interface Service {
   /** As it was when it was started: it must be stopped with the same. */
   readonly parameters: PropertyBag;
   readonly mains: MainProcesses;
-  /** The agent said that it runs, and its processes were looked for then. */
+  /** The agent reported that it runs, and its processes were looked for then. */
   isKnown: boolean;
   /** The agent did not begin to start it. */
   wasRefused: boolean;
@@ -54,7 +54,7 @@ interface Service {
 interface Order {
   readonly action: "start" | "stop" | "monitor";
   readonly limitMs: number;
-  /** Its resource has a limit of its own, which counts anew when it says how far it is. */
+  /** Its resource has a limit of its own, which restarts with each progress report. */
   readonly isLimited?: true;
   /** Asked once, to find out. */
   readonly isProbe?: true;
@@ -65,7 +65,7 @@ const ASIDE = { main: false, environment: { PATH } };
 /** A probe that takes longer has found nothing. */
 const PROBE_LIMIT_MS = 5_000;
 const WAITS_MS = 500;
-/** Agents write a line for each attempt; more than the last ones is in nobody's interest. */
+/** Agents write a line for each attempt; only the last ones matter. */
 const LINES_LOGGED = 10;
 
 /** The type as the cluster knows it. @returns undefined for one that is no agent's */
@@ -112,7 +112,7 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
       context.noteRemainder(remedyOf(context, name, service));
       await stopUnmanagedCopy(context, name, service);
       const limitMs = numberPropertyOf(resourceProperties, context.resource.properties, "PendingTimeout");
-      // Otherwise DeadlockTimeout would end a start for which PendingTimeout allows more.
+      // Otherwise DeadlockTimeout would abort a start for which PendingTimeout allows more.
       const waits = setInterval(() => context.stillWaiting("the start of the agent has not returned"), WAITS_MS);
       const starting = tell(context, name, service, { action: "start", limitMs, isLimited: true });
       const answer = await starting.finally(() => clearInterval(waits));
@@ -183,12 +183,12 @@ async function stop(context: ResourceContext, name: AgentName, service: Service)
   if (judgeStop(service.stopped) !== null) throw new Error(say(service.stopped));
   const left = await service.mains.settled();
   if (left === 0) return;
-  // Told to stop once more, it forgets what it remembers of them.
+  // A second stop makes the agent clear its state about them.
   service.stopped = null;
   context.log(`the agent reports that it is stopped, and ${left} of its processes still run. They are killed`);
 }
 
-/** All processes have ended. What else there was is taken away by the agent, and looked for without it. */
+/** All processes have exited. The agent cleans up everything else, and the result is verified independently. */
 async function clear(context: ResourceContext, name: AgentName, service: Service): Promise<string | null> {
   const limitMs = Number(context.values[AgentProperty.StopTimeout]);
   const { wasRefused } = service;
@@ -245,9 +245,9 @@ async function withoutAddress(
 }
 
 /**
- * Calls the agent. What it writes goes to the role's log; of a check only when it is not content.
+ * Calls the agent. What it writes goes to the role's log; for a check, only if it fails.
  *
- * @returns null when it did not answer in time; it is ended then
+ * @returns null when it did not answer in time; it is killed then
  */
 async function tell(
   context: ResourceContext,
@@ -284,7 +284,7 @@ async function tell(
   return { ...exit, reason: reasonIn(output) };
 }
 
-/** What the administrator set, as far as that can be told from all values. */
+/** What the administrator set, as far as that can be inferred from all values. */
 function given({ privateProperties }: ResourceTypeRecord, values: PrivateValues): PropertyBag {
   const defaults = new Map(privateProperties.map((property) => [property.name, property.default]));
   return Object.fromEntries(Object.entries(values).filter(([name, value]) => value !== defaults.get(name)));

@@ -2,7 +2,7 @@ import { describeExit } from "../../monitor/resource-type.ts";
 
 /** What the answers of an agent are worth. Its exit codes are claims; what the kernel shows is not. */
 
-/** An answer: how the agent's process ended, null = it did not answer in time. */
+/** An answer: how the agent's process exited, null = it did not answer in time. */
 export interface Answer {
   readonly code: number | null;
   readonly signal: string | null;
@@ -26,7 +26,7 @@ const NOT_RUNNING = 7;
 const PROMOTED = 8;
 /** It does not like its parameters, the rights it has, what is installed, or its configuration. */
 const REFUSALS: readonly number[] = [2, 3, 4, NOT_INSTALLED, 6];
-/** What is not installed cannot run; whether something does is proven anyway. */
+/** Software that is not installed cannot run. Whether anything runs is verified anyway. */
 export const STOPPED_CODES: readonly number[] = [0, NOT_INSTALLED];
 
 /** What an agent answered, for people: its own sentence counts most. */
@@ -38,12 +38,12 @@ export function say(answer: Answer | null): string {
   return `${reason ?? meaning} (exit code ${code} of the agent)`;
 }
 
-/** It says nothing about what it was asked for. One that was killed did not mean the service. */
+/** The answer carries no information about the request. A killed agent implies nothing about the service. */
 export function isSilent(answer: Answer | null): boolean {
   return answer === null || answer.signal !== null;
 }
 
-/** It did nothing, for a reason that lies with it. */
+/** The agent did nothing, because of a problem of its own. */
 export function isRefusal(answer: Answer | null): boolean {
   return answer !== null && REFUSALS.includes(answer.code ?? -1);
 }
@@ -59,11 +59,11 @@ export function judgeStop(answer: Answer | null): string | null {
   return STOPPED_CODES.includes(answer?.code ?? -1) ? null : say(answer);
 }
 
-/** What is known of a resource beside the word of its agent. */
+/** Facts about a resource that are independent of its agent. */
 export interface Evidence {
   /**
-   * Of those that were there when the agent said that it runs. "none" = there were none, as with a mount; "gone" =
-   * nothing of the role is left.
+   * The state of the processes that existed when the agent reported that it runs. "none" = there were none, as with a
+   * mount; "gone" = nothing of the role is left.
    */
   readonly processes: "none" | "all" | "some" | "gone";
   /** The agent did not answer the last time either. */
@@ -79,7 +79,7 @@ export interface Verdict {
 
 /**
  * Whether it is alive. "Running" does not count when all of its processes are gone, and "not running" does not when all
- * of them are there: a pid file that somebody removed is no reason to stop a service.
+ * of them are there: a deleted pid file is no reason to stop a service.
  */
 export function judgeCheck(answer: Answer | null, { processes, wasSilent }: Evidence): Verdict {
   if (answer?.code === 0) {
@@ -91,12 +91,12 @@ export function judgeCheck(answer: Answer | null, { processes, wasSilent }: Evid
   return { problem: judgeStart(answer), doubt: null };
 }
 
-/** Whether a failed check shows that nothing of it runs any more, so that there is no point in asking again. */
+/** Whether a failed check shows that nothing of it still runs, so that there is no point in asking again. */
 export function hasStopped(answer: Answer | null, processes: Evidence["processes"]): boolean {
   return processes === "gone" || (processes === "none" && answer?.code === NOT_RUNNING);
 }
 
-/** What is there after a stop. Processes are no part of it: they have been ended, and that was proven. */
+/** What is there after a stop. Processes are no part of it: they have been killed, and that was proven. */
 export interface Remains {
   /** Addresses, mounts and sockets that it had and that are still there, in words. */
   readonly traces: readonly string[];

@@ -7,7 +7,7 @@ import { hasEnded, readProcess } from "../../platform/process-table.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { Evidence } from "./judgement.ts";
 
-/** Between looks for what should have ended. */
+/** The interval between checks for processes that should have exited. */
 const SETTLE_MS = [20, 80, 200, 400];
 
 /** The processes that a service consists of, without those that they started. */
@@ -34,14 +34,14 @@ export class MainProcesses {
 
   /** Cheap: whether all that were there are there. */
   areThere(): boolean {
-    // One that had processes and has none is not healthy, whatever was found since.
+    // A resource that had processes and has none is not healthy, whatever was found since.
     if (this.#entries.length === 0) return !this.#haveLasted;
     const areThere = this.#entries.every(isThere);
     this.#haveLasted ||= areThere;
     return areThere;
   }
 
-  /** Looks for them. To be called when the agent says that it runs, and no call of the agent is under way. */
+  /** Finds the processes. To be called when the agent reports that it runs, and no call of the agent is under way. */
   find(): void {
     const found = this.#ofRole();
     const ids = new Set(found.map(({ processId }) => processId));
@@ -58,7 +58,7 @@ export class MainProcesses {
     return this.#ofRole().length;
   }
 
-  /** What has become of them. */
+  /** The current state of those processes. */
   evidence(): Evidence["processes"] {
     if (this.#entries.length > 0 && this.areThere()) return "all";
     if (!this.#haveLasted) return "none";

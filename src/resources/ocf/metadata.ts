@@ -6,7 +6,7 @@ import type { PropertyDefinition } from "../../model/property-definition.ts";
 import { isSecretName } from "../../model/secrets.ts";
 import { QUESTION, waitFor } from "./environment.ts";
 
-/** What an agent says of itself (`meta-data`), as a resource type. Nothing of it is believed that can be checked. */
+/** Turns an agent's `meta-data` into a resource type. Everything that can be checked is. */
 
 const DESCRIPTION_MAX = 600;
 const STOP_SECONDS = 20;

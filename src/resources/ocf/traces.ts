@@ -24,7 +24,7 @@ const OUTSIDE_PROCESSES = new Set(
   o2cb podman portblock rkt sfex sg_persist vmware`.split(/\s+/),
 );
 
-/** Whether what the agent starts is known to go on working while its processes are frozen. */
+/** Whether what the agent starts is known to keep working while its processes are frozen. */
 export function worksWithoutProcesses(name: AgentName): boolean {
   return hasNoProcesses(name) || OUTSIDE_PROCESSES.has(name.agent);
 }

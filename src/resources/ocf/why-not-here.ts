@@ -9,7 +9,10 @@ import { PATH } from "./environment.ts";
 /** Before a resource is created, a command waits for the answer. */
 const PROPOSAL_LIMIT_MS = 1_200;
 const READINESS_LIMIT_MS = 9_000;
-/** What an agent looks at beyond its parameters and the installed programs is noticed after this time at the latest. */
+/**
+ * A change in what an agent checks beyond its parameters and the installed programs is noticed after this time at the
+ * latest.
+ */
 const ANSWER_KEPT_MS = 3_600_000;
 const ANSWERS_MAX = 10_000;
 

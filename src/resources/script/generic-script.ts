@@ -16,12 +16,12 @@ interface Script {
   readonly user: SystemUser | null;
   /** Of a module; null = it has none, because it is a program or was not started. */
   channel: ScriptChannel | null;
-  /** How its process ended, as a clause. */
+  /** How its process exited, as a clause. */
   end: Promise<string> | null;
   has: ReadonlySet<ScriptEntry>;
   /** A check has not returned. */
   isChecking: boolean;
-  /** It went offline in good order. */
+  /** It went offline gracefully. */
   isTidy: boolean;
 }
 
@@ -40,7 +40,7 @@ const END_KNOWN_MS = 1_000;
 
 /**
  * Generic Script (Windows: using the Generic Script resource type): the entry points of a script, each called in a
- * process of the role. Whatever the script starts and leaves running ends with the role.
+ * process of the role. Whatever the script starts and leaves running is killed with the role.
  */
 export const genericScript = defineResourceType<Script>({
   ...builtIn("Generic Script"),
@@ -139,8 +139,8 @@ async function load(context: ResourceContext, script: Script): Promise<void> {
 }
 
 /**
- * After an end without Offline, when none of its processes runs any more: takes away what else it has set up, such as a
- * mount. A module is loaded anew for it.
+ * After a stop without Offline, when all its processes have exited: cleans up what else it has set up, such as a mount.
+ * A module is loaded again for it.
  */
 async function terminate(context: ResourceContext, script: Script): Promise<null> {
   if (script.channel !== null) {
@@ -175,7 +175,7 @@ async function call(context: ResourceContext, script: Script, entry: ScriptEntry
   return script.channel === null ? run(context, script, entry) : unlessEnded(script, script.channel.call(entry));
 }
 
-/** The line to the process ends a moment before it, and does not know why. */
+/** The channel closes a moment before the process exits, and does not carry the cause. */
 async function unlessEnded<Value>({ channel, end }: Script, answer: Promise<Value>): Promise<Value> {
   try {
     return await answer;
@@ -185,7 +185,7 @@ async function unlessEnded<Value>({ channel, end }: Script, answer: Promise<Valu
   }
 }
 
-/** @returns true for exit code 0. @throws Error with how it ended, and its last line */
+/** @returns true for exit code 0. @throws Error with how it exited, and its last line */
 async function run(context: ResourceContext, script: Script, entry: ScriptEntry): Promise<boolean> {
   const isCheck = entry === "LooksAlive" || entry === "IsAlive";
   const child: RoleProcess = context.spawn(text(context.values, "ScriptFilepath"), [entry.toLowerCase()], {

@@ -1,4 +1,4 @@
-/** What the monitor and the process of a Generic Script say to each other: one JSON text per line. */
+/** The protocol between the monitor and the process of a Generic Script: one JSON text per line. */
 
 /** Entry points of a script (Windows: scripting entry points); the first two are required. */
 export const scriptEntries = ["LooksAlive", "IsAlive", "Open", "Online", "Offline", "Terminate", "Close"] as const;
@@ -11,7 +11,7 @@ export interface ScriptCall {
 }
 
 export type ScriptMessage =
-  /** The first one: it comes from the process that was started, and from nobody else. */
+  /** The first message. It proves that the peer is the process that was started. */
   | { readonly kind: "hello"; readonly key: string; readonly entries: readonly ScriptEntry[] }
   /** The module cannot be loaded. */
   | { readonly kind: "broken"; readonly key: string; readonly problem: string }

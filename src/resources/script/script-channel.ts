@@ -25,7 +25,7 @@ export class ScriptChannel {
   #hasEnded = false;
   #last = 0;
 
-  /** @param log hears what the script says with Resource.LogInformation */
+  /** @param log gets what the script logs with Resource.LogInformation */
   constructor(log: (text: string) => void) {
     this.#log = log;
     this.#entries.promise.catch(() => undefined);
@@ -37,7 +37,7 @@ export class ScriptChannel {
   async listen(): Promise<Readonly<Record<string, string>>> {
     const path = join(this.#directory, "socket");
     await new Promise<void>((resolve, reject) => this.#server.once("error", reject).listen(path, resolve));
-    // The script may run as another user: who it is, the key says.
+    // The script may run as another user, so the key authenticates it.
     chmodSync(this.#directory, 0o711);
     chmodSync(path, 0o666);
     return { [SCRIPT_SOCKET]: path, [SCRIPT_KEY]: this.#key };
@@ -52,7 +52,7 @@ export class ScriptChannel {
     return this.#hasEnded;
   }
 
-  /** @throws Error with what the script threw, or that its process has ended */
+  /** @throws Error with what the script threw, or that its process has exited */
   async call(entry: ScriptEntry): Promise<boolean | number | null> {
     const socket = this.#socket;
     if (socket === null) throw new Error("the process of the script has exited");
@@ -95,7 +95,7 @@ export class ScriptChannel {
     switch (message.kind) {
       case "hello":
         this.#socket = socket;
-        // Nobody else is expected, and a monitor that is killed leaves nothing.
+        // No other client is expected, and a monitor that is killed leaves nothing.
         this.#forgetPlace();
         this.#entries.resolve(new Set(message.entries));
         return;

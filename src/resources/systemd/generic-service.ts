@@ -26,12 +26,12 @@ import { whyNotHere } from "./why-not-here.ts";
 
 const OWN_UNIT = "muster.service";
 const LOOK_MS = 100;
-/** Somebody restarts it: an upgrade of its package, for example. It has so long to be there again. */
+/** The time allowed for a restart from outside the cluster, such as by a package upgrade. */
 const RESTART_LIMIT_MS = 60_000;
 /** Scripts restart a service with `stop` and `start`. If it is back within this time, it is still the cluster's. */
 const STOP_GRACE_MS = 3_000;
 const WAITS_MS = 1_000;
-/** While systemd reads its units again, it answers nobody: no look may take that long. */
+/** systemd does not answer while it reloads its units, and no check may take that long. */
 const ANSWER_MS = 1_500;
 
 interface Service {
@@ -60,7 +60,7 @@ interface Service {
 
 /**
  * Generic Service (Windows: resource types): a service of systemd that runs where the role is. systemd starts and stops
- * it, by the unit of its package; when it ends, the cluster decides what follows.
+ * it, by the unit of its package; when it exits, the cluster decides what follows.
  */
 export const genericService = defineResourceType<Service>({
   ...builtIn("Generic Service"),
@@ -246,7 +246,7 @@ async function claim(
     ...(await roleSettings(context, claimed, main.user)),
   ];
   claimUnit(claimed, [...settings, ...startLines(main.commands, more)]);
-  // A socket that went on listening would start the service again, without the role.
+  // A socket that kept listening would start the service again, without the role.
   const others = [...service.parts, ...triggers].filter((unit) => claimOf(unit) === null);
   for (const unit of others) claimUnit({ unit, lifeline, token, isPart: true }, settings);
   const isRead = async (): Promise<boolean> => {
@@ -393,7 +393,9 @@ function mayComeBack(context: ResourceContext, service: Service): boolean {
   return monotonicMs() - service.stoppedSinceMs < STOP_GRACE_MS;
 }
 
-/** Programs that changed their user with `su` are in a session of their own; they end with the role all the same. */
+/**
+ * Programs that changed their user with `su` are in a session of their own; they are killed with the role all the same.
+ */
 function tellStrays({ clusterId, resource, log }: ResourceContext, { lifeline, unit }: Service): void {
   const strays = findRoleProcesses(clusterId, resource.id).filter(({ processId }) => processId !== lifeline?.processId);
   if (strays.length === 0) return;

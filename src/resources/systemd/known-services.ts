@@ -1,4 +1,4 @@
-/** What services that Muster knows need in a role, beside what their own files say. Pure. */
+/** What services that Muster knows need in a role, in addition to their own configuration. Pure. */
 
 export interface KnownService {
   /** As systemd has it; other distributions may call it by another of these names. */
@@ -42,7 +42,7 @@ const knownServices: readonly KnownService[] = [
     directories: ["/var/lib/kea"],
     file: "/etc/kea/kea-dhcp4.conf",
     adapt: adaptKea,
-    // It believes the number in there, whoever has it now.
+    // The service trusts the process id in that file, whichever process has it now.
     locks: ["/run/kea/kea-dhcp4.kea-dhcp4.pid"],
   },
 ];

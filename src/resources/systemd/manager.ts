@@ -4,9 +4,9 @@ import type { UnitNeeds, UnitView } from "./unit-view.ts";
 
 /** systemd, as far as a unit in a role needs it. */
 export interface UnitManager {
-  /** Also of one that does not exist: its load state says so. */
+  /** Also works for a unit that does not exist, as its load state shows. */
   view(unit: string): Promise<UnitView>;
-  /** systemd forgets a unit that has ended, and how it ended, unless somebody refers to it. */
+  /** systemd forgets a stopped unit and its exit status, unless a client holds a reference to it. */
   keep(unit: string): Promise<void>;
   forget(unit: string): Promise<void>;
   /** When systemd last read all unit files, on its monotonic clock. */
@@ -18,14 +18,14 @@ export interface UnitManager {
   stop(unit: string): Promise<string>;
   /** SIGKILL to all its processes. */
   kill(unit: string): Promise<void>;
-  /** Makes a scope of a process that runs, and that ends with it. */
+  /** Creates a scope for a running process. The scope stops when the process exits. */
   createScope(scope: string, processId: number, description: string): Promise<string>;
   /** Starts a unit that runs nothing. At shutdown, it keeps `needs` running until `stopsFirst` has stopped. */
   createOrdering(name: string, ordering: ShutdownOrdering): Promise<void>;
-  /** The listener is called when something about the unit has changed. @returns what ends that */
+  /** The listener is called when something about the unit has changed. @returns a function that unsubscribes */
   watch(unit: string, listener: () => void): Promise<() => void>;
   /**
-   * The listener gets the name of every unit for which a job begins or ends, for as long as the connection lasts.
+   * The listener gets the name of every unit for which a job begins or finishes, for as long as the connection lasts.
    * Unlike {@link UnitManager.watch}, it does not fire when a unit is only read. @returns what removes the listener
    */
   watchJobs(listener: (unit: string) => void): Promise<() => void>;
@@ -34,7 +34,7 @@ export interface UnitManager {
 export interface ShutdownOrdering {
   readonly stopsFirst: string;
   readonly needs: readonly string[];
-  /** It ends with this unit. */
+  /** It stops with this unit. */
   readonly lifeline: string;
 }
 
@@ -45,7 +45,7 @@ const PROPERTIES = "org.freedesktop.DBus.Properties";
 const SOCKET = "/run/dbus/system_bus_socket";
 /** Reading the units of a large machine again takes seconds. */
 const CALL_LIMIT_MS = 60_000;
-/** Results of jobs that nobody has asked for yet: a job may be over before its name is known here. */
+/** Results of jobs that no caller has asked for yet: a job may be over before its name is known here. */
 const RESULTS_MAX = 256;
 
 let shared: Promise<SystemdBus> | null = null;
@@ -111,7 +111,7 @@ class SystemdBus implements UnitManager {
     } else if (member === "PropertiesChanged") for (const listener of this.#listeners.get(path) ?? []) listener();
   }
 
-  /** Whoever waits looks again, through another connection. */
+  /** Waiting callers check again through a new connection. */
   #lose(): void {
     for (const waiting of this.#jobs.values()) waiting("lost");
     this.#jobs.clear();

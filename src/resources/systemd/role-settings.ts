@@ -24,9 +24,9 @@ import { knownServiceOf } from "./known-services.ts";
 import type { KnownService, RoleAddress } from "./known-services.ts";
 import { bindLine } from "./unit-settings.ts";
 
-/** What a service finds in a role instead of what lies on the node. The files of the node are never changed. */
+/** What a service finds in a role instead of what is on the node. The files of the node are never changed. */
 
-/** Data may be large, and a copy that goes on takes as long as it takes. */
+/** The data may be large, so a copy in progress has no time limit. */
 const PROGRESS_MS = 1_000;
 
 /** @throws MusterError naming the property */
@@ -59,7 +59,7 @@ async function dataDirectories(
   const disk = text(values, DATA_DIRECTORY);
   const found = new Map<string, string>();
   if (disk === "") return found;
-  // Made here, it would lie on the node when the disk is not mounted.
+  // Made here, it would be on the node when the disk is not mounted.
   if (!existsSync(disk)) throw new Error(`DataDirectory: there is no directory ${disk}. Is its disk mounted?`);
   const named = values[SERVICE_DIRECTORIES] as readonly string[];
   const directories = named.length > 0 ? named : (known?.directories ?? []);
@@ -90,7 +90,7 @@ async function dataDirectories(
   return found;
 }
 
-/** @returns null = the service uses its own file, and the log says why */
+/** @returns null = the service uses its own file, and the log explains why */
 function adaptedCopy(
   { providers, log }: ResourceContext,
   { file, adapt }: KnownService,

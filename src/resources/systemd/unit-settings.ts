@@ -1,6 +1,6 @@
-/** Lines of a unit file that add to what the unit's own file says. Pure. */
+/** Lines of a unit file that add to the unit's own settings. Pure. */
 
-/** A command of a unit as systemd tells it: the path, all arguments from the name on, and how it is run. */
+/** A command of a unit as systemd reports it: the path, all arguments from the name on, and how it is run. */
 export interface UnitCommand {
   readonly path: string;
   readonly words: readonly string[];
@@ -26,7 +26,7 @@ export function startLines(commands: readonly UnitCommand[], more: readonly stri
   if (more.length === 0 || commands.length === 0) return [];
   const lines = commands.map(({ path, words: [name = path, ...words], flags }, place) => {
     const prefix = flags.map((flag) => PREFIXES[flag] ?? "").join("");
-    // What the unit says may name variables. What an administrator adds is meant as it stands.
+    // The unit's own arguments may name variables. Those that an administrator adds are literal.
     const expands = !flags.includes("no-env-expand");
     const added =
       place < commands.length - 1 ? [] : more.map((word) => (expands ? word.replaceAll("$", "$$$$") : word));
@@ -34,11 +34,11 @@ export function startLines(commands: readonly UnitCommand[], more: readonly stri
     const program = `${called.length === 0 ? "" : "@"}${prefix}${path}`;
     return `ExecStart=${[program, ...[...called, ...words, ...added].map(quoted)].join(" ")}`;
   });
-  // An empty one takes back what other files say.
+  // An empty assignment resets the values from other files.
   return ["ExecStart=", ...lines];
 }
 
-/** What the service sees at one path is what lies at another one. */
+/** Binds one path to another for the service. */
 export function bindLine(setting: "BindPaths" | "BindReadOnlyPaths", source: string, path: string): string {
   // Each in quotes of its own: the colon between them is systemd's.
   return `${setting}=${quoted(source)}:${quoted(path)}`;

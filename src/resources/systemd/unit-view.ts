@@ -1,6 +1,6 @@
 import type { UnitCommand } from "./unit-settings.ts";
 
-/** What systemd says of a unit, and what follows from that. Pure. */
+/** Interprets the state that systemd reports for a unit. Pure. */
 
 export interface UnitView {
   /** Its own name; it may have been asked for by another one. */
@@ -38,7 +38,7 @@ export interface UnitView {
   readonly hasJob: boolean;
   /** success, exit-code, signal, timeout, start-limit-hit, … */
   readonly result: string;
-  /** How the main process ended: an exit code, or the number of a signal. */
+  /** How the main process exited: an exit code, or the number of a signal. */
   readonly exitStatus: number;
   /** 0 = there is none. */
   readonly mainProcess: number;
@@ -46,7 +46,7 @@ export interface UnitView {
   readonly pidFile: string;
   /** Whose processes are; "" = root's. */
   readonly user: string;
-  /** The main process ended before anybody asked the unit to stop. */
+  /** The main process exited before the unit was asked to stop. */
   readonly endedByItself: boolean;
   readonly needs: UnitNeeds;
 }
@@ -75,11 +75,11 @@ export interface UnitNeeds {
 /** How a unit is that should run. */
 export type UnitJudgement =
   | { readonly kind: "running" }
-  /** Somebody restarts it, or it is starting: the next look says more. */
+  /** The unit is starting or being restarted. The next check will show more. */
   | { readonly kind: "changing" }
   | { readonly kind: "ended"; readonly reason: string };
 
-/** What is left of a program that could not even be started (systemd.exec, "process exit codes"). */
+/** The exit codes of a program that could not even be started (systemd.exec, "process exit codes"). */
 const BEFORE_PROGRAM: Readonly<Record<number, string>> = {
   200: "its working directory is missing",
   203: "its program is missing or cannot be run",
@@ -100,7 +100,7 @@ const RESULTS: Readonly<Record<string, string>> = {
 export function judgeUnit(view: UnitView): UnitJudgement {
   const { name, active, sub, hasJob } = view;
   if (active === "active" || active === "reloading" || active === "refreshing") return { kind: "running" };
-  // Such a restart may go on for ever, and no look would ever see a failure.
+  // Such restarts may repeat forever, and no check would ever see a failure.
   if (sub.startsWith("auto-restart"))
     return { kind: "ended", reason: `${endOf(view)}, and systemd starts it again by itself (Restart=)` };
   if (active === "activating" || active === "deactivating" || hasJob) return { kind: "changing" };
@@ -165,7 +165,7 @@ export interface UnitOwner {
 
 /** Something runs or would start a unit without the cluster. */
 export interface Beside {
-  /** A clause with the commands that end that. */
+  /** A clause with the commands that fix that. */
   readonly text: string;
   /** Programs with their arguments. */
   readonly commands: readonly (readonly string[])[];

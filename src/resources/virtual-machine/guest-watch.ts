@@ -14,7 +14,7 @@ const FAILURES: Readonly<Record<string, string>> = {
   watchdog: "the guest's watchdog has expired",
   "internal-error": "QEMU has stopped the guest after an internal error",
 };
-/** In these states of systemd, units that are not active yet or any more are no failure. */
+/** In these states of systemd, units that are not yet or no longer active do not count as failed. */
 const SYSTEM_IN_TRANSITION = /^(initializing|starting|stopping)/;
 const UNIT_IS_FINE = /^(active|activating|reloading|refreshing)$/;
 

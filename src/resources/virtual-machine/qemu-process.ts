@@ -15,7 +15,7 @@ import { Qmp } from "../../qemu/qmp.ts";
 import { runScript, runTool } from "../../storage/tools.ts";
 import { directFilesOf } from "./state-directory.ts";
 
-/** PendingTimeout normally ends a start sooner. */
+/** PendingTimeout normally aborts a start sooner. */
 const START_LIMIT_MS = 600_000;
 const TOOL_LIMIT_MS = 10_000;
 /** After QEMU has closed its sockets, its exit follows at once. */

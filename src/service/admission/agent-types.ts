@@ -10,7 +10,7 @@ import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { installedAgents, isInstalled, readAgent } from "../../resources/ocf/agents.ts";
 import type { Rpc } from "../peers/rpc.ts";
 
-/** What this node says of an agent; null = it does not have it, a text = what is wrong with it. */
+/** This node's description of an agent; null = not installed, a string = its problem. */
 export type AgentAnswer = ResourceTypeRecord | string | null;
 
 export async function describeAgent(name: AgentName): Promise<AgentAnswer> {
@@ -79,7 +79,7 @@ export class AgentTypes {
     return { ...view, calls };
   }
 
-  /** How the calls of all types went on this node. */
+  /** The call statistics of all types on this node. */
   async callsHere(): Promise<readonly CallFigures[]> {
     return (await this.#others.ask<readonly CallFigures[]>(this.#nodeName, "calls")) ?? [];
   }

@@ -42,7 +42,7 @@ import { checkNewAddresses, checkUnlink } from "./link-check.ts";
 
 type Check<Of extends Verb> = (state: ClusterState, command: CommandOf<Of>, surroundings: Surroundings) => void;
 
-/** What the service that is asked can see and the core cannot. */
+/** Checks that the receiving service can make and the core cannot. */
 const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "quorum.set": (_state, { witness }, { isGated }) => {
     if (witness !== null) checkWitness(witness, !isGated);
@@ -107,9 +107,9 @@ function checkCertificate(text: string): void {
 }
 
 /**
- * What a table of properties cannot say, a built-in type's own `validate` can: whether an address is a loopback
- * address, whether a command line has its quotes. Asked before a command is sent, so that nobody has to bring a
- * resource online to learn it. Users' types are asked by their monitor: a service runs no code it did not come with.
+ * A built-in type's `validate` checks what a property table cannot express: whether an address is a loopback address,
+ * whether a command line has its quotes. It runs before a command is sent, so that the error appears without starting
+ * the resource. Users' types are asked by their monitor: a service runs no code it did not come with.
  *
  * @throws MusterError of the type
  */
@@ -150,7 +150,7 @@ function refuseConsentWhileOnline(state: ClusterState, { resource, withdraw }: C
     throw invalid("resource", `'${disk.name}' is online, so it has its file system and is held by the cluster`);
 }
 
-/** What is changed together with what stays. */
+/** The changed values, merged with the unchanged ones. */
 function checkFencing(state: ClusterState, node: string, change: PropertyBag): void {
   if (!Object.keys(change).some((key) => /^Fence(Agent|Parameters)/.test(key))) return;
   const before = describeNodes(state).find(({ name }) => name.toLowerCase() === String(node).toLowerCase())?.properties;
@@ -187,7 +187,7 @@ function refuseLockedResource(
   if (ignoreLocked !== true) refuseLocked(state, null, resource);
 }
 
-/** A witness that nobody can ask would be a vote that is always missing. */
+/** A witness that no node can reach would be a vote that is always missing. */
 function checkWitness(
   { kind, properties }: NonNullable<Extract<Command, { readonly verb: "quorum.set" }>["witness"]>,
   isEmbedded: boolean,
@@ -229,8 +229,8 @@ function checkBucket({ endpoint, bucket, account, key }: BucketAddress): void {
 }
 
 /**
- * The core cannot refuse it: what is locked is run-time state, and what a role shall be is written before that is
- * looked at. There a locked resource goes on until it is not locked any more; here whoever asks is told at once.
+ * The core cannot refuse this: locks are run-time state, and a role's desired state is written before that is read. In
+ * the core, a locked resource keeps running until it is unlocked. Here the caller gets an error at once.
  */
 function refuseLocked(state: ClusterState, group: string | null, resource: string | null): void {
   const same = (name: string, wanted: string | null): boolean =>
@@ -259,11 +259,11 @@ function checkValues(
   let change: PropertyBag;
   try {
     change = withWholeLists(type.privateProperties, before, withNamesRemoved(given));
-    // What is there already may be of properties that nobody may write.
+    // The stored values may include read-only properties.
     validateProperties(type.privateProperties, change, type.name);
     requireProperties(type.privateProperties, { ...before, ...change }, type.name);
   } catch {
-    // The core says the same, after it has looked at the rest of the command.
+    // The core reports the same error, after it has checked the rest of the command.
     return;
   }
   const values = {

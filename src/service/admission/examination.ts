@@ -86,7 +86,7 @@ export async function refuseNowhere({ name, nodes, excluded, ...examination }: P
 
 /** What the nodes are to be asked; null = the command is not about that, or it is forced. */
 export function proposedBy(state: ClusterState, given: Command): Proposed | null {
-  // Its file system is not looked at yet.
+  // Its file system is not checked yet.
   if (given.verb === "disk.add") return proposedBy(state, resourceOfDisk(given, "-"));
   if (given.verb === "volume.add") return proposedBy(state, resourceOfVolume(given));
   if (given.verb === "share.add") return proposedBy(state, changeOfFileServer(state, given));
@@ -124,7 +124,7 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
     excluded: excludedBy(state, group, id),
     following: pathsThatFollow(state, state.tables.resources.get(id)!),
     ...scored,
-    // With other nodes it is another question, whatever was so before.
+    // With different nodes, the previous result is irrelevant.
     before: hasNewOwners ? null : kept,
     after: valuesAfter(state, command),
   };

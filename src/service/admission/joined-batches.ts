@@ -42,14 +42,14 @@ export class JoinedBatches {
   readonly #send: SendBatch;
   #waiting: Group | null = null;
   #underWay = 0;
-  /** The writers of the last batch and those who waited for it: who writes in a loop will be back. */
+  /** The writers of the last batch and those who waited for it: a client that writes in a loop will be back. */
   #crowd = { writers: 0, untilMs: 0 };
 
   constructor(send: SendBatch) {
     this.#send = send;
   }
 
-  /** Ends as if the batch had been sent alone, but others may have the same place in the log. */
+  /** Resolves as if the batch had been sent alone, but others may have the same position in the log. */
   write(batch: Batch, timeoutMs: number): Promise<CommandOutcome> {
     if (!batch.operations.every(({ operation }) => operation === "set" || operation === "delete"))
       return this.#send(batch, timeoutMs);

@@ -6,8 +6,8 @@ import { isInside } from "../../model/subnets.ts";
 import type { NetworkInterfaceView, NodeView } from "../../model/views.ts";
 
 /**
- * The core knows which links there are, and only at run time which of them work: whoever would cut a node off is told
- * before.
+ * The core knows the links, but only at run time which of them work. So a command that would cut a node off is refused
+ * here first.
  */
 
 /** @throws MusterError MUSTER_LINK_NEEDED */
@@ -17,7 +17,7 @@ export function checkUnlink(state: ClusterState, { network: name }: CommandOf<"n
   const interfaces = describeNetworkInterfaces(state);
   for (const node of describeNodes(state)) {
     const others = node.addresses.filter((address) => !isOn(address));
-    // With none at all the core says so.
+    // If no link would remain, the core reports the error.
     if (node.state !== "Up" || others.length === 0) continue;
     const carriers = others.map((address) => carrierOf(interfaces, node, address));
     if (carriers.some((one) => one !== undefined && ["Up", "StateUnknown"].includes(one.state))) continue;

@@ -11,7 +11,7 @@ import type { MonitorOrder } from "../../monitor/contract.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import type { Examination } from "./examination.ts";
 
-/** Where secrets become what the log keeps, and become themselves again. */
+/** Encrypts secrets for the log, and decrypts them again. */
 
 /**
  * A command with its secrets in clear text. `(set)` stands for the stored value, and a value from a backup for itself.
@@ -60,8 +60,8 @@ function mapGivenSecrets(
 }
 
 /**
- * Whether a command would only set secrets that are the same already: a file may have them as they are. For nobody who
- * may not set them, because it tells whether a guess is right.
+ * Whether a command would only set secrets that are the same already: a file may have them as they are. Only for
+ * callers who may set them, because it reveals whether a guess is right.
  */
 export function setsWhatIsKept(state: ClusterState, secrets: Secrets, command: Command): boolean {
   const { kept } = keptProperties(state, command);

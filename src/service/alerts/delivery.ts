@@ -31,7 +31,7 @@ const EXPORT = {
   CIMExportMethod: "ExportIndication",
 };
 
-/** Only the status counts: what the server says may repeat the address. */
+/** Only the status counts: the response body may repeat the address. */
 function post(url: URL, body: string, headers: Readonly<Record<string, string>>): Promise<string | null> {
   const options = {
     method: "POST",
@@ -59,7 +59,7 @@ function post(url: URL, body: string, headers: Readonly<Record<string, string>>)
   });
 }
 
-/** What it prints is nobody's: it may repeat its arguments. */
+/** Discard the output: it may repeat the arguments. */
 function run(line: string, message: AlertMessage): Promise<string | null> {
   const [name = "", ...words] = parseCommandLine(line);
   return new Promise((resolve) => {
@@ -67,7 +67,7 @@ function run(line: string, message: AlertMessage): Promise<string | null> {
       env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8", ...environmentOf(message) },
       cwd: "/",
       stdio: ["pipe", "ignore", "ignore"],
-      // With what it starts itself: it is ended as a whole.
+      // Use a process group, so that its children are killed with it.
       detached: true,
     });
     let isLate = false;
@@ -94,6 +94,6 @@ function endSession(leader: number | undefined): void {
   try {
     if (leader !== undefined) process.kill(-leader, "SIGKILL");
   } catch {
-    // It has just ended.
+    // It has just exited.
   }
 }

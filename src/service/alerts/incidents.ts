@@ -79,7 +79,8 @@ export function reportOfEvents(
 }
 
 /**
- * The next end that is due. Incidents that began together, and are over at about the same time, share one message.
+ * The next resolution that is due. Incidents that began together, and are over at about the same time, share one
+ * message.
  *
  * @param isOver whether it is over now, by its closing event or by the cluster's state
  */

@@ -36,7 +36,7 @@ export interface AlertSenderOptions {
   readonly pauseMs?: number;
 }
 
-/** Older ones are no news any more. */
+/** Older events are not sent. */
 const AGE_MAX_MS = 24 * 3_600_000;
 const WAITING_MAX = 1_000;
 const PAUSE_MS = 1_000;
@@ -68,14 +68,14 @@ interface Work {
 const IDLE = { isRunning: false, hasNews: false, failures: 0, problem: null, timer: null };
 
 /**
- * Sends events to where alerts go. Every node remembers the events; the state says who sends them, which was the
- * last and which incidents are open, so another node goes on where this one stopped. What a node wrote down for
- * itself it sends itself.
+ * Sends events to where alerts go. Every node remembers the events; the state records which node sends them, which was
+ * the last and which incidents are open, so another node continues where this one stopped. Each node sends its own
+ * local events.
  */
 export class AlertSender {
   readonly #options: AlertSenderOptions;
   readonly #work = new Map<string, Work>();
-  /** As they were known last: a node that has to leave the cluster still has something to say. */
+  /** The last known alerts: a node that has to leave the cluster still has events to send. */
   #alerts: readonly AlertRecord[] = [];
   #later: NodeJS.Timeout | null = null;
   #ends: NodeJS.Timeout | null = null;
@@ -118,7 +118,7 @@ export class AlertSender {
     return failed === undefined ? "muster alert list" : `muster alert test ${quoteWord(failed.name)}`;
   }
 
-  /** Has every node send a message there that says that it is a trial. @throws MusterError MUSTER_ALERT_NOT_FOUND */
+  /** Has every node send a test message to the alert. @throws MusterError MUSTER_ALERT_NOT_FOUND */
   async test(name: string): Promise<readonly AlertTrial[]> {
     const { rpc } = this.#options;
     const [own, others] = await Promise.all([this.testHere(name), rpc.askOthers<AlertTrial>("testAlert", name)]);
@@ -153,7 +153,7 @@ export class AlertSender {
     return { node, problem };
   }
 
-  /** Ends when what is being sent has arrived and is noted; the rest is for others, or for the next start. */
+  /** Resolves when what is being sent has arrived and is noted; the rest is for others, or for the next start. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     for (const timer of [this.#later, this.#ends]) if (timer !== null) clearTimeout(timer);
@@ -173,7 +173,7 @@ export class AlertSender {
     }, PAUSE_MS).unref();
   }
 
-  /** No event says that an incident has stayed over for long enough. */
+  /** No event signals that an incident has stayed over for long enough. */
   #watchEnds(): void {
     if (this.#isStopping || !this.#alerts.some(reportsIncidents) || !this.#isAlerting()) return;
     this.#ends ??= setTimeout(() => {
@@ -210,7 +210,7 @@ export class AlertSender {
     if (known?.to === to) return known;
     if (known !== undefined && known.timer !== null) clearTimeout(known.timer);
     const work: Work = known ?? { ...IDLE, to, sent: new Map(), incidents: new Map() };
-    // What failed with the former address says nothing about the new one.
+    // A failure of the former address does not apply to the new one.
     Object.assign(work, { to, failures: 0, problem: null, timer: null });
     this.#work.set(id, work);
     return work;
@@ -351,7 +351,7 @@ export class AlertSender {
     return known !== null && isActive() && alertingNode(known) === self().id;
   }
 
-  /** Tells the cluster how far it is; without a view that waits for the next one. */
+  /** Records the progress in the cluster; without a view that waits for the next one. */
   async #note(alert: string, work: Work): Promise<void> {
     this.#refresh();
     const noted = this.#alerts.find(({ id }) => id === alert)?.sent ?? {};

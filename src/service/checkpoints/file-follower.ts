@@ -11,7 +11,7 @@ const GATHER_MS = 300;
 const PAUSE_MIN_MS = 1_000;
 const PAUSE_GROWTH = 1.25;
 const PAUSE_MAX_MS = 60_000;
-/** Whatever the system says, or does not, of changes. */
+/** Poll this often, whether or not the system reports changes. */
 const LOOK_EVERY_MS = 60_000;
 const RETRY_MS = 10_000;
 /** A resource that has stayed online for so long works with the files that it started with. */
@@ -49,7 +49,7 @@ export class FileFollower {
     if (isNews) this.#soon(0);
   }
 
-  /** The resource has stopped: what it wrote last is saved, but nobody waits for that without end. */
+  /** The resource has stopped: what it wrote last is saved, but the wait for that is bounded. */
   async finish(limitMs: number): Promise<void> {
     this.close();
     const last = (this.#saving ?? Promise.resolve()).then(() => this.files.save(this.#resource, this.generation));

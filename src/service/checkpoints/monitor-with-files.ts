@@ -31,7 +31,7 @@ export interface IncarnationFiles {
 /** A disk or a node that does not answer is a failure of the start: another node may do better. */
 const TAKE_LIMIT_MS = 60_000;
 const TELL_AFTER_MS = 1_000;
-/** Of what a resource wrote while it stopped. */
+/** Time limit for saving what a resource wrote while it stopped. */
 const LAST_SAVE_LIMIT_MS = 5_000;
 
 /**
@@ -55,7 +55,7 @@ export class MonitorWithFiles implements MonitorHost {
     this.#incarnation = incarnation;
   }
 
-  /** Another incarnation of the service goes on with what runs. */
+  /** Another incarnation of the service takes over the running resources. */
   continueWith(incarnation: IncarnationFiles): this {
     this.#incarnation = incarnation;
     for (const [id, follower] of this.#followed) this.#follow(id, follower.generation);
@@ -98,7 +98,7 @@ export class MonitorWithFiles implements MonitorHost {
         return this.#start(order);
       case "offline":
       case "terminate":
-        // What has not begun does not begin any more; the monitor answers that nothing runs.
+        // Starts that have not begun are dropped; the monitor answers that nothing runs.
         this.#starting.delete(order.resource);
         break;
       case "update": {
@@ -199,7 +199,7 @@ export class MonitorWithFiles implements MonitorHost {
         if (follower === undefined) return listener.onReport(report);
         this.#followed.delete(resource);
         const last = follower.finish(LAST_SAVE_LIMIT_MS);
-        // Who waits for a planned stop gets the newest files; after a failure nobody waits.
+        // A planned stop waits until the newest files are saved. After a failure, nothing waits.
         if (state === "offline" && report.effect !== null && report.permitEnded !== true)
           void last.then(() => listener.onReport(report));
         else listener.onReport(report);

@@ -37,14 +37,15 @@ export interface ResourceFilesOptions {
   readonly isShared: boolean;
 }
 
-/** "over" = another node has the resource by now, or no files follow it any more. */
+/** "over" = another node has the resource by now, or it no longer has checkpoints. */
 export type Saved = "saved" | "same" | "failed" | "over";
 
 const LOOK_EVERY_MS = 5_000;
 
 /**
- * The files that follow resources, as one node has them. Their contents do not go through the log, which everybody
- * keeps in memory: the log says which contents are the newest, and they lie encrypted on the disks of all nodes.
+ * The files that follow resources, as one node has them. Their contents do not go through the log, which every node
+ * keeps in memory: the log records which contents are the newest, and they are stored encrypted on the disks of all
+ * nodes.
  */
 export class ResourceFiles {
   readonly #options: ResourceFilesOptions;
@@ -57,8 +58,8 @@ export class ResourceFiles {
   }
 
   /**
-   * Makes the files of this machine the newest before the resource starts here. From now on nothing counts that a
-   * former owner says of them.
+   * Makes the files of this machine the newest before the resource starts here. From now on the reports of former
+   * owners are ignored.
    *
    * @returns false when a later owner has them already @throws Error why they cannot be had
    */
@@ -73,7 +74,7 @@ export class ResourceFiles {
     const { saved = null, holder = null, isRolledBack = false } = row() ?? {};
     if (saved === null || (isShared && !isRolledBack)) return true;
     const known = store.known(id);
-    // What was changed here since it ran here is what it shall start with.
+    // It starts with any local changes that were made since it last ran here.
     if (holder === self.id && known !== undefined && (await isAllThere(checkpoints))) return true;
     const files = await this.#find({ resource: id, digest: saved.digest }, saved.node);
     if (files === null) {
@@ -142,8 +143,8 @@ export class ResourceFiles {
   }
 
   /**
-   * What only one node has is lost with it: a second one must have them before they count. Nobody waits for the others,
-   * one of which may just be failing; they go on, or fetch them when they see that they need them.
+   * Files on only one node are lost with it, so a second node must have them before they count. The remaining nodes are
+   * not awaited, because one may be failing. They finish later, or fetch the files when they need them.
    */
   async #spread(contents: Contents): Promise<void> {
     const { self, others, askToKeep } = this.#options;
@@ -157,7 +158,7 @@ export class ResourceFiles {
     });
   }
 
-  /** From the disk of this node, or of another: of who saved them first. */
+  /** Reads from this node's disk, or from another node, trying first the one that saved them. */
   async #find(contents: Contents, savedBy: NodeId): Promise<FileSet | null> {
     const { store, sealing, others, askFor } = this.#options;
     const own = await store.read(contents.resource, contents.digest);
@@ -213,7 +214,7 @@ export class ResourceFiles {
     this.#isVerified = isWhole;
   }
 
-  /** To be called now and then while there is a view: fetches what this node lacks, and forgets what nobody needs. */
+  /** To be called now and then while there is a view: fetches what this node lacks, and forgets unused versions. */
   tick(nowMs: number): void {
     if (this.#isLooking || nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
     this.#lookedAtMs = nowMs;

@@ -77,7 +77,7 @@ export function incarnationFiles(files: ResourceFiles, nodeName: string, incarna
   };
 }
 
-/** Sends a command until it is known what became of it: what it says stays true. */
+/** Repeats a command until its outcome is known. That is safe, because its content stays true. */
 async function commit(incarnation: FilesHost, command: Command): Promise<ErrorBody | null> {
   while (!incarnation.over) {
     let ticket = 0;

@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000;
 /** Public authorities give certificates for 90 days and fewer, and programs renew them a month before. */
 const SOON_MS = 14 * DAY_MS;
 
-/** Whether the certificate that browsers see ends soon, or has. */
+/** Whether the certificate that browsers see expires soon, or has expired. */
 export class CertificateWatch {
   #known = "";
   #untilMs = Infinity;

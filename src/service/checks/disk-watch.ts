@@ -15,17 +15,17 @@ export interface DiskWatchOptions {
   readonly limitMs: () => number;
   /**
    * How long the disks of the other nodes in the view have not answered, ms; null = that one is not known. Without
-   * others there is nobody who could do better.
+   * others no node could do better.
    */
   readonly others: () => Promise<readonly (number | null)[]>;
   readonly onDead: (reason: string) => void;
 }
 
 const EVERY_MS = 1_000;
-/** The free space is looked at with every so many writes. */
+/** Free space is checked once per this many writes. */
 const FREE_SPACE_EVERY = 4;
 const TOGETHER_MS = 500;
-/** A disk that is slow for a moment is nothing to speak of. */
+/** A brief slowdown of the disk is not reported. */
 const SLOW_MS = 3_000;
 const MIB = 1_048_576;
 /** With less, the next change of the database or of a log may fail. */
@@ -85,7 +85,7 @@ export class DiskWatch {
 
   close(): void {
     this.#isClosed = true;
-    // One that hangs is closed when its write has ended.
+    // A file that hangs is closed when its write returns.
     if (this.#begunMs === null) this.#closeFile();
   }
 
@@ -120,7 +120,7 @@ export class DiskWatch {
     if (this.#isClosed) this.#closeFile();
   }
 
-  /** One storage below all machines that stands still is no reason to end every role. */
+  /** A stall of storage that all machines share is no reason to stop every role. */
   async #judge(nowMs: number): Promise<void> {
     this.#isAsking = true;
     const sinceMs = this.#sinceMs;
@@ -129,7 +129,7 @@ export class DiskWatch {
       // Disks that stand still together are not asked in the same moment.
       const wellMs = this.#options.limitMs() / 2;
       if (this.#sinceMs !== sinceMs || !others.some((waitsMs) => waitsMs !== null && waitsMs < wellMs)) return;
-      // Nor do they go on in the same moment.
+      // Nor do they recover in the same moment.
       await sleepMs(TOGETHER_MS);
       if (this.#sinceMs !== sinceMs || this.#isClosed) return;
       const what = this.#error === null ? "not answered" : `taken no writes (${this.#error})`;

@@ -12,14 +12,14 @@ interface Round {
   readonly state: ClusterState;
   readonly revision: number;
   readonly losses: ReturnType<typeof lossesOf>;
-  /** Of the first losses, as many as were checked. */
+  /** The outcomes of the losses that have been checked so far. */
   readonly outcomes: LossOutcome[];
   risks: Risks | null;
 }
 
 /**
- * Keeps ready what a single loss would do to the cluster. It is worked out when something has changed that decisions
- * depend on, piece by piece between the other work of the service, and never for whoever asks.
+ * Caches the effect of each single loss on the cluster. It is recomputed when an input of decisions has changed, in
+ * slices between the service's other work, and never for a request.
  */
 export class LossWatch {
   readonly #state: () => ClusterState | null;
@@ -63,7 +63,7 @@ export class LossWatch {
       if (round.outcomes.length === round.losses.length) round.risks = risksOf(state, round.outcomes);
       this.#nextMs = nowMs + (1 + PAUSES) * (clock() - nowMs);
     } catch (error) {
-      // A forecast that fails ends no node. It stays unknown until something changes.
+      // A forecast that fails must not stop the node. It stays unknown until something changes.
       this.#log(`the effect of the next failure could not be computed: ${String(error)}`);
       this.#nextMs = Number.POSITIVE_INFINITY;
     }

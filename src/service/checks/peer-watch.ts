@@ -47,7 +47,8 @@ const PAUSED_MS = 2_000;
 
 /**
  * Whether what members of one view send each other past corosync arrives. A firewall with a port closed does no harm at
- * once: changes are slower, and a partial cut is noticed too late. Nobody would look for it before.
+ * once: changes are slower, and a partial cut is noticed too late. Without this check, it would go unnoticed until
+ * then.
  */
 export class PeerWatch {
   readonly #options: PeerWatchOptions;
@@ -112,7 +113,7 @@ export class PeerWatch {
     const others = members().filter(({ node }) => node !== self);
     const seconds = `${Math.round(Math.abs(behindMs) / 1_000)} s ${behindMs > 0 ? "behind" : "ahead of"}`;
     const [other] = others;
-    // Of two clocks nobody knows which one is wrong: one node speaks for both.
+    // With two clocks it is unknown which one is wrong, so one node reports for both.
     if (others.length === 1 && other!.node < self) return [];
     const whose = others.length === 1 ? `that of ${nameOf(other!.node)}` : "those of the other nodes";
     const text = `The clock of ${name} is ${seconds} ${whose}. Check its time synchronisation: timedatectl`;
@@ -120,11 +121,11 @@ export class PeerWatch {
   }
 }
 
-/** From whom something came lately, of those that have been here for long enough. */
+/** Tracks which nodes were heard recently, among those that have been members for long enough. */
 class Arrivals {
   readonly #lastMs = new Map<NodeId, number>();
 
-  /** Who has just come has time to be heard. */
+  /** A node that has just joined gets a grace period. */
   follow(nodes: readonly NodeId[], nowMs: number): void {
     for (const node of this.#lastMs.keys()) if (!nodes.includes(node)) this.#lastMs.delete(node);
     for (const node of nodes) if (!this.#lastMs.has(node)) this.#lastMs.set(node, nowMs);

@@ -38,7 +38,7 @@ export function typeFindings(
   if (state.tables.resourceTypes.size === 0 && problems.length === 0) return [];
   const own = new Set(
     describeResourceTypes(state)
-      // An agent is no module, and says itself when it is not installed.
+      // An agent is not a module, and is reported separately when it is not installed.
       .filter(({ name, builtIn }) => !builtIn && parseAgentName(name) === null && !types.includes(name))
       .map(({ name }) => name),
   );

@@ -40,15 +40,15 @@ export interface UnitFixRequest {
 const LOOK_MS = 30_000;
 /** While a copy is known, or the state does not show the last report. */
 const RECHECK_MS = 1_000;
-/** Starts on other nodes wait for a look. After this time they go by what was known before. */
+/** Starts on other nodes wait for a check. After this time they go by what was known before. */
 const LOOK_LIMIT_MS = 10_000;
 /** Services may take their time to stop. */
 const RUN_LIMIT_MS = 60_000;
 
 /**
  * Reports services of roles that run, or would start, on this node without the cluster. Each would be a second copy
- * that no lease stops. It looks when systemd has a job for one of their units, when a role is about to start on another
- * node, in every new view, and every 30 s. Mounts of cluster disks go into the same report.
+ * that no lease stops. It checks when systemd has a job for one of their units, when a role is about to start on
+ * another node, in every new view, and every 30 s. Mounts of cluster disks go into the same report.
  */
 export class UnitWatch {
   readonly #options: UnitWatchOptions;
@@ -95,7 +95,7 @@ export class UnitWatch {
     this.wake();
   }
 
-  /** Begins a look if one is due. Cheap if none is. */
+  /** Begins a check if one is due. Cheap if none is. */
   wake(): void {
     const nowMs = this.#nowMs;
     if (nowMs === null || this.#isLooking) return;

@@ -9,7 +9,7 @@ import type { EngineSource } from "../engines/engines.ts";
 export interface WitnessWatchOptions {
   /** The name of this node. */
   readonly node: string;
-  /** The witness that has a vote and that another node looks after; null = there is none for this node to look at. */
+  /** The witness that has a vote and that another node monitors; null = there is none for this node to check. */
   readonly watched: () => WitnessRecord | null;
   readonly connect: (record: WitnessRecord) => Witness | null;
   readonly onNotice: (text: string) => void;
@@ -44,8 +44,8 @@ export function watchWitness(
 }
 
 /**
- * Whether this node sees the witness that the orderer says works (Windows: witnesses). A share that is mounted on one
- * node alone, or a store that one node cannot reach, would come to light only when its vote is needed.
+ * Whether this node sees the witness that the orderer reports as working (Windows: witnesses). A share that is mounted
+ * on one node alone, or a store that one node cannot reach, would come to light only when its vote is needed.
  */
 export class WitnessWatch {
   readonly #options: WitnessWatchOptions;
@@ -71,7 +71,7 @@ export class WitnessWatch {
     if (record === null) return this.#forget();
     if (this.#look !== null && this.#look.witness !== record.id) this.#forget();
     if (this.#look !== null && nowMs - this.#look.atMs < LOOK_MS) return;
-    // One that never answers is not asked again: the keeper of the orderer has a limit, and takes its vote away.
+    // A witness that never answers is not asked again: the keeper of the orderer has a limit, and takes its vote away.
     if (this.#look?.isAnswered === false) return;
     const look = { witness: record.id, atMs: nowMs, isAnswered: false };
     this.#look = look;

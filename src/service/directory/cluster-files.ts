@@ -9,18 +9,18 @@ import { writeWhole } from "../../platform/whole-file.ts";
 import { jsonCheck, readChecked } from "../../security/checked-file.ts";
 
 /**
- * The directory of a cluster: who belongs to it, the keys, and where everything lies. With the embedded engine one
+ * The directory of a cluster: its members, the keys, and where everything is stored. With the embedded engine one
  * directory holds all nodes; where nodes are machines, each has its own.
  */
 
 export interface ClusterConfiguration {
   readonly format: 1;
   readonly clusterId: string;
-  /** As it was named when it was created; what it is called now stands in its database. */
+  /** The name at its creation. The current name is in its database. */
   readonly clusterName: string;
   /**
-   * With whom it was created; never changed, because the log begins with them. `store` names the first copy of
-   * the database of each: only that one has a vote from the start.
+   * The founding nodes; never changed, because the log begins with them. `store` names the first copy of the database
+   * of each: only that one has a vote from the start.
    */
   readonly nodes: readonly FoundingNode[];
   /** The functional level that it was created with; never changed either. Absent = `FIRST_LEVEL`. */
@@ -75,7 +75,7 @@ export interface KnownMember {
 /** A Unix socket's path has 108 bytes with its end. */
 const SOCKET_PATH_BYTES_MAX = 107;
 
-/** Where a machine keeps its membership unless it was told otherwise. */
+/** The default directory for a machine's membership. */
 export const DIRECTORY_DEFAULT = "/var/lib/muster";
 
 /** The API of a machine that is a node, for all its users. */
@@ -92,7 +92,7 @@ export const clusterPaths = {
   /** Keys that are in use, while their files are being replaced. */
   keyJournal: (directory: string) => join(directory, "keys-journal.json"),
   members: (directory: string) => join(directory, "members.json"),
-  /** How the next start of the service shall be, once. */
+  /** The start mode for the next start of the service only. */
   startOnce: (directory: string) => join(directory, "start-once.json"),
   authority: (directory: string) => join(directory, "authority.pem"),
   authorityKey: (directory: string) => join(directory, "authority.key"),
@@ -110,7 +110,7 @@ export const clusterPaths = {
   corosyncLog: (directory: string) => join(directory, "corosync", "corosync.log"),
   serviceLog: (directory: string, node: string) => join(directory, "nodes", node, "service.log"),
   diskCheck: (directory: string, node: string) => join(directory, "nodes", node, "disk-check"),
-  /** Names the watchdog of this machine for what systemd does after the service has ended. */
+  /** Names the watchdog of this machine for what systemd does after the service has exited. */
   watchdog: (directory: string) => join(directory, "watchdog"),
   socket: (directory: string, node: string) => join(directory, "nodes", node, "api.sock"),
   endpoint: (directory: string, node: string) => join(directory, "nodes", node, "endpoint.json"),

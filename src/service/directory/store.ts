@@ -30,7 +30,7 @@ export interface OpenedStore {
  * cluster, and the vote of the node if it is the very first; a damaged one has been set
  * aside and its successor has no vote until it has caught up.
  *
- * @throws MusterError MUSTER_DATABASE_CORRUPT_ALONE when there is nobody to catch up from; MUSTER_LEVEL_UNSUPPORTED
+ * @throws MusterError MUSTER_DATABASE_CORRUPT_ALONE when there is no node to catch up from; MUSTER_LEVEL_UNSUPPORTED
  *   when the copy is of a later release
  */
 export async function openStore(
@@ -114,7 +114,7 @@ function putBack(path: string, aside: string): void {
   for (const suffix of ["", "-wal", "-shm"]) rmSync(`${path}${suffix}`, { force: true });
   for (const suffix of ["", "-wal", "-shm"]) {
     try {
-      // An empty log was made by the look at the file, not found with it.
+      // An empty log was created by opening the file, and did not exist before.
       if (suffix !== "" && statSync(`${aside}${suffix}`).size === 0) rmSync(`${aside}${suffix}`);
       else renameSync(`${aside}${suffix}`, `${path}${suffix}`);
     } catch (error) {

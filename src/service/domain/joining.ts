@@ -159,7 +159,7 @@ export async function leaveRole(service: DomainService, role: string, leaving: L
  * Does in the domain what {@link leaveRole} does, for the members that a command has deleted.
  *
  * @param before the members before that command
- * @returns sentences that say what became of their accounts
+ * @returns sentences that describe what became of their accounts
  */
 export function releaseDeleted(
   service: DomainService,

@@ -19,7 +19,7 @@ export type LogTimes = Omit<LogOptions, "self" | "store" | "start" | "diskLimitM
 /** Makes the engine of each incarnation; what outlasts an incarnation (a daemon, a configuration) is its own. */
 export interface EngineSource {
   readonly times: LogTimes;
-  /** How often the log is told of the time. */
+  /** How often the log gets a clock tick. */
   readonly loopMs: number;
   /** By the heartbeat in force; absent = those of the standard profile. */
   readonly limits?: () => TimeLimits;
@@ -28,15 +28,15 @@ export interface EngineSource {
   /** @param level the functional level in this node's database; the cluster's is not lower */
   create(self: Member, level: number): Engine;
   /**
-   * Keeps the lease of an incarnation (docs/safety.md, "The lease"); absent = the machine proves that who was left out
+   * Keeps the lease of an incarnation (docs/safety.md, "The lease"); absent = the machine proves that an excluded node
    * serves nothing.
    */
   createLease?(self: Member, listener: LeaseListener): LeaseHost;
-  /** How the monitor of an incarnation tells the others that nothing of it is left, should the service die. */
+  /** How the monitor of an incarnation notifies the others that nothing of it is left, should the service die. */
   releaseOf?(self: Member): ReleaseOptions;
   /** Nodes that the engine hears through the adapter with these addresses; null = it does not use it. */
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;
-  /** Whether a node says something, in a view or not; absent = only those in the view do. */
+  /** Whether a node sends messages, in a view or not; absent = only those in the view do. */
   hears?(node: NodeId): boolean;
   /** Where heartbeats and datagrams of the other nodes come; absent = there are none. */
   readonly ports?: { readonly heartbeats: number; readonly datagrams: number };
@@ -74,8 +74,8 @@ export const COMMON_TIMES = {
 } as const;
 
 /**
- * The engine of nodes that share one machine with each other and with their roles: standing still for a while is not
- * death. Claims are ended by QuorumArbitrationTimeMax; `arbitrationMs` is its maximum.
+ * The engine of nodes that share one machine with each other and with their roles: a temporary stall is not a failure.
+ * Claims are limited by QuorumArbitrationTimeMax; `arbitrationMs` is its maximum.
  */
 export function embeddedEngines(
   directory: string,

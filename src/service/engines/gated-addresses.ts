@@ -25,7 +25,7 @@ export class GatedAddresses {
   #kept: KeptAdapters | null = null;
   #lease: Pick<LeaseHost, "setClustered"> | null = null;
   #ofRoles: readonly string[] = [];
-  /** What the present gate was told last; null = nothing yet, and it waits for the state of its incarnation. */
+  /** The addresses last sent to the current gate; null = nothing yet, and it waits for the state of its incarnation. */
   #told: string | null = null;
 
   constructor(links: () => readonly string[], log: (line: string) => void) {
@@ -43,7 +43,7 @@ export class GatedAddresses {
     },
   });
 
-  /** Without the addresses of roles: they come and go with them and say nothing of the machine. */
+  /** Without the addresses of roles: they come and go with them and do not describe the machine. */
   readonly adapters: AdapterReader = {
     ...machineAdapters,
     withoutCarrier: () => this.#table?.withoutCarrier ?? new Map(),
@@ -136,7 +136,7 @@ export class GatedAddresses {
   }
 }
 
-/** What the addresses of a role are told to while it is online here: the gate lets them pass. */
+/** Receives the addresses of a role while it is online here, so that the gate lets them pass. */
 export function addressesOf(incarnation: {
   readonly connections: Pick<ConnectionWatch, "own">;
   readonly lease: LeaseHost | null;

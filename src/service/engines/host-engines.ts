@@ -43,15 +43,15 @@ import { leasePortOf, LeaseWays } from "./lease-channels.ts";
 import { witnessConnections } from "./witnesses.ts";
 
 const LOOP_MS = 50;
-/** corosync tells of a link seconds after it uses it: until then who is a member is heard, on whatever link. */
+/** corosync reports a link seconds after it begins to use it. Until then, a member counts as heard on any link. */
 const LINKS_SETTLE_MS = 10_000;
-/** Those with a view answer the first heartbeat at once; who is busy may take a while. */
+/** Nodes with a view answer the first heartbeat at once, but a busy one may take a while. */
 const FIRST_WORD_MS = 300;
-/** While links change, it is looked this often whether the old ones can go. */
+/** While links change, check this often whether the old ones can go. */
 const STEP_MS = 500;
 const STAND_RETRY_MS = 5_000;
 /**
- * Others say several times a second that they do not know this machine; who has not for so long has changed its mind.
+ * Other nodes report several times a second that they do not know this machine. Such a report expires after this time.
  */
 const UNKNOWN_MS = 5_000;
 /** Above everything that is not as pressing; below corosync's own. */
@@ -82,7 +82,7 @@ export class HostEngines implements EngineSource {
   readonly #follower: ConfigurationFollower;
   #daemon: CorosyncDaemon;
   #aside: string | null = null;
-  /** Who said last that this machine is no node. */
+  /** The node that last reported that this machine is not a member. */
   #unknown: { readonly by: NodeId; readonly successor: string | null; readonly atMs: number } = {
     by: 0,
     successor: null,
@@ -154,10 +154,10 @@ export class HostEngines implements EngineSource {
   async start(): Promise<void> {
     await this.#addresses.open();
     this.#heartbeat.start();
-    // Others may have joined while this node was down: a corosync that does not know them takes them from everybody
-    // else.
+    // Others may have joined while this node was down: a corosync that does not know them cuts them off from all other
+    // nodes.
     if (this.#members.nodes.length > 1) await pause(FIRST_WORD_MS);
-    // It runs when it runs: a node without its engine waits, and says so.
+    // Do not wait for corosync: a node without its engine waits, and reports that.
     if (!this.#isStopped && this.#aside === null) this.#daemon.start();
   }
 
@@ -218,7 +218,8 @@ export class HostEngines implements EngineSource {
   }
 
   /**
-   * Without its corosync this node is alone: its lease runs out, its roles go on elsewhere, and the others have peace.
+   * Without its corosync this node is alone: its lease expires, its roles fail over, and the others are no longer
+   * disrupted.
    */
   #standAside(reason: string | null): void {
     this.#aside = reason;
@@ -234,7 +235,7 @@ export class HostEngines implements EngineSource {
         this.#daemon.start();
       })
       .catch((error: unknown) => {
-        // A full disk, say. As long as it stands aside without need the others go on.
+        // A full disk, for example. The other nodes continue while this one stays withdrawn unnecessarily.
         this.#log(`corosync could not be started again: ${error instanceof Error ? error.message : String(error)}`);
         setTimeout(() => this.#standAside(this.#aside), STAND_RETRY_MS).unref();
       });
@@ -335,10 +336,7 @@ export class HostEngines implements EngineSource {
     if (status.phase === "waiting") this.#memberSince.clear();
   }
 
-  /**
-   * Follows the configuration. Who was taken out of it stays known as long as it is a member: its roles have to leave
-   * first.
-   */
+  /** Follows the configuration. A removed node stays known as long as it is a member: its roles have to leave first. */
   onState(state: ClusterState, members: readonly Member[]): void {
     this.#noteMembers(members);
     const { version, votes, tokenMs = this.#host.tokenMs } = knownWeights(state);

@@ -5,7 +5,7 @@ import { programUrl } from "../../platform/programs.ts";
 import type { HostSettings } from "../directory/cluster-files.ts";
 import type { EngineLinks } from "./engine-links.ts";
 
-/** UDP; beside the ports that the nodes have chosen, so that nobody has to choose one more. */
+/** UDP; next to the ports that the nodes have chosen, so that no further port has to be configured. */
 export function leasePortOf({ apiPort, transferPort }: Pick<HostSettings, "apiPort" | "transferPort">): number {
   return Math.max(apiPort, transferPort) + 1;
 }
@@ -27,7 +27,7 @@ export class LeaseWays {
     this.#links = links;
   }
 
-  /** For what has only to be said to everybody. */
+  /** For messages that only need to be broadcast. */
   get group(): ModuleDescription {
     return {
       kind: "corosync",

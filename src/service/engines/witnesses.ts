@@ -19,8 +19,8 @@ import { createRecordWitness } from "../../witness/record-store.ts";
 import type { BucketAddress } from "../../witness/s3.ts";
 
 /**
- * Ways to the witness: one for each configuration of it, and the same one each time, because it takes one question at a
- * time.
+ * Clients of the witness: one for each configuration of it, and the same one each time, because it takes one request at
+ * a time.
  *
  * @param key the cluster's secret, from which it derives what the witness daemon knows it by
  */
@@ -100,7 +100,7 @@ async function proveDirectory(path: string): Promise<void> {
 
 /**
  * Before a witness is configured: whether it can be one. A store that lets a name be written twice would give its vote
- * to both halves of a cluster, and nobody would notice before they are cut off from each other.
+ * to both halves of a cluster, and that would go unnoticed until they are cut off from each other.
  *
  * @throws MusterError MUSTER_NO_WITNESS_CLIENT with what is wrong
  */

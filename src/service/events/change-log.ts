@@ -10,7 +10,7 @@ const KEPT_MAX = 10_000;
 
 type Listener = (change: ClusterChange) => void;
 
-/** What each entry of the log has changed, in order; kept for a while, so that nobody misses any. */
+/** What each entry of the log has changed, in order; kept for a while, so that no watcher misses any. */
 export class ChangeLog {
   readonly #listeners = new Set<Listener>();
   #state: ClusterState | null = null;
@@ -20,7 +20,7 @@ export class ChangeLog {
   /** What came until then is not known here. */
   #knownAfter = NOTHING;
   #newest = NOTHING;
-  /** The states that were told last: many changes of resources leave the state of their role as it was. */
+  /** The states that were sent last: many changes of resources leave the state of their role as it was. */
   readonly #states = new Map<string, string | null>();
 
   /**
@@ -87,7 +87,7 @@ export class ChangeLog {
       : [{ id: this.#knownAfter, changes: [], readAgain: true }, ...later];
   }
 
-  /** @returns how to end it */
+  /** @returns a function that unsubscribes */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -2,9 +2,9 @@ import type { StepResult } from "../../core/index.ts";
 import type { LogEntry } from "../../log/types.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 
-/** What one entry of the log changed in the free part of the Cluster Database. */
+/** What one entry of the log changed in the key-value store of the Cluster Database. */
 export interface DatabaseChange {
-  /** Place of the entry; grows. */
+  /** Position of the entry; grows. */
   readonly at: { readonly epoch: number; readonly index: number };
   /** null = deleted. */
   readonly keys: readonly { readonly key: string; readonly value: DatabaseValue | null }[];
@@ -14,15 +14,12 @@ export interface DatabaseChange {
 
 export type DatabaseListener = (change: DatabaseChange) => void;
 
-/**
- * Tells who watches the database of every change, in order; and when a node caught up by a copy, that some were not
- * seen.
- */
+/** Notifies database watchers of every change in order, and of a gap when the node has caught up from a copy. */
 export class DatabaseWatch {
   readonly #listeners = new Set<DatabaseListener>();
   #lastSequence: number | null = null;
 
-  /** @returns how to end it */
+  /** @returns a function that unsubscribes */
   listen(listener: DatabaseListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

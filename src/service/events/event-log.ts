@@ -31,7 +31,7 @@ export interface EventLogOptions {
   /** null = between two incarnations of the service. */
   readonly state: () => ClusterState | null;
   readonly rpc: Rpc;
-  /** Of the cluster, or of this node alone; nobody else is asked for it. */
+  /** Gets the cluster's events and this node's local ones, without querying other nodes. */
   readonly onEvent?: (event: ClusterEvent) => void;
 }
 
@@ -50,10 +50,10 @@ export class EventLog {
   readonly repeated = new RepeatedChanges((text) => this.own("Asked", text));
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   #state: ClusterState | null = null;
-  /** The newest of the log that listeners were told. */
+  /** The newest event of the log that was sent to listeners. */
   #lastId = "";
   #lastOwnMs = 0;
-  /** Since when anybody listens, and what others wrote down for themselves and was told since. */
+  /** When the first listener subscribed, and the local events of other nodes that were sent since. */
   #listenedSinceMs = 0;
   readonly #toldOfOthers = new Set<string>();
 
@@ -77,7 +77,10 @@ export class EventLog {
     if (happened.some(({ code }) => code === EventCatalogue.ViewActive.code)) this.#askSoon();
   }
 
-  /** A node that comes back brings what it wrote down while it was alone. Who is too busy to answer is asked again. */
+  /**
+   * A node that comes back brings what it wrote down while it was alone. A node that is too busy to answer is asked
+   * again.
+   */
   #askSoon(triesLeft = ASK_TRIES): void {
     if (this.#listeners.size === 0) return;
     setTimeout(() => {
@@ -127,7 +130,7 @@ export class EventLog {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Called for each event as it happens. @returns how to end it */
+  /** Called for each event as it happens. @returns a function that unsubscribes */
   listen(listener: (event: ClusterEvent) => void): () => void {
     if (this.#listeners.size === 0) {
       this.#listenedSinceMs = Date.now();

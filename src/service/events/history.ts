@@ -164,7 +164,7 @@ export class ServiceHistory {
     return answer;
   }
 
-  /** What this node alone remembers of a moment, or why it cannot tell: it is answered to other nodes as well. */
+  /** What this node alone remembers of a moment, or why it has no answer. Other nodes can request this too. */
   async pastHere(request: PastRequest): Promise<PastView | ErrorBody> {
     if (this.#replaysWaiting >= REPLAYS_WAITING_MAX)
       return new MusterError("MUSTER_BUSY", {
@@ -238,9 +238,7 @@ function explain(state: ClusterState, name: string, of: PastRequest["of"]): Past
   throw first;
 }
 
-/**
- * What is secret in a command is kept as it came in: the past is played again with it. It is not for those who read.
- */
+/** Secrets in a command are stored as received, because replays need them. They are hidden from readers. */
 export function inputWithoutSecrets(text: string): string {
   if (text === "") return text;
   const input = JSON.parse(text) as CoreInput;

@@ -70,7 +70,7 @@ export class OutputOfNodes {
     return node === self ? readOutput(directory, self, request) : rpc.ask<OutputAnswer>(node, "output", request);
   }
 
-  /** The newest lines, then what is added, on whatever node the role is. @returns how to end it */
+  /** The newest lines, then what is added, on whatever node the role is. @returns a function that unsubscribes */
   follow(wanted: OutputWanted, follower: OutputFollower): () => void {
     let isOver = false;
     void this.#follow(wanted, follower, () => isOver);

@@ -64,7 +64,7 @@ export class OwnEvents {
     for (const { node: id, atMs, silentMs } of silence.onStatus(status, (one) => isLeaving(nodeRuntime, one))) {
       const text = `${nameOf(id)} had been silent for ${silentMs} ms when ${this.#name} detected its loss.`;
       const lasted = { fromMs: atMs - silentMs, untilMs: atMs };
-      // It bears the time at which it is written down: who follows events would miss what lies in the past.
+      // It bears the time at which it is written down: a client that follows events would miss what lies in the past.
       this.#events.own("NodeSilent", text, { node: nameOf(id), lasted });
     }
   }
@@ -107,7 +107,7 @@ export class OwnEvents {
   }
 }
 
-/** Its service has said that it stops: nobody will miss it. */
+/** Its service has announced its stop, so it is not reported as lost. */
 function isLeaving(nodes: ClusterState["tables"]["nodeRuntime"], id: NodeId): boolean {
   return nodes.get(String(id))?.leaving === true;
 }

@@ -1,7 +1,7 @@
 import type { LogStatus } from "../../log/types.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 
-/** A node that the others went on without, although it had not said goodbye. */
+/** A node that was removed from the view without having announced its stop. */
 export interface SilentNode {
   readonly node: NodeId;
   /** Wall time at which it was missed. */
@@ -11,8 +11,8 @@ export interface SilentNode {
 }
 
 /**
- * When something came from each member last. The log of the cluster begins when a view is there again, so only who
- * listened knows what a silent node cost before.
+ * When something came from each member last. The log of the cluster begins when a view is there again, so only a node
+ * that listened knows what a silent node cost before.
  */
 export class SilenceWatch {
   readonly #self: NodeId;
@@ -20,7 +20,7 @@ export class SilenceWatch {
   readonly #wallMs: () => number;
   readonly #heardMs = new Map<NodeId, number>();
   #members: readonly Member[] = [];
-  /** Since the last view ended; null = there is one. */
+  /** Since the last view closed; null = a view is active. */
   #ended: { readonly nowMs: number; readonly wallMs: number; readonly heardMs: ReadonlyMap<NodeId, number> } | null =
     null;
 
@@ -35,8 +35,9 @@ export class SilenceWatch {
   }
 
   /**
-   * @param isLeaving whether the node has said that its service stops
-   * @returns who is missing in a new view; nothing on nodes that did not lead it, so that it is written down once
+   * @param isLeaving whether the node has announced that its service stops
+   * @returns the nodes that are missing in a new view; nothing on nodes that did not lead it, so that it is written
+   *   down once
    */
   onStatus(status: LogStatus, isLeaving: (node: NodeId) => boolean): readonly SilentNode[] {
     if (status.phase !== "active") {

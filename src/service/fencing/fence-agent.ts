@@ -15,7 +15,7 @@ const NAME = /^fence_[a-z0-9_]+$/;
 const LIMITS_MS = { metadata: 10_000, status: 20_000, off: 60_000, on: 60_000 } as const;
 const OUTPUT_CHARACTERS_MAX = 256 * 1024;
 const PROBLEM_CHARACTERS_MAX = 300;
-/** What the action "status" ends with (fence-agents: FenceAgentAPI). */
+/** The exit codes of the action "status" (fence-agents: FenceAgentAPI). */
 const ON = 0;
 const OFF = 2;
 
@@ -76,7 +76,7 @@ function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): 
     const agent = spawn(`${DIRECTORY}/${name}`, [], {
       env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8" },
       cwd: "/",
-      // With what it starts itself: it is ended as a whole.
+      // Use a process group, so that its children are killed with it.
       detached: true,
     });
     let output = "";
@@ -116,7 +116,7 @@ function endSession(leader: number | undefined): void {
   try {
     if (leader !== undefined) process.kill(-leader, "SIGKILL");
   } catch {
-    // It has just ended.
+    // It has just exited.
   }
 }
 

@@ -15,7 +15,7 @@ export interface FencingOptions {
   readonly self: NodeId;
   readonly state: () => ClusterState;
   readonly status: () => LogStatus;
-  /** Whether the node says something, in a view or not. */
+  /** Whether the node sends messages, in a view or not. */
   readonly hears: (node: NodeId) => boolean;
   /** The machine is off, and with it everything that ran in this incarnation. */
   readonly onOff: (member: Member) => void;
@@ -44,8 +44,8 @@ const CHECK_FIRST_MS = 60_000;
 const APART_MS = 1_000;
 
 /**
- * Asks the fence agents of the other nodes (docs/how-to/fence-agents.md): while a node is here,
- * whether its agent speaks of it. When it was lost, whether it is off, and it is reset when it stays away.
+ * Asks the fence agents of the other nodes (docs/how-to/fence-agents.md): while a node is here, whether its agent
+ * controls it. When it was lost, whether it is off, and it is reset when it stays away.
  */
 export class Fencing {
   readonly #options: FencingOptions;
@@ -97,7 +97,7 @@ export class Fencing {
       pair.replace(/(?<==).*/s, this.#options.openSecret),
     );
     const known = this.#nodes.get(id);
-    // That the agent controlled the old machine says nothing about the new one.
+    // That the agent controlled the old machine proves nothing about the new one.
     if (name === "" || state.tables.nodes.get(String(id))?.isVacant === true) {
       this.#nodes.delete(id);
       return null;

@@ -20,7 +20,7 @@ export interface LostMachinesOptions {
  */
 export class LostMachines {
   readonly #options: LostMachinesOptions;
-  /** By node: the epoch in which it was probed. The result is lost if that epoch ends first. */
+  /** By node: the epoch in which it was probed. The result is lost if that epoch closes first. */
   readonly #probed = new Map<number, number>();
 
   constructor(options: LostMachinesOptions) {

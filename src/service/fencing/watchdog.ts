@@ -39,7 +39,7 @@ export class WatchdogFollower {
   readonly #options: WatchdogFollowerOptions;
   /** The resources of the disks for which a promise is made, or about to be. */
   readonly #promised = new Set<string>();
-  /** What the file is to say; "" = it is to be absent. */
+  /** The desired content of the file; "" = it is to be absent. */
   #named: string | null = null;
   #writing: Promise<void> = Promise.resolve();
   #isFileGone = false;

@@ -13,7 +13,7 @@ import type { ClusterConfiguration, FoundingNode, HostSettings, KnownMembers } f
 import { readKeySet } from "../directory/key-files.ts";
 import { membersOf } from "./members.ts";
 
-/** What a machine that wants to join says of itself. */
+/** The request of a machine that wants to join. */
 export interface JoinRequest {
   readonly id: string;
   readonly secret: string;
@@ -50,13 +50,13 @@ export interface JoiningOptions {
   readonly tokenMs: () => number;
 }
 
-/** Certificates, time windows and logs of two machines shall mean the same moment. */
+/** Certificates, time windows and logs of two machines must agree on the time. */
 /** After these a command may have been carried out, or may be later. */
 const MAY_BE_DONE: readonly string[] = ["MUSTER_TIMEOUT", "MUSTER_NO_QUORUM"];
 const CLOCKS_APART_MAX_MS = 30_000;
 const TOKENS_MAX = 64;
 
-/** How machines become nodes: tokens that count once, and what is handed to who shows one. */
+/** How machines become nodes: single-use tokens, and the data that a machine gets for one. */
 export class Joining {
   readonly #options: JoiningOptions;
   /** One at a time: a second request with the same token sees what came of the first. */
@@ -105,10 +105,10 @@ export class Joining {
   }
 
   /**
-   * Adds the machine to the configuration and hands it what it needs. The same machine may ask again with the same
-   * key: an answer that was lost costs nothing.
+   * Adds the machine to the configuration and hands it what it needs. The same machine may ask again with the same key:
+   * an answer that was lost costs nothing.
    *
-   * @throws MusterError saying on whose side what is wrong; nothing was changed then
+   * @throws MusterError that names the problem and the side that has it; nothing was changed then
    */
   admit(request: JoinRequest): Promise<JoinAnswer> {
     const admitted = this.#queue.then(() => this.#admit(request));
@@ -160,7 +160,7 @@ export class Joining {
       try {
         await command({ verb: "node.add", name: request.node, addresses: request.addresses, machine: usedBy.key });
       } catch (error) {
-        // What was refused has not used the token up; what may have been done has.
+        // A refused request does not consume the token. One that may have succeeded does.
         const mayBeDone = MAY_BE_DONE.includes(MusterError.from(error).code);
         if (!mayBeDone)
           await command({
@@ -232,7 +232,7 @@ function valueOf(stored: StoredToken): DatabaseValue {
   return { type: "string", value: JSON.stringify(stored) };
 }
 
-/** null for what somebody else put there. */
+/** null for a value that another program wrote there. */
 function storedFrom({ value }: DatabaseValue): StoredToken | null {
   try {
     const stored = JSON.parse(String(value)) as StoredToken;
@@ -244,7 +244,7 @@ function storedFrom({ value }: DatabaseValue): StoredToken | null {
   }
 }
 
-/** Addresses of IPv6 stand in brackets. */
+/** IPv6 addresses are written in brackets. */
 export function hostPort(address: string, port: number): string {
   return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
 }

@@ -1,6 +1,6 @@
 import type { Engine } from "../../engine/contract.ts";
 import type { Member } from "../../model/identifiers.ts";
-/** What nodes ask each other beside the log, and how long an answer may take. */
+/** The RPCs between nodes, and their timeouts. */
 export const ANSWER_LIMITS_MS = {
   information: 1_000,
   calls: 1_000,
@@ -36,7 +36,7 @@ export const ANSWER_LIMITS_MS = {
 
 export type RpcMethod = keyof typeof ANSWER_LIMITS_MS;
 
-/** What one node said; null = it does not answer. */
+/** One node's response; null = it does not answer. */
 export interface NodeAnswered<Answer> {
   readonly node: string;
   readonly answer: Answer | null;
@@ -49,7 +49,7 @@ export interface Rpc {
   askOthers<Answer>(what: RpcMethod, about: unknown): Promise<readonly NodeAnswered<Answer>[]>;
 }
 
-/** @param about what the question needs to be answered @returns null when it does not answer */
+/** @param about the arguments of the RPC @returns null when it does not answer */
 export async function askNode<Answer>(
   engine: Engine,
   member: Member,

@@ -20,7 +20,7 @@ export interface CopyPlan {
   readonly peer: string;
   /** The digits of the disk's id. */
   readonly mark: string;
-  /** A text says why they are not known. */
+  /** A string explains why they are not known. */
   readonly endpoints: Endpoints | string;
   /** Both sides prove with it that they belong to the cluster. */
   readonly secret: string;

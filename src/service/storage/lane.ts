@@ -45,7 +45,7 @@ export class Lane {
       });
   }
 
-  /** No step begins any more. */
+  /** Prevents further steps from starting. */
   close(): void {
     this.#notBeforeMs = Number.POSITIVE_INFINITY;
   }

@@ -11,7 +11,7 @@ interface Serving {
   isInGrace: boolean;
 }
 
-/** While this node is the coordinator of a volume: admits and bars its clients, and ends the grace period. */
+/** While this node is the coordinator of a volume: admits and bars its clients, and lifts the grace period. */
 export class VolumeCoordinator {
   readonly lane: Lane;
   readonly #engine: VolumeEngine;

@@ -131,7 +131,7 @@ export class VolumeKeeper {
           return await this.#mount(start);
         case "unmount":
           await this.#quiesce();
-          // With its connection, the client can say goodbye to the server.
+          // With its connection, the client can close its session with the server.
           await discardMount(this.#name);
           return this.#abandon(null);
         case "abandon":

@@ -4,7 +4,7 @@ export interface Counter {
   readonly value: number;
   /** It began at 0 after the previous look. */
   readonly isNew?: boolean;
-  /** The counter that this one is added to when it ends, as a process is to its parent. */
+  /** The counter that this one is added to when it disappears, as a process is to its parent. */
   readonly heir?: string;
 }
 
@@ -23,7 +23,7 @@ export function growthOf(before: Counters | undefined, now: Counters): number | 
   );
 }
 
-/** What counters have taken over from those that ended, as far as it was counted already. */
+/** What counters have taken over from those that disappeared, as far as it was counted already. */
 function inheritance(before: Counters, now: Counters): Map<string, number> {
   const inherited = new Map<string, number>();
   for (const [key, counter] of before) {

@@ -54,7 +54,7 @@ function parsed<Value>(path: string, parse: (text: string) => Value | null): Val
 /** @returns null if no group has the file */
 function ofGroups(sources: ReadingSources, file: string, parse: (text: string) => number | null): Counters | null {
   const { groups, processes, sinceMs } = sources;
-  // The kernel does not say when a group was made.
+  // The kernel does not report when a group was made.
   const isNew = processes.length > 0 && processes.every(({ startTicks }) => startTicks * TICK_MS >= sinceMs);
   const counters = new Map<string, Counter>();
   for (const { directory } of groups) {

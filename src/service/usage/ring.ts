@@ -64,7 +64,7 @@ export class Rings {
     return this.#rings.get(role);
   }
 
-  /** At the limit, a role that no longer runs here makes room. If all run, the new one gets no history. */
+  /** At the limit, a role that no longer runs here is dropped. If all run, the new one gets no history. */
   put(role: string, step: number, figures: Figures, diskBytes: number | null): void {
     if (!this.#rings.has(role) && this.#rings.size >= this.#limit) {
       const [oldest, { newest }] = this.#rings.entries().next().value!;

@@ -30,7 +30,7 @@ export type UsageAnswer = Omit<UsageView, "missing">;
 const STEP_MS = Math.max(1_000, Number(process.env["MUSTER_USAGE_STEP_MS"]) || 15_000);
 /** The kernel counts in 10 ms, so a rate needs some time. */
 const APART_MS = 800;
-/** An older sample says nothing about now. */
+/** An older sample is not shown as current. */
 const LATEST_STEPS = 3;
 /** 10 MB. */
 const ROLES_MAX = 2_000;

@@ -10,7 +10,7 @@ export type CephTarget = RbdImage | CephFileSystem;
 
 type Program = "rbd" | "rados" | "ceph" | "ceph-fuse";
 
-/** Of the keys that Muster keeps at the monitors. */
+/** The prefix of the keys that Muster keeps at the monitors. */
 export const KEY_PREFIX = "muster/";
 
 const PROGRAMS: readonly Program[] = ["rbd", "rados", "ceph"];
@@ -56,8 +56,8 @@ export async function run(
 }
 
 /**
- * Runs commands of the monitors, in order. Later calls run nothing. `ceph` goes on after a command that fails, so
- * the caller must read back what it has changed.
+ * Runs commands of the monitors, in order. Later calls run nothing. `ceph` continues after a command that fails, so the
+ * caller must read back what it has changed.
  *
  * @returns the output @throws Error with the next step if any command has failed
  */

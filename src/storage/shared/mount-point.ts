@@ -11,8 +11,8 @@ import { runScript, runTool } from "../tools.ts";
 /** The directory of a shared volume, for every engine. Nothing here waits for a paused volume without a limit. */
 
 /**
- * An empty read-only file system lies under each volume, so that nothing is written to the machine's own disk. It stays
- * while the service is stopped, and is removed only with the volume, or when the machine leaves the cluster.
+ * An empty read-only file system is mounted under each volume, so that nothing is written to the machine's own disk. It
+ * stays while the service is stopped, and is removed only with the volume, or when the machine leaves the cluster.
  */
 const COVER = "muster-volume";
 const LIMIT_MS = 10_000;

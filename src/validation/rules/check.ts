@@ -26,7 +26,7 @@ export interface Check {
   readonly why: string;
   /** It does not apply without this. */
   readonly needs?: "machines" | "severalMachines" | "cluster";
-  /** A check that has nothing to say has passed. */
+  /** A check that has nothing to report has passed. */
   judge(seen: Observed): Remarks;
 }
 

@@ -88,7 +88,7 @@ function resultOf(
   };
 }
 
-/** What other machines said must not control the terminal. */
+/** Text from other machines must not control the terminal. */
 export function printable(text: string): string {
   return text.replaceAll(/\p{Cc}+/gu, " ").slice(0, TEXT_MAX);
 }

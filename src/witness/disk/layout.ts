@@ -3,7 +3,7 @@ import { gunzip, gzip } from "node:zlib";
 import { WITNESS_SIGNATURE } from "../../storage/content.ts";
 import { BLOCK_BYTES } from "../../storage/direct-io.ts";
 
-/** What is where on the disk of a witness: a label, two slots for the records, and two for the database. No I/O. */
+/** The layout of the disk of a witness: a label, two slots for the records, and two for the database. No I/O. */
 
 const MIB = 1_048_576;
 export const DISK_BYTES_MIN = 64 * MIB;

@@ -11,7 +11,7 @@ import { changeKey, preemptAndAbort, readHolder, register, reserve } from "../..
 /**
  * The lock of a witness's disk (docs/safety.md, "The disk witness"): a reservation of the type Write Exclusive, under
  * which only one path of one node can write. It is never released, only preempted, so a node that has lost it cannot
- * write late. The lowest bit of the key says whether its holder is still at work. That bit only avoids needless
+ * write late. The lowest bit of the key shows whether its holder is still at work. That bit only avoids needless
  * preemptions: safety does not depend on it.
  */
 
@@ -42,7 +42,7 @@ export async function withLock<Value>(
 ): Promise<Value> {
   const device = await open(`/dev/${path}`, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    // The storage cannot tell the processes of one node apart. A write of an earlier one may still be on its way.
+    // The storage cannot distinguish the processes of one node. A write of an earlier one may still be on its way.
     await lockDevice(device, LOCAL_WAIT_SECONDS);
     const own = newKey(clusterId);
     await take(path, own, clusterId);

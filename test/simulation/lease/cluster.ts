@@ -158,7 +158,7 @@ export class LeaseCluster {
 
   start(machine: Machine): void {
     if (machine.life !== null) return;
-    // A service closes its gate and ends leftovers before it joins.
+    // A service closes its gate and kills leftovers before it joins.
     machine.gate.close();
     machine.gate.own([]);
     machine.monitor.stopAll();
@@ -225,14 +225,14 @@ export class LeaseCluster {
     }
   }
 
-  /** The service dies. Its monitor sees that, closes the gate, kills, and says so; or it died too. */
+  /** The service dies. Its monitor sees that, closes the gate, kills, and reports that; or it died too. */
   kill(machine: Machine, isMonitorAlive: boolean): void {
     const { life } = machine;
     if (life === null) return;
     this.#ended(machine);
     this.note(machine.node, "killed", isMonitorAlive ? "the monitor lives" : "the monitor too");
     if (!isMonitorAlive) {
-      // Only the kernel's gate goes on; a guard ends the processes.
+      // Only the kernel's gate remains; a guard kills the processes.
       machine.monitor.stopAll();
       return this.count("died silently");
     }
@@ -259,7 +259,7 @@ export class LeaseCluster {
   }
 
   /**
-   * It learns that it was left out: it closes its gate and ends what it runs, and comes back as another incarnation.
+   * It learns that it was left out: it closes its gate and stops what it runs, and comes back as another incarnation.
    */
   #leave(machine: Machine, life: Life): void {
     if (machine.life !== life) return;
@@ -300,7 +300,7 @@ export class LeaseCluster {
     });
   }
 
-  /** The worker says when its next beat is. That changes with the terms, with what is owned, and with each tick. */
+  /** The worker reports when its next beat is. That changes with the terms, with what is owned, and with each tick. */
   #ticking(machine: Machine, life: Life): { follow(): void; restart(): void } {
     let lastMs = 0;
     let timer = 0;
@@ -529,7 +529,7 @@ export class LeaseCluster {
     };
     this.#toMembers(life.self.node, active.members, (other) => this.#begun(other, active, life.self.node), "BEGUN");
     yield* this.#begun(service, active, life.self.node);
-    // INVENTORY: after what it is not to run has ended.
+    // INVENTORY: sent after the roles that it must not run have stopped.
     for (const role of service.runs) if (!isOwner(life, active.roles.get(role) ?? null)) service.runs.delete(role);
     this.#own(service, () =>
       this.#toMembers(life.self.node, active.members, (other) => inventory(other, active.epoch, life.self.node)),
@@ -571,7 +571,7 @@ export class LeaseCluster {
     );
   }
 
-  /** Starts what is this node's and waits for nothing any more. */
+  /** Starts this node's roles that have nothing left to wait for. */
   #startRoles(machine: Machine): void {
     const service = this.#services.get(machine.node);
     if (service?.view == null || service.disk.promised !== service.view.active.epoch) return;
@@ -603,7 +603,7 @@ export class LeaseCluster {
       if (isProcess) this.#check();
       else this.#own(service, () => {});
     }
-    // What ran out of its permit is not running any more.
+    // A role whose permit has expired is no longer running.
     for (const role of machine.monitor.running) {
       if (machine.monitor.isRunning(role)) continue;
       machine.monitor.stop(role);
@@ -616,7 +616,7 @@ export class LeaseCluster {
     if (machine.life === life) this.#startRoles(machine);
   }
 
-  /** Planned move: out of the owned set, then told to all; the taker waits for no takeover wait of this node. */
+  /** Planned move: out of the owned set, then announced to all; the taker waits for no takeover wait of this node. */
   move(machine: Machine): void {
     const service = this.#services.get(machine.node);
     if (
@@ -676,7 +676,7 @@ export class LeaseCluster {
     }
   }
 
-  /** The token alone: nothing may be interrupted by it. @returns whether anybody could number it */
+  /** The token alone: nothing may be interrupted by it. @returns whether any node could number it */
   changeToken(): boolean {
     const service = [...this.#services.values()].find((one) => this.#numbers(one));
     const [old] = service?.weights ?? [];
@@ -695,7 +695,7 @@ export class LeaseCluster {
     });
   }
 
-  /** The former token is forgotten once nobody can act by it any more. */
+  /** The former token is forgotten once no node can still use it. */
   #settleToken(machine: Machine): void {
     const service = this.#services.get(machine.node);
     const [current] = service?.weights ?? [];
@@ -815,12 +815,12 @@ export class LeaseCluster {
   get isWhole(): boolean {
     const services = [...this.#services.values()];
     const epoch = services[0]?.view?.active.epoch;
-    // A lost entry, of votes or of a move, ends the epoch; here the next formation mends it.
+    // A lost entry, of votes or of a move, closes the epoch; here the next formation repairs it.
     const moves = new Set(
       services.map(({ view }) => this.roles.map((role) => view?.roles.get(role)?.generation).join(" ")),
     );
     if (moves.size > 1) return false;
-    // Nobody sends a lost inventory again here, as the services do.
+    // Unlike the real services, this model does not resend a lost inventory.
     if (
       this.hasMoves &&
       services.some(({ view, inventories }) =>

@@ -7,7 +7,7 @@ import { Script } from "./script.ts";
 /** The shortest token. Everything scales with it, except for the latency of the network. */
 const TOKEN_MS = 100;
 
-/** How often a gate closes in that time, looked at every 2 ms. */
+/** How often a gate closes in that time, sampled every 2 ms. */
 function closings(script: Script, ms: number): number {
   const wasOpen = script.machines.map(() => true);
   let count = 0;

@@ -277,7 +277,7 @@ export class Life {
 /** The role whose program is frozen before it is killed, and whose successor has the short wait. */
 export const FROZEN_ROLE = "process-frozen";
 
-/** The monitor's part: processes that run until their permit ends. It is another process, and is never late here. */
+/** The monitor's part: processes that run until their permit expires. It is another process, and is never late here. */
 export class PermitMonitor {
   readonly #machine: Machine;
   untilMs = 0;

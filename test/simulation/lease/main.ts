@@ -5,7 +5,7 @@ import { runLeaseSeed } from "./run.ts";
 
 playByCommand<Bug>({
   name: "lease",
-  sentence: "Plays the lease of whole clusters under seeded faults: never may two nodes serve one role.",
+  sentence: "Simulates the lease of whole clusters under seeded faults: never may two nodes serve one role.",
   file: "test/simulation/lease/main.ts",
   bugs: BUGS,
   shapes: ["two-nodes-and-witness"],

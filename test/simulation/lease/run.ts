@@ -15,7 +15,7 @@ const RECOVERY_MS = 15_000;
 const WATCHED_MS = 4_000;
 
 /**
- * Plays one seed: faults for a while, then a network that loses nothing, on which every gate must stay open.
+ * Runs one seed: faults for a while, then a network that loses nothing, on which every gate must stay open.
  * `gates.test.ts` checks how often gates close on one that does.
  */
 export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false, shape: Shape = {}): LeaseResult {
@@ -289,7 +289,7 @@ function recover(cluster: LeaseCluster): void {
   const watchedMs = cluster.scheduler.nowMs + WATCHED_MS;
   let isChanged = false;
   while (cluster.scheduler.nowMs < watchedMs) {
-    // A change of the token must interrupt nobody.
+    // A change of the token must interrupt no role.
     isChanged ||= cluster.scheduler.nowMs > watchedMs - WATCHED_MS + 300 && cluster.changeToken();
     const amiss = cluster.whatIsAmiss();
     if (amiss !== null) throw new TwoServe(`in peace: ${amiss} at ${cluster.scheduler.nowMs.toFixed(1)} ms`);

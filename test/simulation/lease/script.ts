@@ -31,7 +31,7 @@ export class Script extends LeaseCluster {
     for (const node of nodes) this.start(this.machines[node - 1]!);
   }
 
-  /** No message passes between these nodes and the others any more. */
+  /** Blocks all messages between these nodes and the others. */
   isolate(...nodes: readonly number[]): void {
     for (const { node: other } of this.machines)
       if (!nodes.includes(other)) for (const node of nodes) this.cuts.add(`${node}>${other}`).add(`${other}>${node}`);

@@ -26,7 +26,7 @@ export interface Disk {
   roles: ReadonlyMap<string, Member | null>;
 }
 
-/** What a node says of itself when it promises. */
+/** What a node reports about itself when it promises. */
 export interface State {
   readonly member: LeaseMember;
   readonly accepted: number;

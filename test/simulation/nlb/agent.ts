@@ -66,7 +66,7 @@ export class Agent {
   #owesClose = false;
   isDead = false;
   pausedUntilMs = 0;
-  /** When it last went on after standing still. */
+  /** When it last resumed after a stall. */
   wentOnMs = 0;
   /** Stands still once, before the next effect of that kind. */
   stumble: {
@@ -104,7 +104,7 @@ export class Agent {
     if (!this.#isRunning) this.#continue();
   }
 
-  /** It goes on at once, whatever it stood still for. */
+  /** Resumes at once, whatever caused the stall. */
   thaw(): void {
     this.stumble = null;
     this.pausedUntilMs = Math.min(this.pausedUntilMs, this.#around.scheduler.nowMs);
@@ -197,7 +197,7 @@ export class Agent {
     if (bug === "no hold for a lost member" || bug === "holds of others are not told")
       return changed({ peers: heartbeat.peers.map((peer) => ({ ...peer, holdLeftMs: null })) });
     if (bug === "take without waiting for the others' release") {
-      // As if everybody had let go already: also those that have not even adopted.
+      // As if all hosts had let go already: also those that have not even adopted.
       const { map } = state;
       if (map === null) return input;
       return changed({
@@ -282,7 +282,7 @@ export class Agent {
     return true;
   }
 
-  /** What comes after an effect that failed must not happen; what only tells something does. */
+  /** After a failed effect, later effects must not happen, except for pure notifications. */
   #leaveOut(): void {
     const left = this.#effects;
     this.#effects = left.filter((effect) => effect.do === "answer" || effect.do === "event" || effect.do === "persist");

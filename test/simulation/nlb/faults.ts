@@ -84,7 +84,7 @@ function freeze(world: NlbWorld): void {
   world.note(agent.machine.id, "frozen", `until ${agent.pausedUntilMs.toFixed(0)}`);
 }
 
-/** Stands still between two steps of a renewal, and is cut off as soon as it goes on. */
+/** Stalls between two steps of a renewal, and is cut off as soon as it resumes. */
 function stumble(world: NlbWorld): void {
   const { random } = world;
   const machine = random.pick(world.machines);

@@ -6,7 +6,7 @@ import { runNlbSeed } from "./run.ts";
 playByCommand<Bug>({
   name: "nlb",
   sentence:
-    "Plays whole load-balancing clusters under seeded faults: no two hosts that hear each other may answer one client.",
+    "Runs whole load-balancing clusters under seeded faults: no two hosts that hear each other may answer one client.",
   file: "test/simulation/nlb/main.ts",
   bugs: BUGS,
   run: runNlbSeed,

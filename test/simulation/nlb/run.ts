@@ -15,7 +15,7 @@ export interface NlbResult {
 export const FAULTS_MS = 6_000;
 const WATCHED_MS = 800;
 
-/** Plays one seed: faults for a while, then peace, in which all must converge and stay so. */
+/** Runs one seed: faults for a while, then peace, in which all must converge and stay so. */
 export function runNlbSeed(seed: number, bug: Bug | null = null, trace = false): NlbResult {
   const world = new NlbWorld(seed, bug, trace);
   return run(world, seed, () => disturb(world, seed, FAULTS_MS));
@@ -27,7 +27,7 @@ export interface NlbScenario extends Shape {
   script(world: NlbWorld): void;
 }
 
-/** Plays it with the checks of a random run. The seed draws only clocks and latencies. */
+/** Runs it with the checks of a random run. The seed draws only clocks and latencies. */
 export function runNlbScenario(scenario: NlbScenario, seed: number, bug: Bug | null = null, trace = false): NlbResult {
   const world = new NlbWorld(seed, bug, trace, scenario);
   return run(world, seed, () => {

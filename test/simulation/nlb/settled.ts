@@ -5,7 +5,7 @@ import { NlbWorld, Violation } from "./world.ts";
 
 /** In peace all must be in one map, soon, and serve everything. */
 
-/** So long everything may take: what was broken is noticed, told, listened, and held. */
+/** The time allowed for settling: detection, notification, listening and the hold. */
 const SETTLE_PERIODS = 80;
 const STEADY_PERIODS = 10;
 /** A host that gets no map has tried some times by then, and is watched for as long again. */
@@ -28,7 +28,8 @@ export function settle(world: NlbWorld): void {
 }
 
 /**
- * Of two with one id one stays, and the other says why it is out and serves nothing; then somebody turns the copy off.
+ * Of two with one id one stays, and the other reports why it is out and serves nothing; then an operator turns the copy
+ * off.
  */
 function oneGivesWay(world: NlbWorld, copy: Machine): void {
   const original = world.machines[copy.id - 1]!;
@@ -54,7 +55,7 @@ function oneGivesWay(world: NlbWorld, copy: Machine): void {
   world.kill(copy, true);
 }
 
-/** Whom no map reaches costs the others little; then somebody mends it, and starts it anew. */
+/** A host that no map reaches costs the others little. An operator then repairs and restarts it. */
 function othersServe(world: NlbWorld, outside: Machine): void {
   const others = world.machines.filter((machine) => machine !== outside);
   const looks = { all: 0, dark: 0 };

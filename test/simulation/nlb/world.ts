@@ -64,14 +64,14 @@ export class NlbWorld implements Surroundings {
   pauseMaxMs = 0;
   filterFailureChance = 0;
   leaseFailureChance = 0;
-  /** The faults have ended. */
+  /** The faults have stopped. */
   isCalm = false;
   /** Heartbeats go through their bytes, maps too. */
   readonly hasBytes: boolean;
   cluster: ClusterParameters;
   /** Maps that were adopted, by hash, so that successors can be compared. */
   readonly maps = new Map<string, NlbMap>();
-  /** By pair: since when each says that it hears the other, and how many heartbeats went each way since. */
+  /** By pair: since when each reports that it hears the other, and how many heartbeats went each way since. */
   readonly #mutual = new Map<string, { sinceMs: number; there: number; back: number }>();
   /** By life and rule: since when it is disabled there, or the agent has gone on. */
   readonly #disabled = new Map<string, number>();
@@ -291,7 +291,7 @@ export class NlbWorld implements Surroundings {
 
   /** No part may pass on two hosts that should know of each other. */
   opened(machine: Machine): void {
-    // Between two with one id, and whoever takes one for the other, is peace first: see settled.ts.
+    // Two hosts with one id, and any host that confuses them, must settle first: see settled.ts.
     if (!machine.kernel.isOpen || this.copies.includes(machine)) return;
     for (const other of this.machines) {
       if (other === machine || !other.kernel.isOpen) continue;
@@ -308,7 +308,7 @@ export class NlbWorld implements Surroundings {
     }
   }
 
-  /** Nothing may be taken of a host whose lease a member of the map has kept open, whoever hears whom. */
+  /** Nothing may be taken of a host whose lease a member of the map has kept open, whatever the connectivity is. */
   took(machine: Machine): void {
     // Who stood still between deciding and taking has lost its lease by then, and serves nothing.
     if (!machine.kernel.isOpen || this.copies.includes(machine)) return;
@@ -443,5 +443,5 @@ export function oneHost(port: number): PortRule {
   return { ...DEFAULT_RULE, startPort: port, endPort: port, protocol: "tcp", mode: "single" };
 }
 
-/** Made anew from what it was, so that a machine keeps its number. */
+/** Rebuilt from its previous value, so that a machine keeps its number. */
 export type { HostParameters };

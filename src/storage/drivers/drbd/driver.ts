@@ -19,7 +19,7 @@ const RETRY_MS = 300;
 const PROMOTE_LIMIT_MS = 30_000;
 /** A new copy gets its metadata first. */
 const FIRST_PROMOTE_LIMIT_MS = 120_000;
-/** A peer that has just released the disk needs a moment to say so. */
+/** A peer that has just released the disk needs a moment to report that. */
 const PEER_GRACE_MS = 200;
 /** For a verdict that is on its way, and for a local disk to answer. */
 const PATIENCE_MS = 5_000;

@@ -12,7 +12,7 @@ export interface DeviceStatus extends DrbdStatus {
   readonly writtenKib: number;
   /** Requests that the local disk has not answered. */
   readonly localRequests: number;
-  /** Of a running resynchronization or verification, from 0 to 1. */
+  /** The progress of a running resynchronization or verification, from 0 to 1. */
   readonly fraction: number | null;
 }
 

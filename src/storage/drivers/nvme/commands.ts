@@ -18,7 +18,7 @@ const STATUS_MASK = 0x7ff;
 /** A SCSI disk reports a pending unit attention in this way, instead of executing the command. */
 const CHECK_CONDITION = 2;
 const ATTEMPTS = 4;
-/** A preemption returns when the former owner's writes have ended. */
+/** A preemption returns when the former owner's writes have finished. */
 const LIMIT_MS = 60_000;
 
 /** @param name such as "nvme0n1" */

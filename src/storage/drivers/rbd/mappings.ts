@@ -18,8 +18,8 @@ export interface Mapping {
 type Start = Pick<Mapping, "cluster" | "generation">;
 
 /**
- * The kernel keeps the options of a device, so one of them says which start it belongs to, from the moment at which it
- * exists. This one has no effect without `read_from_replica=localize`.
+ * The kernel keeps the options of a device, so one of them records which start it belongs to, from the moment at which
+ * it exists. This one has no effect without `read_from_replica=localize`.
  */
 const LABEL = "crush_location=muster:";
 const UNMAP_LIMIT_MS = 10_000;

@@ -44,11 +44,11 @@ export async function seenPathsOf(device: BlockDevice): Promise<SeenPath[] | nul
 
 /**
  * @param path with its "major:minor", and the state of its device; "" = that kind has none
- * @param status what `dmsetup status` says of the map; "" = not known
+ * @param status what `dmsetup status` prints for the map; "" = not known
  */
 export function judgePath(path: { name: string; number: string; state: string }, status: string): SeenPath {
   const device = `/dev/${path.name}`;
-  // Multipath notices a dead device only at its next I/O or check. NVMe says "live".
+  // Multipath notices a dead device only at its next I/O or check. NVMe reports "live".
   if (!["running", "live", ""].includes(path.state)) return { device, isUsable: false, state: path.state };
   if (status.includes(` ${path.number} F `)) return { device, isUsable: false, state: "failed" };
   if (status.includes(` ${path.number} A `)) return { device, isUsable: true, state: "active" };
@@ -97,7 +97,7 @@ export async function stopQueueing(device: BlockDevice): Promise<void> {
   await dmsetup(device, "message", "0", "fail_if_no_path");
 }
 
-/** Goes back to what the configuration of multipathd says. */
+/** Reverts to the configuration of multipathd. */
 export async function restoreQueueing(device: BlockDevice): Promise<void> {
   await askMultipathd(device, "restorequeueing");
 }

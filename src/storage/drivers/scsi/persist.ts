@@ -13,7 +13,7 @@ import type { Key, Registrations, Reservation } from "./keys.ts";
 export const SG_PERSIST = "sg_persist";
 /** An iSCSI path that has gone silent is given up after 15 s. */
 const LIMIT_MS = 20_000;
-/** PREEMPT AND ABORT returns when the former owner's writes have ended. */
+/** PREEMPT AND ABORT returns when the former owner's writes have finished. */
 const PREEMPT_LIMIT_MS = 60_000;
 const EXIT = { illegalRequest: 5, unitAttention: 6, conflict: 24 };
 /** A disk reports each pending unit attention once, instead of executing a command. */

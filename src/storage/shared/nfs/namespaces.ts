@@ -1,6 +1,6 @@
 import { LINK } from "./names.ts";
 
-/** Longer than TCP retransmits on a closed socket, and than an NFS client without a link tries to say goodbye. */
+/** Longer than TCP retransmits on a closed socket, and than an NFS client without a link tries to close its session. */
 const KEPT_S = 600;
 
 /**

@@ -14,7 +14,7 @@ import { NAMESPACE_FUNCTIONS } from "./namespaces.ts";
 const LIMIT_MS = 60_000;
 /** Below the limit of each script, so that no process is left waiting. */
 const LOCK_LIMIT_S = 50;
-/** A living client keeps its locks this long. A lost one is expired at once, and the grace period is ended early. */
+/** A living client keeps its locks this long. A lost one is expired at once, and the grace period is lifted early. */
 const LEASE_S = 90;
 const THREADS = 16;
 /** On the disk, so that the next coordinator knows which clients may reclaim their locks. */
@@ -60,7 +60,7 @@ exec nsenter --net=/run/netns/$namespace unshare --uts --mount --propagation sla
 
 /**
  * Clients reclaim their locks only from a server with the same host name. If nfsdcld does not listen in time, the
- * kernel goes on without it, and every lock is lost at the next failover.
+ * kernel continues without it, and every lock is lost at the next failover.
  */
 const INNER_SCRIPT = `
 namespace=$1 directory=$2 path=$3
@@ -176,7 +176,7 @@ function serversOn(number: string): NfsNames[] {
 }
 
 /**
- * No client hears any more of a server on this disk, whatever the disk acknowledges.
+ * Cuts a server on this disk off from all its clients, whatever the disk acknowledges.
  *
  * @param number "major:minor"
  * @returns whether there is such a server
