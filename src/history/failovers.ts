@@ -58,7 +58,7 @@ interface Span {
   readonly group: string;
   readonly sinceMs: number;
   readonly untilMs: number;
-  /** Covers the role, until it was online or something else was decided. */
+  /** The role's events, until it was online or something else was decided. */
   readonly events: readonly ClusterEvent[];
 }
 

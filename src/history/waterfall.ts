@@ -25,7 +25,7 @@ export interface FailoverTraces {
   readonly silence: ClusterEvent | null;
   /** The role was online last: there. */
   readonly before: ClusterEvent | null;
-  /** Covers the role, until it was online or something else was decided. */
+  /** The role's events, until it was online or something else was decided. */
   readonly events: readonly ClusterEvent[];
   /** Entries with orders to the role; null = they are no longer kept. */
   readonly entries: readonly OrdersOfEntry[] | null;
