@@ -46,14 +46,12 @@ export function declaredCommands(noun: Program, but: readonly string[] = []): vo
   }
 }
 
-/** `rename` is `set` with a new name, which people look for under its own verb. */
+/** `rename` sends `set` with a new name. `set --rename` still works, but help does not list it. */
 function renameCommand(noun: Program, set: NamedCommand): void {
-  const isCluster = subjectOf(set.declaration) === null;
-  const command = noun
-    .command("rename")
-    .description(
-      `give ${isCluster ? "the cluster" : `${/^[aeiou]/.test(noun.name()) ? "an" : "a"} ${noun.name()}`} another name`,
-    );
+  const subject = subjectOf(set.declaration);
+  const isCluster = subject === null;
+  const what = isCluster ? "the cluster" : set.declaration.fields[subject]!.words;
+  const command = noun.command("rename").description(`rename ${what}`);
   if (!isCluster) command.argument("<name>", "its name or id");
   changing(command.argument("<new-name>")).action(async (...given: readonly unknown[]) => {
     const words = given.slice(0, isCluster ? 1 : 2) as string[];
@@ -112,7 +110,7 @@ function addOption(command: Program, option: string, field: Field): void {
         : command.name() === "set" && option !== "addresses"
           ? "; with commas; +=A adds, -=A removes"
           : "; with commas";
-  const added = new Option(`--${option} <${value}>`, `${words}${form}`);
+  const added = new Option(`--${option} <${value}>`, `${words}${form}`).hideHelp(option === "rename");
   command.addOption(isOptional ? added : added.makeOptionMandatory());
 }
 

@@ -47,6 +47,11 @@ export function todaysNoun(word: string): string {
   return Object.hasOwn(NOUNS, word) ? NOUNS[word]! : cliName(word);
 }
 
+/** Resolves a hidden alias of a verb. Any other word is returned unchanged. */
+export function todaysVerb(word: string): string {
+  return Object.hasOwn(VERBS, word) ? VERBS[word]! : word;
+}
+
 /** @param words what follows "muster"; what follows "--" in them is a program of the user, and stays as it is */
 export function todaysWords(words: Words): string[] {
   const end = words.indexOf("--");
@@ -65,7 +70,7 @@ function translated(words: Words): string[] {
   if (noun === "network" && second === "interfaces") return ["interface", "list", ...others];
   if (noun === "events") return renamed(words, OPTIONS);
   if (!OBJECTS.includes(noun)) return words.length === 0 ? [] : [noun, ...words.slice(1)];
-  const verb = VERBS[second] ?? second;
+  const verb = todaysVerb(second);
   const named = renamed(others, OPTIONS);
   if (noun === "role" && verb === "start") return [noun, verb, ...renamed(named, { "--node": "--on" })];
   // The second name was not another object, but where it goes or what it is.

@@ -5,14 +5,15 @@ import { version } from "../model/version.ts";
 import { COMMON_OPTIONS } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { answersAreLastKnown, LAST_KNOWN_EXIT_CODE } from "./connect.ts";
+import { formatHelp } from "./everyday.ts";
 
 /** The muster command without its verbs: how all of them read their options, print, fail and end. */
 export function createFrame(): Program {
   const program = new Program("muster")
-    .description("Keeps roles running on a cluster of Linux machines, and says why.")
+    .description("Failover clustering and load balancing for Linux.")
     .version(version)
     .exitOverride()
-    .configureHelp({ groupItems: commonLast })
+    .configureHelp({ groupItems: commonLast, formatHelp, subcommandTerm: (command) => command.name() })
     .configureOutput({ writeErr: (text) => void (text.startsWith("error: ") || process.stderr.write(text)) })
     .enablePositionalOptions();
   // "-o json" and "--json" are one thing to every command.
@@ -31,8 +32,8 @@ export function createFrame(): Program {
 export function inheritSettings(program: Program): void {
   for (const command of program.commands) {
     command.copyInheritedSettings(program);
-    const description = command.description();
-    command.description(`${description.charAt(0).toUpperCase()}${description.slice(1)}`);
+    // Names such as iSCSI keep their spelling.
+    command.description(command.description().replace(/^[a-z](?![A-Z])/, (letter) => letter.toUpperCase()));
     refuseRepeatedOptions(command);
     inheritSettings(command);
   }

@@ -321,7 +321,7 @@ New-NlbClusterIpv6Address | - | Choose an address of your network.
     `
 cluster /list | try list | Clusters on this machine. A cluster elsewhere is named with --connect.
 cluster /create | cluster create NAME
-cluster /rename | cluster set --rename NAME
+cluster /rename | cluster rename NAME
 cluster /quorum | quorum show; witness set fileShare SharePath=PATH
 cluster /prop | cluster show; cluster set NAME=VALUE
 cluster node /status | node list
@@ -334,7 +334,7 @@ cluster node /forcecleanup | node reset --force
 cluster group /status | role list
 cluster group /create | role create ROLE
 cluster group /delete | role delete ROLE
-cluster group /rename | role set ROLE --rename NAME
+cluster group /rename | role rename ROLE NAME
 cluster group /move | role move ROLE --to NODE
 cluster group /online | role start ROLE
 cluster group /offline | role stop ROLE

@@ -44,19 +44,18 @@ import { data } from "./output.ts";
 /** What the first help screen is divided into. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   [
-    "See how it is:",
+    "Monitor:",
     ["status", "top", "console", "why", "what-if", "events", "operation", "audit", "history", "support-bundle"],
   ],
   [
-    "Keep roles running:",
+    "Roles and storage:",
     ["role", "resource", "vm", "disk", "volume", "share", "iscsi", "resource-type", "start-order", "affinity", "site"],
   ],
   [
-    "The cluster itself:",
+    "Cluster:",
     ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "kv"],
   ],
-  ["Share load between hosts:", ["nlb"]],
-  ["Try it out:", ["try", "lab"]],
+  ["Other:", ["nlb", "try", "lab", "completion", "version", "exit-codes", "help"]],
 ];
 
 /**
@@ -81,7 +80,6 @@ export function createProgram(): Program {
   shareCommands(program);
   iscsiCommands(program);
   operationCommands(program);
-  updateCommands(program);
   typeCommands(program);
   placementCommands(program);
   const cluster = clusterCommands(program);
@@ -89,6 +87,7 @@ export function createProgram(): Program {
   destroyCommand(cluster);
   nodeCommands(program);
   validateCommand(program);
+  updateCommands(program);
   userCommands(program);
   alertCommands(program);
   networkCommands(program);
@@ -107,9 +106,9 @@ export function createProgram(): Program {
     .command("exit-codes")
     .description("what the exit codes mean")
     .action(() => data(exitCodesText()));
+  helpCommand(program);
   for (const [heading, names] of GROUPS)
     for (const name of names) program.commands.find((command) => command.name() === name)?.helpGroup(heading);
-  helpCommand(program);
   inheritSettings(program);
   return program;
 }

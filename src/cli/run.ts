@@ -1,9 +1,12 @@
 import { CommanderError } from "commander";
 import type { Command as Program } from "commander";
+import { quoteCommandLine } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
-import { todaysWords } from "./former-words.ts";
+import { fullName, outputFullHelp } from "./everyday.ts";
+import { todaysVerb, todaysWords } from "./former-words.ts";
 
 const USAGE_EXIT_CODE = 2;
+const SUGGESTIONS_MAX = 6;
 
 /**
  * Runs one command line.
@@ -15,6 +18,8 @@ const USAGE_EXIT_CODE = 2;
 export async function run(typed: readonly string[], create: () => Program): Promise<void> {
   const words = todaysWords(typed);
   const program = create();
+  const listed = fullHelpTarget(program, words);
+  if (listed !== undefined) return outputFullHelp(listed);
   try {
     await program.parseAsync(words, { from: "user" });
   } catch (error) {
@@ -30,16 +35,49 @@ export async function run(typed: readonly string[], create: () => Program): Prom
   }
 }
 
-/** `muster drain n1`: the verb exists, and its noun is missing. */
-function refuseBareVerb(program: Program, [verb = ""]: readonly string[]): void {
-  const has = (parent: Program): boolean => parent.commands.some((one) => one.name() === verb);
-  const meant = has(program) ? [] : program.commands.filter(has).map((noun) => `'${noun.name()} ${verb}'`);
-  if (meant.length > 0)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-      field: verb,
-      problem: `there is no such command; did you mean ${meant.slice(0, 3).join(" or ")}?`,
-      next: `How to write it: muster ${meant[0]!.slice(1, -1)} --help`,
-    });
+/** The command whose subcommands `muster [NOUN…] --help --all` lists. Undefined for any other command line. */
+function fullHelpTarget(program: Program, words: readonly string[]): Program | undefined {
+  if (!words.includes("--all")) return undefined;
+  let command: Program | undefined = program;
+  for (const word of words.filter((one) => !["--all", "--help", "-h"].includes(one)))
+    command = command?.commands.find((one) => one.name() === word);
+  return command?.commands.length === 0 ? undefined : command;
+}
+
+/** Suggests complete commands for a verb without its noun, such as `muster drain n1`. */
+function refuseBareVerb(program: Program, [verb = "", ...rest]: readonly string[]): void {
+  if (program.commands.some((one) => one.name() === verb)) return;
+  const below = (parent: Program): Program[] => parent.createHelp().visibleCommands(parent);
+  const verbs = below(program).flatMap(below);
+  const named = [...verbs, ...verbs.flatMap(below)].filter((one) => [verb, todaysVerb(verb)].includes(one.name()));
+  if (named.length === 0) return;
+  const fitting = named.filter((one) => accepts(one, rest));
+  const isUsual = ({ parent }: Program): number => Number(["role", "node"].includes(parent!.name()));
+  const lines = (fitting.length > 0 ? fitting : named)
+    .sort((a, b) => isUsual(b) - isUsual(a))
+    .slice(0, SUGGESTIONS_MAX)
+    .map((one) => `  ${fullName(one)} ${fitting.length > 0 ? quoteCommandLine(rest) : "--help"}`.trimEnd());
+  throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+    field: verb,
+    problem: "there is no such command",
+    next: ["Did you mean:", ...lines].join("\n"),
+  });
+}
+
+/** Whether the words have the options and the number of arguments that the command takes. Runs nothing. */
+function accepts(command: Program, words: readonly string[]): boolean {
+  try {
+    const { operands, unknown } = command.parseOptions([...words]);
+    const expected = command.registeredArguments;
+    return (
+      unknown.length === 0 &&
+      operands.length >= expected.filter(({ required }) => required).length &&
+      (operands.length <= expected.length || expected.at(-1)?.variadic === true) &&
+      command.options.every((one) => !one.mandatory || command.getOptionValue(one.attributeName()) !== undefined)
+    );
+  } catch {
+    return false;
+  }
 }
 
 /** The command that was typed, as far as its words are commands: "muster role move". */

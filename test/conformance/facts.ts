@@ -12,7 +12,7 @@ export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
   3: /join/,
   4: /evict/,
   5: /"cluster", "destroy"/,
-  6: /cluster set --rename/,
+  6: /cluster (set --)?rename/,
   7: /SIGTERM/,
   8: /drained before it left/,
   9: /SameSubnetDelay/,

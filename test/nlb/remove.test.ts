@@ -57,7 +57,7 @@ describe("a host that ended without a word and is removed", { skip: CANNOT }, ()
   /** It stays in the list, with an event, and can be asked about. */
   async function untilMissed(host: number): Promise<void> {
     await until("host 1 misses it", async () => ((await stateOn1(host)) === "notHeard" ? true : null));
-    assert.match(cluster.muster(1, "host", "list"), new RegExp(`^${host} +h${host} .*not heard`, "m"));
+    assert.match(cluster.muster(1, "host", "list"), new RegExp(`^${host} +h${host} .*Not responding`, "m"));
     const events = await cluster.api(1).get<readonly NlbEvent[]>("/v1/nlb/events");
     assert.ok(events.some(({ name, level }) => name === "NlbHostNotHeard" && level === "warning"));
     assert.match(cluster.muster(1, "why", `h${host}`), new RegExp(`muster nlb host remove ${host}`));

@@ -47,14 +47,18 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
   };
 
   test("status says first how the cluster is, and --check says it to programs", async () => {
-    assert.match(cluster.muster(2, "status", "--check=risk"), /^Cluster .* is healthy: 3 of 3 hosts take part\./);
+    assert.match(cluster.muster(2, "status", "--check=risk"), /^Cluster .* is healthy: 3 of 3 hosts are serving\./);
     cluster.muster(1, "host", "stop", "3");
     await until("the stop is known", async () => (await cluster.status(1)).hosts[2]?.state === "stopped");
+    await cluster.settled([1, 2]);
     const { code, out } = cluster.tries(1, "status", "--check");
-    assert.equal(code, 1);
-    assert.match(out, /^Cluster .* is not healthy: 2 of 3 .*Next: muster nlb host start 3/s);
+    assert.equal(code, 0);
+    assert.match(out, /^Cluster .* is healthy: 2 of 3 .*In maintenance:.*Next: muster nlb host start 3/s);
+    cluster.muster(1, "host", "stop", "--all");
+    assert.equal(cluster.tries(1, "status", "--check").code, 1);
     assert.equal(cluster.tries(1, "status").code, 0);
-    cluster.muster(1, "host", "start", "3");
+    assert.match(cluster.muster(1, "events"), /^\d{4}-\d\d-\d\d /);
+    cluster.muster(1, "host", "start", "--all");
     await cluster.settled();
   });
 
@@ -96,7 +100,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
 
     test("for people: shares and moves; what would be refused is refused", () => {
       const text = cluster.muster(1, "host", "stop", "2", "--dry-run");
-      assert.match(text, /^2 +converged +1000 ok$/m);
+      assert.match(text, /^2 +Serving +done$/m);
       assert.match(text, /^tcp all:80-80 +2 +33\.3% +0\.0%$/m);
       assert.match(text, /'tcp all:80-80': 40 of 240 .*host 2 .*host 1 /);
       const refused = cluster.tries(1, "rule", "drain", "99", "--dry-run");

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { MusterError } from "../../model/errors.ts";
+import { outputFullHelp } from "../everyday.ts";
 import { todaysNoun } from "../former-words.ts";
 import { findElsewhere } from "../from-elsewhere.ts";
 import type { Known } from "../from-elsewhere.ts";
@@ -14,15 +15,16 @@ export function helpCommand(program: Program): void {
     .command("help")
     .argument("[words...]", "a command of Muster, or one of PowerShell, cluster.exe, pcs or crm")
     .description("show help, also for what you know from other clusters")
-    .action((words: readonly string[]) => {
+    .option("--all", "list all commands, not only the everyday ones")
+    .action((words: readonly string[], { all }: { readonly all?: true }) => {
       const own = commandNamed(program, words);
-      if (own !== null) return own.outputHelp();
+      if (own !== null) return all ? outputFullHelp(own) : own.outputHelp();
       const known = findElsewhere(words.join(" "));
       if (known.length === 0)
         throw new MusterError("MUSTER_INVALID_ARGUMENT", {
           field: words.join(" "),
           problem: "there is no such command, neither here nor among those that are known from elsewhere",
-          next: "All commands: muster help",
+          next: "All commands: muster help --all",
         });
       data(known.slice(0, SHOWN_MAX).map(textOf).join("\n"));
     });

@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
+import { isAbridged } from "../everyday.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { duration, list } from "../output.ts";
 import { takingOutText } from "../taking-out.ts";
@@ -13,7 +14,10 @@ import { nodeReplaceCommand } from "./node-replace.ts";
 import { nodeServiceCommands } from "./node-service.ts";
 
 export function nodeCommands(program: Program): void {
-  const node = program.command("node").description("the nodes of the cluster").addHelpText("after", takingOutText);
+  const node = program
+    .command("node")
+    .description("the nodes of the cluster")
+    .addHelpText("after", ({ command }) => (isAbridged(command) ? "" : takingOutText()));
   const columns: Record<string, (one: NodeAnswer) => string> = {
     NODE: (one) => one.name,
     STATE: stateWord,

@@ -1,10 +1,11 @@
 import type { Command as Program } from "commander";
 import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
 import { quoteCommandLine } from "../../model/command-line.ts";
-import { definitionOf, groupProperties } from "../../model/properties.ts";
+import { definitionOf, groupProperties, resourceProperties } from "../../model/properties.ts";
+import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { writeValue } from "../../model/property-text.ts";
 import { pendingLines } from "../../model/restart-pending.ts";
-import type { GroupView, ResourceView } from "../../model/views.ts";
+import type { GroupView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { list, table } from "../output.ts";
@@ -25,7 +26,11 @@ export function roleCommands(program: Program): void {
   });
   showCommand(role, "role", "a role, with its resources", async (one, client) =>
     // By their names: those of one instance, such as web#2, stand in no list.
-    roleText(one, await Promise.all(one.resources.map((resource) => client.ask("resource show", resource)))),
+    roleText(
+      one,
+      await Promise.all(one.resources.map((resource) => client.ask("resource show", resource))),
+      await client.ask("type list"),
+    ),
   );
   createCommand(role);
   declaredCommands(role, ["create"]);
@@ -43,10 +48,38 @@ function factsOf({ privateProperties }: ResourceView): string[] {
   );
 }
 
-function roleText(one: GroupView, resources: readonly ResourceView[]): string {
+/** One line with the properties that differ from their defaults, or no line if none does. */
+function changedLine(label: string, values: PropertyBag, definitions: PropertyTable): string[] {
+  const pairs = Object.entries(values).flatMap(([name, value]) => {
+    const definition = definitionOf(definitions, name);
+    const isSet = definition?.readOnly !== true && String(value) !== String(definition?.default ?? "");
+    return isSet && !OF_THE_MOMENT.includes(name) && !(name in FACTS)
+      ? [`${name}=${writeValue(value, definition)}`]
+      : [];
+  });
+  return pairs.length === 0 ? [] : [`${label}: ${quoteCommandLine(pairs)}`];
+}
+
+function settingsOf(one: GroupView, resources: readonly ResourceView[], types: readonly ResourceTypeView[]): string[] {
+  return [
+    ...resources.flatMap(factsOf),
+    ...changedLine("Properties", one.properties, groupProperties),
+    ...resources.flatMap(({ name, type, properties, privateProperties }) =>
+      changedLine(`Properties of '${name}'`, { ...properties, ...privateProperties }, [
+        ...(types.find((known) => known.name === type)?.privateProperties ?? []),
+        ...resourceProperties,
+      ]),
+    ),
+    ...pendingLines(one.restartPending),
+  ];
+}
+
+function roleText(one: GroupView, resources: readonly ResourceView[], types: readonly ResourceTypeView[]): string {
   const { failovers } = one;
+  const settings = settingsOf(one, resources, types);
   const parts = [
     headline(one, ` on ${whereIs(one, "no node")}`),
+    ...(settings.length === 0 ? [] : [settings.join("\n")]),
     [
       `Set to ${one.wantedState.toLowerCase()}.`,
       `Preferred owners: ${list(one.preferredOwners)}.`,
@@ -55,14 +88,6 @@ function roleText(one: GroupView, resources: readonly ResourceView[]): string {
     ].join(" "),
   ];
   if (one.failoverTime !== undefined) parts.push(`${one.failoverTime.text}\n${one.failoverTime.advice}`);
-  const facts = [...resources.flatMap(factsOf), ...pendingLines(one.restartPending)];
-  if (facts.length > 0) parts.push(facts.join("\n"));
-  const own = Object.entries(one.properties).flatMap(([name, value]) => {
-    const definition = definitionOf(groupProperties, name);
-    const isSet = definition?.readOnly !== true && String(value) !== String(definition?.default);
-    return isSet && !OF_THE_MOMENT.includes(name) ? [`${name}=${writeValue(value, definition)}`] : [];
-  });
-  if (own.length > 0) parts.push(`Properties: ${quoteCommandLine(own)}`);
   if (one.instances.length > 0)
     parts.push(
       table(

@@ -52,7 +52,7 @@ export function tryCommands(program: Program): void {
   program
     .command("try")
     .argument("[command...]", "the program to keep running, after --; none = a demonstration")
-    .description("a cluster on this machine that keeps a program running; Ctrl-C ends it")
+    .description("run a demo cluster on this machine until you press Ctrl-C")
     .option("--nodes <count>", "how many nodes", "3")
     .option("--address <address>", "address of the role, in 127.0.0.0/8", "127.0.0.100")
     .option("--port <port>", "port the program serves: it is watched there, and gets it as PORT")

@@ -38,7 +38,7 @@ const machines = () => import("../../host/validation.ts");
 /** `muster validate`. */
 export function validateCommand(program: Program): void {
   reaching(asking(program.command("validate")))
-    .description("test the cluster, or machines before they form one; exits with 1 if a check fails")
+    .description("validate the cluster or its future nodes; exit 1 if a check fails")
     .option("--with <hosts>", "test this machine with these, over ssh and without a cluster: n2,root@192.0.2.3")
     .option("--local", "test this machine without its cluster; the default if it has none")
     .option("--fix", "turn off automatic updates and restarts that ignore the cluster, then test again")

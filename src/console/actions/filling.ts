@@ -70,6 +70,8 @@ export function lineOf(action: Action, subjects: readonly string[], inputs: read
   const plain = [...subjects, ...wordsWritten("argument"), ...wordsWritten("property")];
   const [options, program] = [wordsWritten("option", "repeated"), wordsWritten("program")];
   const isMistakable = program.length === 0 && plain.some((word) => word.startsWith("-"));
+  if (shown.length === 1 && shown[0]!.name === "rename" && !isMistakable)
+    return `muster ${cliName(action.kind)} rename ${quoteCommandLine([...subjects, wordOf(shown[0]!, values)])}`;
   const words = [
     ...cliName(action.name).split(" "),
     ...(isMistakable ? [...options, "--", ...plain] : [...plain, ...options, ...program]),

@@ -53,7 +53,7 @@ const WORDS: Readonly<Record<Look, Readonly<Record<string, string>>>> = {
     Unreachable: "Unreachable",
     critical: "Critical",
     error: "Error",
-    mediaDisconnected: "No link",
+    mediaDisconnected: "Disconnected",
     notHeard: "Not responding",
   },
   off: { Offline: "Offline", cancelled: "Cancelled", notApplicable: "Not applicable", stopped: "Stopped" },

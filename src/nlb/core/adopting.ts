@@ -5,7 +5,7 @@ import { followsMap, isInMap, otherMembers, peerOf } from "./hearing.ts";
 import { difference, givenBy, inheritedBy, isNothing, keptUnder, union } from "./holding.ts";
 import { newestEchoed } from "./lease-keeping.ts";
 import type { HostLifecycle, NlbMap } from "./map.ts";
-import { isMember, mapText, membersText, sameIncarnation, sameIncarnations, sameMap } from "./map.ts";
+import { isMember, membersText, sameIncarnation, sameIncarnations, sameMap } from "./map.ts";
 import { letEverythingGo, program } from "./planning.ts";
 import type { CauseName, OutReason } from "./states.ts";
 
@@ -79,7 +79,7 @@ export function adopt(turn: Turn, map: NlbMap): void {
     do: "event",
     name: "NlbConverging",
     cause,
-    text: `Host ${state.self.host} converges on the map ${mapText(map.id)} of ${membersText(map)}.`,
+    text: `Host ${state.self.host} is converging: the load will be shared by ${membersText(map)}.`,
     next: null,
   });
 }

@@ -7,7 +7,7 @@ import type { FilterDone } from "./filter-contract.ts";
 import { hear, isCompatible, losesToRival, updateHearing } from "./hearing.ts";
 import type { Effect, Input } from "./inputs.ts";
 import { confirm, newestEchoed } from "./lease-keeping.ts";
-import { mapText, membersText, sameMap } from "./map.ts";
+import { membersText, sameMap } from "./map.ts";
 import { forgetLost, isEmpty, letEverythingGo, program } from "./planning.ts";
 import { fetched, follow, propose } from "./proposing.ts";
 import { isConverged, isDrained, sendWhenDue } from "./sending.ts";
@@ -298,7 +298,7 @@ function unreachable(turn: Turn): void {
     do: "event",
     name: "NlbMapUnreachable",
     cause: "unknown",
-    text: `Host ${state.self.host} has withdrawn for a while: it cannot get the map ${mapText(state.fetching!.map)}.`,
+    text: `Host ${state.self.host} has withdrawn temporarily: it cannot fetch the load map.`,
     next: "muster nlb status",
   });
   state.fetching = null;

@@ -4,7 +4,7 @@ import type { RuleReport } from "./assignment.ts";
 import { EQUAL_SHARE, countingWeights } from "./assignment.ts";
 import { bucketOf } from "./hash.ts";
 import type { NlbMap } from "./map.ts";
-import { mapText, membersText } from "./map.ts";
+import { membersText } from "./map.ts";
 import type { ClusterParameters, HostId, PortRule } from "./parameters.ts";
 import { ruleKey, ruleSeed, virtualAddresses } from "./parameters.ts";
 
@@ -58,7 +58,7 @@ export function whoTakes(
   const known = virtualAddresses(cluster);
   if (!known.includes(address))
     return answer(null, `${address} is not an address of the cluster. Its addresses: ${known.join(", ")}.`);
-  const first = `${address} is a virtual address. The map ${mapText(map.id)} has the ${membersText(map)}.`;
+  const first = `${address} is a virtual address. It is served by ${membersText(map)}.`;
   const position = ruleFor(cluster.rules, address, port, protocol);
   if (position === -1)
     return answer(
@@ -137,8 +137,7 @@ export function whyShare(cluster: ClusterParameters, map: NlbMap, rule: string, 
   const position = cluster.rules.findIndex((other) => ruleKey(other) === rule);
   const place = map.members.findIndex((member) => member.host === host);
   if (position === -1) throw invalid("rule", `there is no rule '${rule}'`);
-  if (place === -1)
-    return `Host ${host} has no share, because it is not in the map ${mapText(map.id)}. See: muster nlb why ${host}`;
+  if (place === -1) return `Host ${host} has no share, because it is not serving. See: muster nlb why ${host}`;
   const { mode } = cluster.rules[position]!;
   const reports = map.reports[position]!;
   const report = reports[place]!;

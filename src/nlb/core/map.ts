@@ -57,7 +57,7 @@ export function isMember(map: NlbMap, life: HostLifecycle): boolean {
   return map.members.some((member) => sameIncarnation(member, life));
 }
 
-/** For people: `7 by 1 (3f2a)`. */
+/** Identifies a map in JSON and in the rule set: `7 by 1 (3f2a)`. */
 export function mapText(id: MapId): string {
   return id.counter === 0 ? "-" : `${id.counter} by ${id.proposer} (${id.hash.slice(0, 4)})`;
 }

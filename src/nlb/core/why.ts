@@ -1,7 +1,7 @@
 import { whyNotTaking } from "./adopting.ts";
 import type { NlbState } from "./convergence-state.ts";
 import { isAgreed, isCompatible } from "./hearing.ts";
-import { mapText, membersText } from "./map.ts";
+import { membersText } from "./map.ts";
 import { hostState } from "./sending.ts";
 import type { HostState } from "./states.ts";
 import { HostStateCode } from "./states.ts";
@@ -46,7 +46,7 @@ function reasonOf(state: NlbState, now: HostState, nowMs: number): Reason {
     case "converged":
     case "default":
       return {
-        reason: `It is in the map ${mapText(map!.id)} of ${membersText(map!)}.`,
+        reason: `It is serving. The load is shared by ${membersText(map!)}.`,
         next: null,
       };
     case "converging":

@@ -8,20 +8,47 @@ export interface NlbHealth {
   readonly broken: readonly HealthLine[];
   /** What the loss of one host would end. */
   readonly risks: readonly HealthLine[];
+  /** Hosts that an administrator has drained, stopped or suspended. They are not faults. */
+  readonly maintenance: readonly HealthLine[];
+}
+
+/** Host states as the command line and the console show them. JSON keeps the Windows names. */
+export const HOST_STATE_WORDS: Readonly<Record<HostView["state"], string>> = {
+  converged: "Serving",
+  default: "Serving (default host)",
+  converging: "Converging",
+  draining: "Draining",
+  stopped: "Stopped",
+  suspended: "Suspended",
+  mediaDisconnected: "Disconnected",
+  notHeard: "Not responding",
+};
+
+/** Whether the host accepts new connections. */
+export function isServing({ state }: HostView): boolean {
+  return state === "converged" || state === "default";
+}
+
+function isInMaintenance({ state }: HostView): boolean {
+  return state === "draining" || state === "stopped" || state === "suspended";
 }
 
 /** Out of what people are shown anyway, so that both say the same. */
 export function nlbHealth({ hosts, rules, map }: NlbStatus): NlbHealth {
   const isSettling = hosts.some(isOnItsWay);
   const served = rules.filter(({ rule }) => rule.mode !== "disabled");
+  const maintenance = hosts.filter(isInMaintenance).flatMap(hostLine);
   const broken = [
-    ...hosts.flatMap(brokenHost),
+    ...hosts.filter((host) => !isInMaintenance(host)).flatMap(hostLine),
+    ...(hosts.every(isInMaintenance)
+      ? [{ text: "No host accepts new connections.", command: maintenance[0]?.command ?? null }]
+      : []),
     // Until there is a map, nobody can have a share.
     ...(map === null || isSettling ? [] : served.flatMap((rule) => brokenRule(hosts, rule))),
   ];
   const risks = isSettling ? [] : risksOf(hosts, served);
   const level = broken.length > 0 ? "broken" : isSettling ? "checking" : risks.length > 0 ? "atRisk" : "well";
-  return { level, broken, risks };
+  return { level, broken, risks, maintenance };
 }
 
 /** What ends by itself is no fault. */
@@ -29,10 +56,10 @@ function isOnItsWay({ state, reason }: HostView): boolean {
   return state === "converging" && ["none", "listening", "yielded"].includes(reason);
 }
 
-function brokenHost(host: HostView): HealthLine[] {
+function hostLine(host: HostView): HealthLine[] {
   const { id, state, why } = host;
   if (why === null || isOnItsWay(host)) return [];
-  const is = state === "notHeard" ? "not heard" : state === "mediaDisconnected" ? "disconnected" : state;
+  const is = HOST_STATE_WORDS[state].toLowerCase();
   return [{ text: `Host ${nameOf(host)} is ${is}: ${why.text}`, command: why.next ?? `muster nlb why ${id}` }];
 }
 
@@ -46,12 +73,12 @@ function brokenRule(hosts: readonly HostView[], { key, shares }: RuleView): Heal
 }
 
 function risksOf(hosts: readonly HostView[], rules: readonly RuleView[]): HealthLine[] {
-  const members = hosts.filter(({ isMember }) => isMember);
+  const members = hosts.filter(isServing);
   const [only] = members;
   if (only === undefined) return [];
   if (members.length === 1) {
     const away = hosts.find((host) => host !== only);
-    const text = `If ${nameOf(only)} is lost, nobody answers: no other host takes part.`;
+    const text = `If ${nameOf(only)} is lost, the cluster stops responding: no other host is serving.`;
     return [
       { text, command: away === undefined ? "muster nlb token" : (away.why?.next ?? `muster nlb why ${away.id}`) },
     ];
@@ -60,7 +87,7 @@ function risksOf(hosts: readonly HostView[], rules: readonly RuleView[]): Health
     const able = shares.filter(
       ({ state, isHealthy, weight, capacity }) => state === "enabled" && isHealthy && weight !== 0 && capacity > 0,
     );
-    const text = `If ${named(hosts, able[0]?.host)} is lost, nobody serves the rule ${key}: no other host does.`;
+    const text = `If ${named(hosts, able[0]?.host)} is lost, no other host serves the rule ${key}.`;
     return able.length === 1 ? [{ text, command: `muster nlb rule show '${key}'` }] : [];
   });
 }

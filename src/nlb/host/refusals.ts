@@ -4,7 +4,17 @@ import type { CommandRequest, HostOutcome } from "./facade.ts";
 
 /** What hosts answered to a command, in words. */
 
-const NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ReturnCode).map(([name, code]) => [code, name]));
+const RESULTS: ReadonlyMap<number, string> = new Map([
+  [ReturnCode.ok, "done"],
+  [ReturnCode.already, "no change"],
+  [ReturnCode.drainStop, "done, drain interrupted"],
+  [ReturnCode.badParameters, "invalid parameters"],
+  [ReturnCode.notFound, "no such rule"],
+  [ReturnCode.stopped, "host is stopped"],
+  [ReturnCode.draining, "host is draining"],
+  [ReturnCode.suspended, "host is suspended"],
+  [ReturnCode.mediaDisconnected, "host is disconnected"],
+]);
 /** Not done: the host is in a state in which it accepts no such command. */
 const REFUSED: ReadonlySet<number> = new Set([
   ReturnCode.stopped,
@@ -16,7 +26,7 @@ const REFUSED: ReadonlySet<number> = new Set([
 ]);
 
 export function resultText({ code, problem }: HostOutcome): string {
-  return problem ?? `${code} ${NAMES.get(code!) ?? ""}`;
+  return problem ?? RESULTS.get(code!) ?? `error ${code}`;
 }
 
 /** null = the host has carried it out. */
@@ -29,6 +39,6 @@ export function refusalOf(verb: CommandRequest["verb"], { host, code, problem }:
   if (code === ReturnCode.draining) return new MusterError("MUSTER_NLB_DRAINING", { host });
   return new MusterError("MUSTER_INVALID_ARGUMENT", {
     field: "rule",
-    problem: `host ${host} answered ${code} ${NAMES.get(code!) ?? ""}`,
+    problem: `host ${host} refused the command: ${RESULTS.get(code!)}`,
   });
 }

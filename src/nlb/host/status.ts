@@ -178,9 +178,10 @@ function isWell(state: HostState): boolean {
 
 /** What the heartbeats of another host say; it can say more itself. */
 function whyNot(host: HostId, state: HostState, reason: OutReason, other: HostId): HostView["why"] {
-  if (state === "stopped") return { text: "It was stopped.", next: `muster nlb host start ${host}` };
+  if (state === "stopped")
+    return { text: "It serves no clients until it is started.", next: `muster nlb host start ${host}` };
   if (state === "suspended")
-    return { text: "It is suspended. It accepts only the command resume.", next: `muster nlb host resume ${host}` };
+    return { text: "It accepts only the resume command.", next: `muster nlb host resume ${host}` };
   if (state === "draining")
     return {
       text: "It takes no new connections, and stops when its last connection ends.",

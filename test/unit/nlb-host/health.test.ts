@@ -55,7 +55,20 @@ const STOPPED: Partial<HostView> = {
 const rows: readonly (readonly [what: string, seen: NlbStatus, level: string, command: string | null])[] = [
   ["two hosts", status([well(1), well(2)]), "well", null],
   ["one host", status([well(1)]), "atRisk", "muster nlb token"],
-  ["a host was stopped", status([well(1), well(2, STOPPED)], [share(1)]), "broken", "muster nlb host start 2"],
+  ["a host was stopped", status([well(1), well(2, STOPPED)], [share(1)]), "atRisk", "muster nlb host start 2"],
+  [
+    "one of three hosts is draining",
+    status([well(1), well(2, { ...STOPPED, state: "draining" }), well(3)]),
+    "well",
+    null,
+  ],
+  ["all hosts are stopped", { ...status([well(2, STOPPED)], []), map: null }, "broken", "muster nlb host start 2"],
+  [
+    "a host does not respond",
+    status([well(1), well(2, { ...STOPPED, state: "notHeard" }), well(3)]),
+    "broken",
+    "muster nlb host start 2",
+  ],
   ["the hosts agree on their shares", status([well(1), well(2, { state: "converging" })]), "checking", null],
   [
     "a probe fails",
@@ -86,14 +99,14 @@ for (const [what, seen, level, command] of rows)
 
 test("people read it first, and what helps last", () => {
   const lines = statusText(status([well(1), well(2, STOPPED)], [share(1)])).split("\n");
-  assert.equal(lines[0], "Cluster web.example.org is not healthy: 1 of 2 hosts take part.");
-  assert.deepEqual(lines.slice(lines.indexOf("Not healthy:")), [
-    "Not healthy:",
-    "  Host web2 is stopped: It was stopped.",
+  assert.equal(lines[0], "Cluster web.example.org is at risk: 1 of 2 hosts are serving.");
+  assert.deepEqual(lines.slice(lines.indexOf("At risk:")), [
+    "At risk:",
+    "  If web1 is lost, the cluster stops responding: no other host is serving.",
     "    Next: muster nlb host start 2",
     "",
-    "At risk:",
-    "  If web1 is lost, nobody answers: no other host takes part.",
+    "In maintenance:",
+    "  Host web2 is stopped: It was stopped.",
     "    Next: muster nlb host start 2",
   ]);
 });

@@ -6,6 +6,7 @@ import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { HostState } from "../../../nlb/core/states.ts";
 import type { CommandForecast, CommandRequest, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
+import { HOST_STATE_WORDS } from "../../../nlb/host/health.ts";
 import { refusalOf, resultText } from "../../../nlb/host/refusals.ts";
 import { print, timeoutMs, until } from "../../common.ts";
 import { showMachinePlan } from "../../machine-plan.ts";
@@ -159,11 +160,11 @@ async function settle(verb: HostVerb, id: number, options: HostControlOptions, l
       (one) => one !== undefined && one.state !== "notHeard" && verb.isDone(one.state),
       limitMs,
     );
-    talk(`Host ${nameOf(host!)} is ${host!.state === "default" ? "converged" : host!.state}.`);
+    talk(`Host ${nameOf(host!)} is ${HOST_STATE_WORDS[host!.state].toLowerCase()}.`);
   } catch (error) {
     if (MusterError.from(error).code !== "MUSTER_TIMEOUT") throw error;
     const host = await look();
-    const [state, reason] = [host?.state ?? "silent", host?.why?.text ?? ""];
+    const [state, reason] = [HOST_STATE_WORDS[host?.state ?? "notHeard"].toLowerCase(), host?.why?.text ?? ""];
     throw new MusterError("MUSTER_NLB_STILL", { host: id, state, reason }, { cause: error });
   }
 }

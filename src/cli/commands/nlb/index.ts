@@ -14,9 +14,7 @@ import { setCommand } from "./settings.ts";
 
 /** `muster nlb …`: network load balancing, which needs no failover cluster. */
 export function nlbCommands(program: Program): void {
-  const nlb = program
-    .command("nlb")
-    .description("network load balancing: hosts that share addresses, without a dispatcher");
+  const nlb = program.command("nlb").description("network load balancing: hosts that share virtual addresses");
   nlbLookingCommands(nlb);
   memberCommands(nlb);
   setCommand(nlb);

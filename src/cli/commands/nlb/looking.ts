@@ -19,6 +19,7 @@ import { clusterText, eventText, hostText, statusText } from "./texts.ts";
 interface EventOptions extends NlbOptions {
   readonly host?: string;
   readonly limit: string;
+  readonly utc?: boolean;
   readonly follow?: boolean;
 }
 
@@ -81,6 +82,7 @@ export function nlbLookingCommands(nlb: Program): void {
     .option("--host <host>", "ID or name; default: this host")
     .option("-n, --limit <count>", "how many from the end", "100")
     .option("-f, --follow", "continue as things happen")
+    .option("--utc", "times in UTC")
     .action(events);
 }
 
@@ -134,7 +136,13 @@ async function events(options: EventOptions): Promise<void> {
   const found = await ask<readonly NlbEvent[]>(options, "events", { limit, ...host });
   if (options.json && options.follow !== true) return json(found);
   const say = (event: NlbEvent): void =>
-    data(options.json ? JSON.stringify(event) : options.output === "name" ? event.name : eventText(event));
+    data(
+      options.json
+        ? JSON.stringify(event)
+        : options.output === "name"
+          ? event.name
+          : eventText(event, options.utc === true),
+    );
   found.forEach(say);
   let last = found.at(-1)?.id ?? 0;
   while (options.follow === true) {

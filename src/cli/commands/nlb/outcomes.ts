@@ -1,4 +1,5 @@
 import type { CommandForecast, NlbStatus } from "../../../nlb/host/facade.ts";
+import { HOST_STATE_WORDS } from "../../../nlb/host/health.ts";
 import { resultText } from "../../../nlb/host/refusals.ts";
 import { table } from "../../output.ts";
 
@@ -7,7 +8,7 @@ import { table } from "../../output.ts";
 export function forecastText({ hosts, rules, defaultHost }: CommandForecast, status: NlbStatus): string {
   const answers = hosts.map((outcome) => [
     String(outcome.host),
-    status.hosts.find(({ id }) => id === outcome.host)?.state ?? "",
+    HOST_STATE_WORDS[status.hosts.find(({ id }) => id === outcome.host)?.state ?? "notHeard"],
     resultText(outcome),
   ]);
   const shares = rules.flatMap(({ key, of, shares: all }) =>
@@ -27,7 +28,7 @@ export function forecastText({ hosts, rules, defaultHost }: CommandForecast, sta
       : []),
   ];
   return [
-    table(["HOST", "STATE NOW", "WOULD ANSWER"], answers),
+    table(["HOST", "STATE NOW", "EXPECTED RESULT"], answers),
     "",
     table(["RULE", "HOST", "NOW", "THEN"], shares),
     "",

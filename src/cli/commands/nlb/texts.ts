@@ -1,9 +1,9 @@
 import type { HealthLine } from "../../../model/health.ts";
 import type { ClusterParameters, HostParameters } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";
-import { nlbHealth } from "../../../nlb/host/health.ts";
+import { HOST_STATE_WORDS, isServing, nlbHealth } from "../../../nlb/host/health.ts";
 import { healthPart, LEVEL_WORDS, nextHelp } from "../../health.ts";
-import { clock, duration, table } from "../../output.ts";
+import { duration, moment, table } from "../../output.ts";
 import { rulesTable } from "./rule-texts.ts";
 
 /** A load balancing cluster, its hosts and events for people: pure. */
@@ -15,7 +15,7 @@ export function statusText(status: NlbStatus): string {
   const addresses = [cluster.primaryAddress, ...cluster.additionalAddresses].join(", ");
   return [
     firstLine(status),
-    `${cluster.name} at ${addresses}, ${cluster.operationMode}, filter ${status.engine}; map ${status.map ?? "none"}`,
+    `${cluster.name} at ${addresses}, ${cluster.operationMode}, filter ${status.engine}`,
     "",
     hostsTable(status),
     "",
@@ -29,33 +29,32 @@ export function statusText(status: NlbStatus): string {
 function firstLine(status: NlbStatus): string {
   const { cluster, hosts } = status;
   const { level } = nlbHealth(status);
-  const serving = hosts.filter(({ state }) => state === "converged" || state === "default").length;
+  const serving = hosts.filter(isServing).length;
   const words = level === "checking" ? "is converging" : LEVEL_WORDS[level];
-  return `Cluster ${cluster.name} ${words}: ${serving} of ${hosts.length} hosts take part.`;
+  return `Cluster ${cluster.name} ${words}: ${serving} of ${hosts.length} hosts are serving.`;
 }
 
 function healthParts(status: NlbStatus): string[] {
-  const { broken, risks } = nlbHealth(status);
+  const { broken, risks, maintenance } = nlbHealth(status);
   const part = (heading: string, lines: readonly HealthLine[]): string[] =>
     healthPart(
       heading,
       lines.map(({ text, command }) => [text, nextHelp(command)]),
       "muster nlb status --json",
     );
-  return [...part("Not healthy:", broken), ...part("At risk:", risks)];
+  return [...part("Not healthy:", broken), ...part("At risk:", risks), ...part("In maintenance:", maintenance)];
 }
 
 export function hostsTable({ hosts, self }: NlbStatus): string {
-  const rows = hosts.map(({ id, name, address, state, code, isMember, why, heardAgoMs }) => [
+  const rows = hosts.map(({ id, name, address, state, why, heardAgoMs }) => [
     String(id),
     name ?? "",
     id === self ? "this host" : (address ?? ""),
-    code === null ? "not heard" : `${state} (${code})`,
-    isMember ? "yes" : "no",
+    HOST_STATE_WORDS[state],
     heardAgoMs === null ? "" : `${duration(heardAgoMs)} ago`,
     whyText(why),
   ]);
-  return table(["HOST", "NAME", "ADDRESS", "STATE", "IN THE MAP", "HEARD", "WHY"], rows);
+  return table(["HOST", "NAME", "ADDRESS", "STATE", "LAST HEARTBEAT", "WHY"], rows);
 }
 
 function whyText(why: HostView["why"]): string {
@@ -81,9 +80,7 @@ export function hostText(host: HostParameters, view?: HostView): string {
   return lines([
     ["host ID", String(host.id)],
     ["host name", host.name],
-    ...(view === undefined
-      ? []
-      : [["state", `${view.state === "notHeard" ? "not heard" : view.state} ${whyText(view.why)}`.trim()] as const]),
+    ...(view === undefined ? [] : [["state", `${HOST_STATE_WORDS[view.state]}  ${whyText(view.why)}`.trim()] as const]),
     ["dedicated addresses", host.dedicatedAddresses.join(", ") || "those of the adapter"],
     ["initial state", host.initialState],
     ["retains suspension", host.retainsSuspended ? "yes" : "no"],
@@ -98,6 +95,6 @@ function lines(rows: readonly (readonly [label: string, value: string])[]): stri
   return rows.map(([label, value]) => `${label.padEnd(LABEL_WIDTH - 1)} ${value}`).join("\n");
 }
 
-export function eventText({ wallTimeMs, name, code, level, text, next }: NlbEvent): string {
-  return `${clock(wallTimeMs)}  ${level.padEnd(11)}  ${code} ${name}  ${text}${next === null ? "" : ` ${next}`}`;
+export function eventText({ wallTimeMs, level, text, next }: NlbEvent, isUtc: boolean): string {
+  return `${moment(wallTimeMs, isUtc)}  ${level.padEnd(11)}  ${text}${next === null ? "" : ` Next: ${next}`}`;
 }
