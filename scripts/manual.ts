@@ -60,7 +60,7 @@ function overview(program: Command, nouns: readonly Command[]): string {
     ".SH EXIT STATUS",
     ...codes,
     ".SH FILES",
-    item("/var/lib/muster", "what makes this machine a node, and the database of the cluster"),
+    item("/var/lib/muster", "the identity of this node, and the cluster database"),
     item("/usr/share/doc/muster", "the user guide and the reference"),
   ].join("\n");
 }
@@ -85,7 +85,7 @@ function ofNoun(noun: Command): string {
     ]),
     ...(common.length === 0
       ? []
-      : [".SH COMMON OPTIONS", "Of the commands above that ask a cluster or change it:", ...common]),
+      : [".SH COMMON OPTIONS", "For the commands above that query or change a cluster:", ...common]),
   ].join("\n");
 }
 

@@ -13,7 +13,7 @@ const UPGRADE = "Nodes are upgraded one by one, and `muster cluster upgrade` com
 export const controlCodes: Family = family(
   "Control codes",
   `
-*UNKNOWN | - | What is not known is refused with MUSTER_INVALID_ARGUMENT.
+*UNKNOWN | - | Unknown codes are refused with MUSTER_INVALID_ARGUMENT.
 VALIDATE_COMMON_PROPERTIES, VALIDATE_PRIVATE_PROPERTIES | run role set; run resource set; run node set; run network
   set; run cluster set | With \`dryRun\`: nothing is changed.
 SET_COMMON_PROPERTIES | run role set; run resource set; run node set; run network set; run order set; run rule set;
@@ -26,9 +26,9 @@ GET_RO_*_PROPERTIES, GET_*_PROPERTIES | ask role show; ask resource show; ask no
   \`privateProperties\`.
 GET_NAME, GET_ID, GET_FQDN, GET_RESOURCE_TYPE, GET_NODE, GET_NETWORK | ask role show; ask resource show; ask node
   show; ask network show; ask interface list; ask cluster show | Fields of the answer.
-GET_CHARACTERISTICS, GET_FLAGS, GET_CLASS_INFO, GET_REQUIRED_DEPENDENCIES | ask type show | As far as a type says it.
+GET_CHARACTERISTICS, GET_FLAGS, GET_CLASS_INFO, GET_REQUIRED_DEPENDENCIES | ask type show | If the type declares them.
 GET_FAILURE_INFO | ask role show; ask resource show | In \`failovers\` and \`failures\`.
-GET_LAST_MOVE_TIME, GET_STATE_CHANGE_TIME | ask role show; ask resource show | In \`reason\`, which says since when.
+GET_LAST_MOVE_TIME, GET_STATE_CHANGE_TIME | ask role show; ask resource show | In \`reason\`, which includes the time.
 GET_GROUPS, GET_PROVIDER_GROUPS, GET_PROVIDER_GROUPSETS | ask order show; ask role show | In \`groups\` and
   \`startsAfter\`.
 GET_GROUPNAMES | ask rule show | In \`groups\`.
@@ -45,7 +45,7 @@ BATCH_BLOCK_KEY, BATCH_UNBLOCK_KEY | - | Notifications do not have to be held ba
 FORCE_FLUSH_DB, RW_MODIFY_NOOP | - | A change that was confirmed is on the disks of a majority.
 GET_GUM_LOCK_OWNER | ask cluster show | The \`orderer\`. There is no lock.
 GET_STUCK_NODES, GET_GEMID_VECTOR | - | A node that confirms nothing is left out of the view.
-INJECT_GEM_FAULT, INTRODUCE_GEM_REPAIR_DELAY, SEND_DUMMY_GEM_MESSAGES, BLOCK_GEM_SEND_RECV | - | Faults are played in
+INJECT_GEM_FAULT, INTRODUCE_GEM_REPAIR_DELAY, SEND_DUMMY_GEM_MESSAGES, BLOCK_GEM_SEND_RECV | - | Faults are tested in
   [the lab](../how-to/lab.md).
 CLEAR_NODE_CONNECTION_INFO, SET_CCF_FROM_MASTER, RELOAD_AUTOLOGGER_CONFIG | - | There is nothing of that kind to look
   after.
@@ -62,7 +62,7 @@ NETNAME_*, RLUA_*, GET_CLUSTER_SERVICE_ACCOUNT_NAME, GET_CLMUSR_TOKEN | - | ${AC
 IPADDRESS_* | - | Addresses of roles are fixed.
 GEN_APP_VALIDATE_*, GEN_SCRIPT_VALIDATE_PATH | muster resource test | On the node, with the real program.
 WITNESS_VALIDATE_PATH, CLOUD_WITNESS_*, FSWITNESS_* | send quorum.set | A witness is tried out before it is used.
-GET_ARB_TIMEOUT | - | Witnesses are no resources.
+GET_ARB_TIMEOUT | - | Witnesses are not resources.
 UPGRADE_DLL, PREPARE_UPGRADE, UPGRADE_COMPLETED, FIXUP_ON_UPGRADE, CLUSTER_VERSION_CHANGED | - | ${UPGRADE}
 *SHARED_VOLUME* | ask volume list | Volumes are not renamed, and have no backup mode.
 SET_CSV_MAINTENANCE_MODE | run resource stop; run role start | With the \`server\` and the \`role\` of the volume.

@@ -7,7 +7,7 @@ const CODES = "By names instead of numbers: see [control codes](#control-codes).
 const CLOUD = "Nothing depends on whose machines the nodes are.";
 const STORAGE = "There are no storage pools, and file servers have no control codes.";
 const KEYS = "A key is a path and needs no opening. What belongs to an object are its properties.";
-const ALL_OF_THEM = "Names all that are in it then.";
+const ALL_OF_THEM = "Replaces the whole list.";
 
 /** All functions of the library, family by family. */
 export const functions: readonly Family[] = [
@@ -16,12 +16,12 @@ export const functions: readonly Family[] = [
     `
 ClusapiSetReasonHandler | - | No reason is asked for. Who changed what is in \`muster audit\`.
 GetNodeClusterState | ask node show
-OpenCluster, OpenClusterEx | call constructor | What the user may do decides the cluster.
+OpenCluster, OpenClusterEx | call constructor | The cluster enforces the user's permissions.
 CloseCluster | - | ${HANDLES}
 SetClusterName, SetClusterNameEx | run cluster set | With the field \`name\`.
 GetClusterInformation | ask cluster show
 GetClusterQuorumResource | ask quorum show
-SetClusterQuorumResource, SetClusterQuorumResourceEx | send quorum.set | The witness is no resource.
+SetClusterQuorumResource, SetClusterQuorumResourceEx | send quorum.set | The witness is not a resource.
 SetClusterNetworkPriorityOrder | run network set | With the property \`Metric\`.
 SetClusterServiceAccountPassword | - | Nodes know each other by certificates.
 ClusterControl, ClusterControlEx | ask cluster show; run cluster set | ${CODES}

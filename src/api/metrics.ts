@@ -56,8 +56,8 @@ export function clusterMetricsText(figures: ClusterFigures): string {
   const { cluster, node, version, status, links } = figures;
   const own: Labels = { cluster, node };
   return [
-    family("muster_node_info", "gauge", "1; the version of the node that answers.", [[{ ...own, version }, 1]]),
-    family("muster_view_active", "gauge", "1 = the node that answers is in an active view.", [
+    family("muster_node_info", "gauge", "1; the version of the responding node.", [[{ ...own, version }, 1]]),
+    family("muster_view_active", "gauge", "1 = the responding node is in an active view.", [
       [own, Number(status.phase === "active")],
     ]),
     family(
@@ -101,7 +101,7 @@ function ownFamilies(figures: ClusterFigures, own: Labels): string[] {
     family(
       "muster_node_problem",
       "gauge",
-      "1 = the node finds this wrong with itself; muster status says it in words.",
+      "1 = the node has detected this problem with itself. See muster status.",
       FINDING_CODES.map((problem): Sample => [{ ...own, problem }, Number(findings.includes(problem))]),
     ),
     family(
@@ -141,31 +141,31 @@ function callFamilies({ calls }: ClusterFigures, own: Labels): string[] {
     family(
       "muster_type_calls_total",
       "counter",
-      "Calls of the node that answers into resource types.",
+      "Calls of the responding node into resource types.",
       each((one) => one.calls),
     ),
     family(
       "muster_type_calls_failed_total",
       "counter",
-      "Those that failed, or said that the resource is not alive.",
+      "Calls that failed, or reported the resource as not alive.",
       each((one) => one.failed),
     ),
     family(
       "muster_type_calls_late_total",
       "counter",
-      "Those that did not answer in time.",
+      "Calls that timed out.",
       each((one) => one.late),
     ),
     family(
       "muster_type_calls_seconds_total",
       "counter",
-      "Time until they answered, together.",
+      "Total duration of the calls.",
       each((one) => one.totalMs / 1_000),
     ),
     family(
       "muster_type_calls_longest_seconds",
       "gauge",
-      "The longest time that one of them took.",
+      "Duration of the longest call.",
       each((one) => one.longestMs / 1_000),
     ),
   ];
@@ -189,7 +189,7 @@ function leaseFamilies({ isLeased, lease }: ClusterFigures, own: Labels): string
     family(
       "muster_lease_margin_minimum_seconds",
       "gauge",
-      "The least that was left of the lease when it was renewed, of the latest renewals.",
+      "Minimum time left on the lease at recent renewals.",
       seconds(lease?.margin?.minimumMs),
     ),
     family(
@@ -207,14 +207,14 @@ function leaseFamilies({ isLeased, lease }: ClusterFigures, own: Labels): string
     family(
       "muster_lease_renewals_total",
       "counter",
-      "Renewals of the lease, in this life of the node.",
+      "Renewals of the lease, in this incarnation of the node.",
       count(lease?.confirmed),
     ),
     family("muster_lease_reopened_total", "counter", "Renewals that came when it had run out.", count(lease?.reopened)),
     family(
       "muster_gate_repairs_total",
       "counter",
-      "How often somebody else had changed the tables of the gate.",
+      "How often another program changed the tables of the gate.",
       count(lease?.repairs),
     ),
     family(

@@ -82,7 +82,7 @@ class NodeProcess {
     // All nodes stop: there is nobody to go to.
     process.on("SIGINT", () => void this.#stop("the node was interrupted"));
     if (options.endWithParent)
-      process.on("disconnect", () => void this.#stop("the process that started this node has ended"));
+      process.on("disconnect", () => void this.#stop("the process that started this node has exited"));
   }
 
   async start(): Promise<void> {

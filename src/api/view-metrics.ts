@@ -231,25 +231,25 @@ function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels
     family(
       "muster_group_failovers_allowed",
       "gauge",
-      "As many it may have; after them it stays failed.",
+      "Failovers allowed before the role stays failed.",
       each(({ failovers }) => failovers.threshold),
     ),
     family(
       "muster_group_outages_total",
       "counter",
-      "How often the role was away, moves included, since the service of the node was started.",
+      "How often the role was down, moves included, since the service of the node was started.",
       seen(({ count }) => count),
     ),
     family(
       "muster_group_outage_seconds_total",
       "counter",
-      "Time that it was away, together, from when the cluster knew.",
+      "Total downtime of the role, counted from detection.",
       seen(({ totalMs }) => totalMs / 1_000),
     ),
     family(
       "muster_group_last_outage_seconds",
       "gauge",
-      "How long it was away the last time.",
+      "Duration of the last outage of the role.",
       seen(({ lastMs }) => lastMs / 1_000),
     ),
     family("muster_resources", "gauge", "Resources by state.", byState(own, Object.keys(ResourceState), resources)),
@@ -261,7 +261,7 @@ function quorumFamilies({ quorum }: ViewFigures, own: Labels): string[] {
   const { votes, needed, held, nodes, witness } = quorum;
   return [
     family("muster_quorum_votes", "gauge", "All votes.", [[own, votes]]),
-    family("muster_quorum_votes_needed", "gauge", "Votes that the cluster needs to go on.", [[own, needed]]),
+    family("muster_quorum_votes_needed", "gauge", "Votes that the cluster needs for quorum.", [[own, needed]]),
     family("muster_quorum_votes_held", "gauge", "Votes that are here.", [[own, held]]),
     family(
       "muster_node_votes",

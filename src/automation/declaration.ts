@@ -25,9 +25,9 @@ const Cluster: ObjectDeclaration = {
   failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name", changes: { command: "cluster set", field: "name" } },
-    State: { words: "Active, or Waiting when the node that answers is in no active view", reads: "state" },
-    Problems: { words: "Sentences about what is not as it should be", reads: "problems" },
-    Version: { words: "The version of Muster on the node that answers", reads: "answeredBy.version" },
+    State: { words: "Active, or Waiting when the responding node is in no active view", reads: "state" },
+    Problems: { words: "Descriptions of current problems", reads: "problems" },
+    Version: { words: "The version of Muster on the responding node", reads: "answeredBy.version" },
     QuorumType: { words: "NodeMajority or NodeAndWitnessMajority", reads: "type", asks: "quorum show" },
     QuorumWitness: { words: "The witness", reads: "witness", asks: "quorum show", isOptional: true },
     Domain: { words: "Its domain and its account there", reads: "joined", asks: "cluster domain", isOptional: true },
@@ -290,7 +290,7 @@ const Disk: ObjectDeclaration = {
     TakeOver: { command: "disk take-over", fields: [] },
     Suspend: { command: "disk maintenance", fields: [] },
     Resume: { command: "disk resume", fields: [] },
-    Delete: { words: "Take it out of the cluster; its data stay", command: "resource delete", fields: [] },
+    Delete: { words: "Take it out of the cluster; its data stays", command: "resource delete", fields: [] },
   },
 };
 
@@ -391,7 +391,7 @@ const changesMachine = (command: CommandName, fields: readonly string[], words?:
   command,
   fields,
   answers: "MachineOutcome",
-  ...(words !== undefined && { words: `${words}, from its next start on` }),
+  ...(words !== undefined && { words: `${words}, effective at the next start` }),
 });
 
 const VirtualMachine: ObjectDeclaration = {

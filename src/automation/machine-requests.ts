@@ -15,7 +15,7 @@ const snapshot = name("the name of the snapshot");
 const existing = "as SOURCE or SOURCE,format=FORMAT";
 const common = {
   cpuModel: line("a named processor model of QEMU"),
-  force: optional(flag("also when some nodes could not run it")),
+  force: optional(flag("even if some nodes could not run it")),
 };
 const size = { memoryMib: optional(count("its memory in MiB")), processors: optional(count("how many it has")) };
 const path = line("a directory on shared storage for its own directory");
@@ -37,7 +37,7 @@ export const vmRequests = {
       cephUser: line("default: muster"),
       cephConf: line("default: /etc/ceph/ceph.conf"),
       sizeBytes: optional(count("of its new disk")),
-      image: line("a cloud image on the node that answers"),
+      image: line("a cloud image on the responding node"),
       disks: lines(`existing disks, each ${existing}`),
       iso: line("an installation medium"),
       bridges: lines("one adapter is created for each"),
@@ -52,7 +52,7 @@ export const vmRequests = {
   },
   "vm set": {
     api: "PATCH /machines/:group",
-    words: "Change its hardware, from its next start on",
+    words: "Change its hardware, effective at the next start",
     fields: {
       group,
       ...size,

@@ -103,7 +103,7 @@ async function describe({ client, declaration, name, role }: Place): Promise<Fie
   const found = (answer as readonly Fields[]).find(
     (one) => same(String(one["name"]), own) && (within === undefined || same(String(one["role"]), within)),
   );
-  if (found === undefined) throw invalid(own, "there is no such object any more");
+  if (found === undefined) throw invalid(own, "the object no longer exists");
   return found;
 }
 

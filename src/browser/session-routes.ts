@@ -17,7 +17,7 @@ export const SessionSchema = component(
     access: names(Access),
     roles: orNull(Type.Array(text("Roles that the user may operate; null = all."))),
     cluster: Type.String(),
-    node: text("The node that answers."),
+    node: text("The responding node."),
     isOnOneMachine: Type.Optional(Type.Boolean({ description: "It takes neither further nodes nor a witness." })),
     addresses: Type.Array(
       Type.Object({ node: orNull(text("null = the cluster's own address.")), url: Type.String() }),
@@ -53,7 +53,7 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
     "/session",
     {
       schema: {
-        ...about("Who asks, what that one may do, and where the console is", "sessionShow"),
+        ...about("The current user, their permissions, and the console addresses", "sessionShow"),
         response: { 200: ref(SessionSchema), ...failures },
       },
     },
@@ -99,7 +99,7 @@ function codeRoutes(server: ApiServer, { sessions, token, url: urlOf }: SessionO
     {
       config: { needs: "Read" },
       schema: {
-        ...about("Make a code for a page that may have to go on at another node soon", "sessionPass"),
+        ...about("Create a login code for switching the console to another node", "sessionPass"),
         response: { 200: Type.Object({ code: Type.String() }), ...failures },
       },
     },
@@ -110,7 +110,7 @@ function codeRoutes(server: ApiServer, { sessions, token, url: urlOf }: SessionO
     {
       config: { needs: "Read" },
       schema: {
-        ...about("Make a link that logs a browser in as whoever asks, once", "sessionLink"),
+        ...about("Create a single-use link that logs a browser in as the caller", "sessionLink"),
         response: {
           200: Type.Object({ url: Type.String(), code: Type.String(), untilWallMs: Type.Number() }),
           ...failures,

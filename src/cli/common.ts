@@ -31,7 +31,7 @@ function common(flags: string, words: string): Option {
 
 /** Options of every command that prints. */
 export function printing(command: Program): Program {
-  command.addOption(common("-o, --output <format>", "how to print it").choices(["table", "json", "name"]));
+  command.addOption(common("-o, --output <format>", "output format").choices(["table", "json", "name"]));
   return command.addOption(common("--json", "the same as -o json"));
 }
 
@@ -53,7 +53,7 @@ export function asking(command: Program): Program {
 export function changing(command: Program): Program {
   return asking(command)
     .addOption(common("--dry-run", "show what would happen, change nothing"))
-    .addOption(common("--timeout <time>", "longest time to wait: 30s, 5m").default(WAIT_DEFAULT))
+    .addOption(common("--timeout <time>", "maximum time to wait: 30s, 5m").default(WAIT_DEFAULT))
     .hook("preAction", (given) => void timeoutMs(given.opts()));
 }
 
@@ -61,15 +61,12 @@ export function changing(command: Program): Program {
 export function waiting(command: Program): Program {
   return changing(command)
     .addOption(common("-w, --wait", "wait until it is done (default)"))
-    .addOption(common("--no-wait", "return as soon as the cluster has the command"));
+    .addOption(common("--no-wait", "return as soon as the cluster accepts the command"));
 }
 
 /** Of `muster status` and `muster nlb status`. */
 export function checkOption(): Option {
-  return new Option(
-    "--check [level]",
-    "exit with 1 when something is broken; --check=risk: also when a loss would do harm",
-  )
+  return new Option("--check [level]", "exit 1 if the cluster is not healthy; with --check=risk, also if it is at risk")
     .choices(["broken", "risk"])
     .preset("broken");
 }
@@ -124,7 +121,7 @@ export function planText(plan: Plan): string {
   const anyway = plan.groups.filter(({ isAnyway }) => isAnyway === true).map(({ group }) => group);
   if (anyway.length > 0) parts.push(`Due to change in any case: ${anyway.join(", ")}.`);
   if (plan.events.length > 0) parts.push(`Events:\n${plan.events.map((event) => `  ${event.text}`).join("\n")}`);
-  if (plan.durationMs > 0) parts.push(`Waiting times in it: ${duration(plan.durationMs)}.`);
+  if (plan.durationMs > 0) parts.push(`Total waiting time: ${duration(plan.durationMs)}.`);
   if (!plan.quiet) parts.push("The plan was cut off here. More would happen.");
   if (plan.unchecked !== undefined)
     parts.push(`Not checked: whether ${list(plan.unchecked)} can start these roles. Next: muster node check`);

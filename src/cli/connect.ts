@@ -75,7 +75,7 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     // A command that changes something is refused, and says all this itself.
     if (!("timeout" in options))
       talk(
-        `${node} is in no active view (${reason ?? phase}), and shows what it knew last. What helps: muster why quorum`,
+        `${node} is in no active view (${reason ?? phase}), and shows its last known state. Next: muster why quorum`,
       );
     return some.value;
   });
@@ -97,7 +97,7 @@ export async function connectBeside(options: ConnectOptions, node: string): Prom
   const { client } = await firstActive(probes, node).catch((error: unknown) => {
     throw new MusterError(
       "MUSTER_INVALID_ARGUMENT",
-      { field: "--connect", problem: `only ${node} answers here, and it is about to end. Ask another node` },
+      { field: "--connect", problem: `only ${node} answers here, and it is about to stop. Ask another node` },
       { cause: error },
     );
   });

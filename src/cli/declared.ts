@@ -73,7 +73,7 @@ export function declaredCommand(noun: Program, one: NamedCommand): Program {
     const { words } = declaration.fields[subject]!;
     const label = words.replace(/^the /, "").split(",")[0]!.replaceAll(" ", "-");
     command
-      .argument(`<${label}...>`, makes ? "its name" : `${words}, by name or id; several are possible`)
+      .argument(`<${label}...>`, makes ? "its name" : `${words}, by name or id (one or more)`)
       .usage(`<${label}...>${hasBags ? " [NAME=VALUE...]" : ""} [options]`);
   } else if (hasBags) command.argument("[properties...]", "NAME=VALUE");
   (declaration.settles === undefined ? changing : waiting)(command);
@@ -286,7 +286,7 @@ async function finish(
   if (options.json !== true) {
     if (options.output === "name") data(name);
     else if (ended !== "") data(`${ended}.`);
-    const said = settles !== undefined && !waits ? "The cluster has the command." : fill(named.said, values);
+    const said = settles !== undefined && !waits ? "The cluster accepted the command." : fill(named.said, values);
     if (done.changes !== undefined) await reportChanges(client, command, done, said);
     else if (done.note !== null || ended === "") talk(done.note ?? said);
   }

@@ -38,7 +38,7 @@ export async function contactOverSsh(host: string, { sshOption }: SshOptions): P
     for (const resolve of waiting.splice(0)) resolve(ended);
   };
   ssh.on("error", (error) => end(`ssh cannot be started (${error.message})`));
-  ssh.on("close", (code) => end(`ssh ended with ${code} (${errors.trim()})`));
+  ssh.on("close", (code) => end(`ssh exited with ${code} (${errors.trim()})`));
   // The exit of ssh says more than its closed input.
   ssh.stdin.on("error", () => undefined);
   ssh.stderr.on("data", (chunk: Buffer) => (errors = `${errors}${chunk.toString()}`.slice(-ERRORS_MAX)));

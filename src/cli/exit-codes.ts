@@ -2,25 +2,25 @@ import { ErrorCatalogue } from "../model/errors.ts";
 import { table } from "./output.ts";
 
 const MEANINGS: Readonly<Record<number, string>> = {
-  0: "it is done",
-  1: "it was tried and failed, or something is not healthy (status --check)",
+  0: "success",
+  1: "the operation failed, or the cluster is not healthy (status --check)",
   2: "the command line or a value in it is wrong; nothing was changed",
-  4: "the node that answers has no majority: what is shown is what it knew last",
-  65: "what was asked contradicts what is there; nothing was changed",
+  4: "the node has no quorum, and shows its last known state",
+  65: "the request conflicts with the configuration; nothing was changed",
   69: "a program that Muster uses is not installed",
-  70: "a bug of ours",
-  73: "somebody else has it: a directory or a node runs already",
+  70: "internal error (a bug in Muster)",
+  73: "the directory is in use, or the node is already running",
   74: "a disk or a database cannot be used",
   75: "too busy now; try again",
   77: "not allowed",
-  78: "the set-up does not fit: another version or another cluster",
+  78: "configuration mismatch: another version or another cluster",
   102: "no node answers",
-  105: "there is no such thing",
-  106: "no majority of the nodes; nothing was changed",
-  113: "the cluster is not in the state for it; nothing was changed",
-  124: "no answer in time; it may still take effect",
+  105: "the object was not found",
+  106: "no quorum; nothing was changed",
+  113: "not possible in the current state; nothing was changed",
+  124: "timed out; the command may still take effect",
   127: "the program was not found",
-  130: "Ctrl-C ended the command; what the cluster has begun goes on",
+  130: "interrupted by Ctrl-C; work that the cluster has started continues",
 };
 
 /** Every exit code with the errors that end in it; the table in docs/reference.md is made from it. */

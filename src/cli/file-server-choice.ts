@@ -49,7 +49,7 @@ export async function chooseFileServer(
   const all = await fileServersOf(client, options);
   if (all.length === 0) throw invalid("--role", `there is no file server. ${NO_FILE_SERVER}`);
   const [found = all[0]!, ...others] = all.filter(has);
-  if (others.length > 0) throw invalid("--role", `say which file server: ${names([found, ...others])}`);
+  if (others.length > 0) throw invalid("--role", `specify which file server: ${names([found, ...others])}`);
   return found;
 }
 

@@ -30,8 +30,8 @@ function table(tool: string, text: string): Elsewhere {
 }
 
 const OF_VOLUME = "The role of a volume is 'NAME volume'.";
-const WINDOWS = "It is about Windows alone.";
-const ONE_BY_SSH = "The second one on the new machine. Over ssh both at once:";
+const WINDOWS = "Specific to Windows.";
+const ONE_BY_SSH = "Run the second on the new machine. Or do both over ssh:";
 const OF_PRIMARY = "resource create RESOURCE --role ROLE --type TYPE --primary";
 const PRIMARY = "One instance is the primary, and has this resource. Agents of OCF are not promoted.";
 const WHOLE_LIST = "Each option replaces its whole list.";
@@ -64,7 +64,7 @@ Add-ClusterVMMonitoredItem | resource set RESOURCE MonitoredServices+=UNIT | It 
 Add-ClusterVirtualMachineRole | vm import FILE | From libvirt. A machine that Muster creates is a role already.
 Add-ClusteriSCSITargetServerRole | role create ROLE --template iscsi-target --disk DISK --address ADDRESS
 Add-WorkgroupClusterNode | node token; node join TOKEN | Every cluster of Muster is one without a domain.
-Block-ClusterAccess | user delete USER | Nobody has access who is not a user, but root on the nodes.
+Block-ClusterAccess | user delete USER | Only users, and root on the nodes, have access.
 Clear-ClusterDiskReservation | disk take-over DISK | Takes effect at the next start of the disk.
 Clear-ClusterNode | node reset | On the machine itself.
 Disable-AccelNetManagement | - | ${WINDOWS}
@@ -214,8 +214,8 @@ Set-SmbShare | share set NAME --comment TEXT
   table(
     "Hyper-V (PowerShell)",
     `
-Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | From the next start on.
-Add-VMNetworkAdapter | vm set NAME --add-network BRIDGE | From the next start on.
+Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | Applies at next start.
+Add-VMNetworkAdapter | vm set NAME --add-network BRIDGE | Applies at next start.
 Checkpoint-VM | vm snapshot create NAME SNAPSHOT | It has the disks, and not the memory.
 Export-VM | vm export NAME | It prints libvirt's XML, and copies no disk.
 Get-VM | vm list; vm show NAME
@@ -229,7 +229,7 @@ Remove-VMSnapshot | vm snapshot delete NAME SNAPSHOT
 Resize-VHD | vm resize NAME --size SIZE | It cannot shrink.
 Restore-VMSnapshot | vm snapshot revert NAME SNAPSHOT | The machine must be stopped.
 Save-VM | vm stop NAME --save
-Set-VMDvdDrive | vm set NAME --iso FILE | From the next start on.
+Set-VMDvdDrive | vm set NAME --iso FILE | Applies at next start.
 Set-VMMemory | vm set NAME --memory SIZE | There is no dynamic memory.
 Set-VMProcessor | vm set NAME --processors NUMBER
 Start-VM | vm start NAME
@@ -385,7 +385,7 @@ pcs resource disable | role stop ROLE
 pcs resource restart | role restart ROLE
 pcs resource cleanup | role start ROLE | Failures are forgotten after RestartPeriod.
 pcs resource failcount show | resource show RESOURCE
-pcs resource group add | resource move RESOURCE --to-role ROLE | A role is what a group is there.
+pcs resource group add | resource move RESOURCE --to-role ROLE | Groups are called roles.
 pcs resource clone | role set ROLE --instances all
 pcs resource promotable | role create ROLE --instances 3; ${OF_PRIMARY} | ${PRIMARY}
 pcs resource manage | role release ROLE
@@ -396,7 +396,7 @@ pcs constraint order | role set ROLE --starts-after ROLES
 pcs constraint | affinity list; start-order list
 pcs property set | cluster set NAME=VALUE
 pcs property config | cluster show
-pcs stonith create | node set NODE FenceAgent=AGENT | Leases make sure of it without fencing, too. See docs/safety.md.
+pcs stonith create | node set NODE FenceAgent=AGENT | Leases protect roles even without it. See docs/safety.md.
 pcs stonith status | node show NODE
 pcs quorum status | quorum show
 pcs quorum device add | witness set daemon Address=HOST:PORT

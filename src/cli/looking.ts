@@ -30,7 +30,7 @@ export function listCommand<Noun extends NounsWith<"list">>(
   filters: Filters<Listed<Noun>> = {},
   notes?: (client: ClusterClient) => Promise<readonly string[]>,
 ): Program {
-  const command = asking(parent.command("list").description(description));
+  const command = asking(parent.command("list").description(`list ${description}`));
   for (const [option, { words }] of Object.entries(filters)) command.option(`--${option} <name>`, words);
   return command.action(async (options: CommonOptions & Readonly<Record<string, unknown>>) => {
     const client = await connect(options);
@@ -62,8 +62,8 @@ export function showCommand<Noun extends NounsWith<"show">>(
   description: string,
   text: (one: Shown<Noun>, client: ClusterClient) => string | Promise<string>,
 ): Program {
-  return asking(parent.command("show").argument(`<${noun}...>`, "its name or id; several are possible"))
-    .description(description)
+  return asking(parent.command("show").argument(`<${noun}...>`, "its name or id (one or more)"))
+    .description(`show ${description}`)
     .action(async (names: readonly string[], options: CommonOptions) => {
       const client = await connect(options);
       const found: Shown<Noun>[] = [];

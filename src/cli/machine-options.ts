@@ -31,7 +31,7 @@ export interface StartOptions {
 export function aboutMachine(command: Program): Program {
   return printing(command).option(
     "--directory <dir>",
-    `where this machine keeps its membership (default: MUSTER_DIRECTORY or ${DIRECTORY_DEFAULT})`,
+    `the state directory of this machine (default: MUSTER_DIRECTORY or ${DIRECTORY_DEFAULT})`,
   );
 }
 

@@ -109,7 +109,7 @@ function waitingFor(one: ResourceView, nowMs: number): string {
     : Number(one.properties["PendingTimeout"]) + Number(own["HealthCheckDelay"] ?? 0);
   const untilMs = nowMs - one.reason.forMs + limitMs;
   const bound = untilMs > nowMs ? `, at most until ${timeOfDay(untilMs)}` : "";
-  return `it waits for '${one.name}' to ${isEnding ? "end" : "be ready"}${bound}. ${one.reason.text}`;
+  return `it waits for '${one.name}' to ${isEnding ? "stop" : "be ready"}${bound}. ${one.reason.text}`;
 }
 
 function timeOfDay(wallMs: number): string {
@@ -161,9 +161,9 @@ export function nodeOutcome(
 }
 
 export function holdOutcome({ hold }: Pick<ClusterView, "hold">): Outcome {
-  if (hold === null || hold.phase === "over") return instead("The hold of the cluster was ended");
+  if (hold === null || hold.phase === "over") return instead("The hold of the cluster was released");
   return hold.phase === "beginning"
-    ? pending("The cluster is not on hold yet: what is under way comes to its end first")
+    ? pending("The cluster is not on hold yet: actions in progress must finish first")
     : done("");
 }
 

@@ -82,7 +82,7 @@ function failed(host: string, status: number | null, byHand: string): MusterErro
       })
     : new MusterError("MUSTER_INVALID_ARGUMENT", {
         field: "node",
-        problem: `${host} did not do it (ssh ended with ${status}); on the machine itself: ${byHand}`,
+        problem: `the command failed on ${host} (ssh exited with ${status}); on the machine itself: ${byHand}`,
       });
 }
 

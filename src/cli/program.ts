@@ -99,12 +99,12 @@ export function createProgram(): Program {
   labCommands(program);
   leaseCommands(program);
   completionCommands(program);
-  printing(program.command("version").description("the version of this command")).action((options: CommonOptions) =>
+  printing(program.command("version").description("print the version of Muster")).action((options: CommonOptions) =>
     print(options, { version }, () => version),
   );
   program
     .command("exit-codes")
-    .description("what the exit codes mean")
+    .description("list the exit codes")
     .action(() => data(exitCodesText()));
   helpCommand(program);
   for (const [heading, names] of GROUPS)

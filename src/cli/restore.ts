@@ -38,8 +38,7 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
         roles.map((role) => rowOf(role, obstacles)),
       ),
     );
-  if (isWhole)
-    return talk(plan.commands.length === 0 ? "The cluster is as the backup says." : "Everything is restored.");
+  if (isWhole) return talk(plan.commands.length === 0 ? "The cluster matches the backup." : "Everything is restored.");
   const missing = obstacles.filter(({ outcome }) => outcome.startsWith("not restored")).map(({ what }) => what);
   if (missing.length > 0) talk(`Not restored: ${list(missing)}.`);
   talk("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");

@@ -27,7 +27,7 @@ export interface PartOptions {
 const KINDS = {
   service: {
     option: "unit",
-    question: "Which service of systemd, for example redis-server",
+    question: "Which systemd service, for example redis-server",
     typeOf: () => "Generic Service",
     valuesOf: (unit: string): PropertyBag => ({ ServiceName: unit }),
   },

@@ -96,7 +96,7 @@ function typedCommand(program: Program, words: readonly string[]): string {
 function withHelp(error: MusterError, command: string): MusterError {
   const { code, details } = error;
   if (code !== "MUSTER_INVALID_ARGUMENT" || "next" in details) return error;
-  return new MusterError(code, { ...details, next: `How to write it: ${command} --help` }, { cause: error });
+  return new MusterError(code, { ...details, next: `Usage: ${command} --help` }, { cause: error });
 }
 
 /** What is wrong, in our words, by commander's code for it; what it says has the names. */
@@ -106,7 +106,7 @@ const PROBLEMS: Readonly<Record<string, (message: string) => string>> = {
   "commander.missingArgument": () => "it is missing",
   "commander.missingMandatoryOptionValue": () => "it is missing",
   "commander.optionMissingArgument": () => "it needs a value",
-  "commander.excessArguments": () => "this command takes fewer words",
+  "commander.excessArguments": () => "too many arguments",
   "commander.invalidArgument": (message) => {
     const [, value, choices] = / argument '(.*)' is invalid\. Allowed choices are (.*)\.$/.exec(message) ?? [];
     return `'${value}' is not one of ${choices}`;

@@ -67,8 +67,8 @@ export function settle(
   untilMs: number,
   tell: (text: string) => void = () => undefined,
 ): Promise<string> {
-  const undo = sent.undo === undefined ? "" : ` To take it back: ${sent.undo}`;
-  const text = `Not waiting any longer. The cluster goes on with it. How far it is: ${nextOf(sent)}${undo}`;
+  const undo = sent.undo === undefined ? "" : ` To undo it: ${sent.undo}`;
+  const text = `Stopped waiting. The operation continues in the cluster. Check its progress: ${nextOf(sent)}${undo}`;
   return tellWhenInterrupted(text, () => untilSettled(client, sent, untilMs, tell));
 }
 

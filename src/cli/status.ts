@@ -32,7 +32,7 @@ type StatusOptions = CommonOptions & {
 export async function showStatus(options: StatusOptions): Promise<void> {
   const { client, view } = await connectAndSee(options);
   if (options.fix === true) return (await import("./unit-fix.ts")).fix(client, options);
-  if (options.dryRun === true) throw invalid("--dry-run", "it goes with --fix");
+  if (options.dryRun === true) throw invalid("--dry-run", "it requires --fix");
   const [cluster, known, groups] = await Promise.all([
     checkedCluster(client, view, options),
     client.ask("node list"),
@@ -77,17 +77,18 @@ function outdatedLines({ name, information }: AskedNode): readonly string[] {
 /** The first thing to know: what looks like a failure may be left so on purpose. */
 function holdLines(hold: HoldView | null): string[] {
   if (hold === null) return [];
-  const unheard = hold.unheard.length === 0 ? [] : [`Nobody hears ${list(hold.unheard)}: roles may be running there.`];
+  const unheard =
+    hold.unheard.length === 0 ? [] : [`No contact with ${list(hold.unheard)}: roles may be running there.`];
   const off = `If a machine is off: muster node declare-off ${hold.unheard.join(" ")}`;
   if (hold.phase === "over") return unheard.length === 0 ? [] : [[...unheard, off].join(" ")];
   const why = hold.why === "" ? "" : ` (${hold.why})`;
-  const left = hold.leftMs === null ? "" : ` It ends by itself in ${duration(hold.leftMs)}.`;
+  const left = hold.leftMs === null ? "" : ` It expires in ${duration(hold.leftMs)}.`;
   const lasted = duration(Math.max(0, Date.now() - hold.sinceWallMs));
   return [
     [
       `ON HOLD for ${lasted}${why}: the cluster changes nothing by itself.${left}`,
       ...unheard,
-      "End it: muster cluster release",
+      "Release it: muster cluster release",
     ].join(" "),
   ];
 }
@@ -149,7 +150,7 @@ function tableOfStates(heading: readonly string[], rows: readonly (readonly stri
 
 /** Only where something is to be explained: that a node is up needs no reason. */
 function whyOfNode({ state, reason, says, stopping }: AskedNode): string {
-  if (says !== null) return `${reason.text} It says: ${says}`;
+  if (says !== null) return `${reason.text} It reports: ${says}`;
   const isThere = (state === "Up" && !stopping) || state === "Paused";
   return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
 }

@@ -21,7 +21,7 @@ const minute = (wallMs: number): string => moment(wallMs).slice(0, 16);
 export function detailsOf(node: NodeUpdateView): string {
   const { phase, waitsFor, activity, note, restarts, restarted } = node;
   if (waitsFor !== null) return `waits: ${waitsFor}`;
-  if (phase === "Restarting") return restarts.reboot ?? restarts.service ?? "as the options say";
+  if (phase === "Restarting") return restarts.reboot ?? restarts.service ?? "required by the options";
   if (hasTurn(phase) || phase === "Scanning") return activity ?? DOING[phase] ?? "";
   if (phase === "Waiting" || phase === "Scanned") return `${plural(node.pendingCount, "update")}. ${note}`.trim();
   if (phase !== "Succeeded") return note;

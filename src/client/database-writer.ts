@@ -89,7 +89,7 @@ export class DatabaseWriter {
       if (this.#request !== request) return;
       this.#request = null;
       const timeoutMs = Math.round(performance.now() - this.#sentAtMs);
-      const next = "The connection has ended. Read the keys before you repeat the batch.";
+      const next = "The connection was closed. Read the keys before you repeat the batch.";
       this.#fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs, next }));
     };
     response.on("close", lose).socket.setTimeout(this.#limitMs, lose);

@@ -59,7 +59,7 @@ export function adviceOn({ name, part }: NewRole): readonly string[] {
   return [
     ...known.advice.map((advice) => advice.replace("ROLE", quoteWord(name))),
     ...(known.keepsData && values[DATA_DIRECTORY] === undefined
-      ? [`Its data stay on each node. With a common disk: muster resource set ${resource} DataDirectory=PATH`]
+      ? [`Its data stays on each node. With a common disk: muster resource set ${resource} DataDirectory=PATH`]
       : []),
   ];
 }

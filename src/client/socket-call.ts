@@ -44,7 +44,7 @@ export function callSocket(socketPath: string, call: SocketCall): Promise<Socket
     });
     socket.on("end", () => {
       const answer = read(Buffer.concat(parts));
-      if (answer === null) reject(new Error("the connection ended before the answer was complete"));
+      if (answer === null) reject(new Error("the connection closed before the answer was complete"));
       else resolve(answer);
     });
     const content =

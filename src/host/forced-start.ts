@@ -57,7 +57,7 @@ function ownNotes(node: string, { changedMs, lastWith }: OwnCopy, nowMs: number)
     lastWith.length === 0
       ? `${node} was the last one that was up: no other node is known to have newer data.`
       : `When ${node} was in the cluster last, ${names} ${lastWith.length === 1 ? "was" : "were"} in it too. ` +
-        `If ${lastWith.length === 1 ? "it" : "one of them"} went on without ${node}, it has newer data, ` +
+        `If ${lastWith.length === 1 ? "it" : "one of them"} continued without ${node}, it has newer data, ` +
         "and what is newer would be lost.",
   ];
 }

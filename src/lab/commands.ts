@@ -97,7 +97,7 @@ export async function command(argv: readonly string[], input?: string): Promise<
 /** @returns the output @throws LabError when the program did not exit with 0 */
 export function checkResult(what: string, { code, signal, stdout, stderr }: CommandResult): string {
   if (code !== 0) {
-    const problem = `${what} ended with ${signal ?? code}: ${stderr.trim()}`;
+    const problem = `${what} exited with ${signal ?? code}: ${stderr.trim()}`;
     throw new LabError(
       "MUSTER_INTERNAL",
       problem,

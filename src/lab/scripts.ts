@@ -119,7 +119,7 @@ echo "$HOST" > /etc/hostname
 rm -f /etc/resolv.conf
 printf '%s' "$RESOLVER" > /etc/resolv.conf
 
-# /sys shows the interfaces of whoever mounts it.
+# /sys shows the interfaces of the process that mounts it.
 mkdir -p "$stage/sys"
 mount -n -t sysfs muster-lab "$stage/sys"
 [ ! -d /sys/fs/cgroup ] || mount -n --rbind /sys/fs/cgroup "$stage/sys/fs/cgroup"

@@ -132,7 +132,7 @@ async function start(
   });
   try {
     const identity = identify(await ready(child, what));
-    if (identity === null) throw failed(what, "its process ended at once");
+    if (identity === null) throw failed(what, "its process exited at once");
     return identity;
   } catch (error) {
     if (child.pid !== undefined) sendSignal(-child.pid, "SIGKILL");

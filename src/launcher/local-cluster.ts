@@ -165,7 +165,7 @@ export class LocalCluster {
         clearTimeout(limit);
         node.child = null;
         const log = clusterPaths.serviceLog(this.directory, node.name);
-        const problem = `node ${node.name} ended (${signal ?? code}). See ${log}`;
+        const problem = `node ${node.name} exited (${signal ?? code}). See ${log}`;
         reject(new MusterError("MUSTER_INTERNAL", { problem }));
         this.#onExit(node, signal ?? String(code));
       });
@@ -176,10 +176,10 @@ export class LocalCluster {
     const { restartDelayMs, onNotice } = this.#options;
     if (this.#stopping) return;
     if (restartDelayMs === null) {
-      onNotice(`node ${node.name} ended (${how})`);
+      onNotice(`node ${node.name} exited (${how})`);
       return;
     }
-    onNotice(`node ${node.name} ended (${how}). It restarts in ${restartDelayMs / 1000} s`);
+    onNotice(`node ${node.name} exited (${how}). It restarts in ${restartDelayMs / 1000} s`);
     node.restart = setTimeout(() => {
       node.restart = null;
       this.#spawn(node).catch((error: unknown) => {

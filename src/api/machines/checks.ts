@@ -54,7 +54,7 @@ export async function checkNodes(
   );
   const isAnywhere = problems.length < answers.filter((answer) => answer !== null).length;
   if (problems.length > 0 && !(force && isAnywhere))
-    throw refused(sentences.join(" ") + (isAnywhere ? " To go on without those nodes, add --force" : ""));
+    throw refused(sentences.join(" ") + (isAnywhere ? " To continue without those nodes, add --force" : ""));
   for (const sentence of sentences) work.warn(sentence);
 }
 

@@ -13,7 +13,7 @@ export function alertRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "alertTest",
         tags: ["alert"],
-        summary: "Have every node send a trial message there",
+        summary: "Send a test alert from every node",
         params: Type.Object({ alert: NameSchema }),
         response: { 200: AlertTrialsSchema, ...failures },
       },

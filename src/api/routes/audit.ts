@@ -17,7 +17,7 @@ const Query = Type.Object({
   role: Type.Optional(Type.String({ maxLength: 64, description: "Only requests about this role or its resources." })),
   sinceMs: Digits("Only requests at or after this wall time."),
   untilMs: Digits("Only requests before this wall time."),
-  limit: Digits(`The newest so many; ${LIMIT_DEFAULT} by default.`),
+  limit: Digits(`The number of recent entries; ${LIMIT_DEFAULT} by default.`),
 });
 const AuditEntrySchema = Type.Object({
   atMs: number("Wall time; of the newest request if there were several."),

@@ -21,7 +21,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "clusterBackup",
         tags: ["cluster"],
-        summary: "What is kept in the Cluster Database; secrets are encrypted",
+        summary: "Back up the Cluster Database; secrets are encrypted",
         response: { 200: ClusterBackupSchema, ...failures },
       },
     },
@@ -39,7 +39,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "clusterRestore",
         tags: ["cluster"],
-        summary: "The commands that make the cluster what it was when a backup was made, and what is in the way",
+        summary: "Plan a restore: the commands to run, and any obstacles",
         querystring: ChangesQuerySchema,
         body: ClusterBackupSchema,
         response: { 200: RestorePlanSchema, ...failures },

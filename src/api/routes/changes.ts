@@ -25,8 +25,8 @@ export function changeRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["change"],
         summary: "Changes of objects as they happen (server-sent events); resumes after Last-Event-ID, on any node",
         querystring: Type.Object({
-          objects: Several(CHANGE_OBJECTS, `Only changes of these, with commas: ${CHANGE_OBJECTS.join(", ")}.`),
-          what: Several(CHANGE_KINDS, `Only these kinds, with commas: ${CHANGE_KINDS.join(", ")}.`),
+          objects: Several(CHANGE_OBJECTS, `Only changes of these, comma-separated: ${CHANGE_OBJECTS.join(", ")}.`),
+          what: Several(CHANGE_KINDS, `Only these kinds, comma-separated: ${CHANGE_KINDS.join(", ")}.`),
           name: Type.Optional(Type.String({ maxLength: 64, description: "Only changes of objects with this name." })),
           after: Type.Optional(
             Type.String({ pattern: PLACE, description: "Only changes after the one with this id." }),

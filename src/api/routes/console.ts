@@ -39,7 +39,7 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
     "/overview",
     {
       schema: {
-        ...about("Where every role is and how it is; with `since`, only what has changed", "overview"),
+        ...about("Location and state of every role; with `since`, only the changes", "overview"),
         querystring: Type.Object({
           since: Type.Optional(Type.String({ pattern: PLACE, description: "`at` of the last answer." })),
         }),
@@ -56,7 +56,7 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
     "/overview/stream",
     {
       schema: {
-        ...about("The overview, and then what changes of it as it happens (server-sent events)", "overviewStream"),
+        ...about("Stream the overview and its changes (server-sent events)", "overviewStream"),
         response: failures,
       },
     },

@@ -15,7 +15,7 @@ export function crashRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "nodeCrash",
         tags: ["node"],
-        summary: "Kill the Cluster Service of a node, to see what comes of it",
+        summary: "Kill the Cluster Service of a node, to test failover",
         params: Type.Object({ node: NameSchema }),
         response: { 200: Type.Object({ node: Type.String() }), ...failures },
       },

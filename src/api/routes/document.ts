@@ -45,7 +45,7 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "clusterDiff",
         tags: ["cluster"],
-        summary: "The commands that make the cluster what a document says",
+        summary: "The commands that make the cluster match a document",
         querystring: DiffQuerySchema,
         body: ref(ClusterDocumentSchema),
         response: { 200: DocumentChangesSchema, ...failures },

@@ -16,7 +16,7 @@ const answering = {
   tags: ["domain"],
   response: {
     200: Type.Object({
-      object: text("The computer object; empty = none was looked at."),
+      object: text("The computer object; empty = none was checked."),
       warnings: Type.Array(Type.String()),
       restart: Type.Optional(
         Type.Object({

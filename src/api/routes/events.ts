@@ -23,7 +23,7 @@ const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-
 const Name = Type.Optional(Type.String({ maxLength: 64 }));
 const Filter = Type.Object({
   after: Id("Only events after the one with this id; the oldest of them."),
-  level: Type.Optional(choice(EVENT_LEVELS, "This level and worse.")),
+  level: Type.Optional(choice(EVENT_LEVELS, "This level and above.")),
   group: Name,
   node: Name,
   resource: Name,
@@ -35,7 +35,7 @@ const Query = Type.Object({
   ...Filter.properties,
   before: Id("Only events before the one with this id."),
   limit: Type.Optional(
-    Type.String({ pattern: "^[0-9]{1,4}$", description: `The newest so many; at most ${EVENTS_MAX}.` }),
+    Type.String({ pattern: "^[0-9]{1,4}$", description: `The number of recent entries; at most ${EVENTS_MAX}.` }),
   ),
 });
 
@@ -46,7 +46,7 @@ export function eventRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "eventList",
         tags: ["event"],
-        summary: "What happened, as all nodes remember it, oldest first; the header muster-missing names silent nodes",
+        summary: "Events of all nodes, oldest first; the header muster-missing lists unreachable nodes",
         querystring: Query,
         response: { 200: Type.Array(EventSchema), ...failures },
       },

@@ -16,7 +16,7 @@ const Query = Type.Object({
     Type.String({ pattern: "^[0-9]{1,16}\\.[0-9]{1,16}\\.[0-9]{1,16}$", description: "Only this one." }),
   ),
   limit: Type.Optional(
-    Type.String({ pattern: "^[0-9]{1,4}$", description: `The newest so many; at most ${FAILOVERS_MAX}.` }),
+    Type.String({ pattern: "^[0-9]{1,4}$", description: `The number of recent entries; at most ${FAILOVERS_MAX}.` }),
   ),
 });
 
@@ -28,7 +28,7 @@ export function failoverRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "failoverList",
         tags: ["history"],
-        summary: "Failovers and moves with what took their time, oldest first; muster-missing names silent nodes",
+        summary: "Failovers and moves with their timing, oldest first; muster-missing lists unreachable nodes",
         querystring: Query,
         response: { 200: Type.Array(ref(FailoverSchema)), ...failures },
       },

@@ -13,11 +13,11 @@ const ListQuery = Type.Object({
   sinceMs: Wall("Only entries at or after this wall time."),
   untilMs: Wall("Only entries before this wall time."),
   about: Type.Optional(
-    Type.String({ maxLength: 64, description: "Only entries whose decision speaks of this role, resource or node." }),
+    Type.String({ maxLength: 64, description: "Only entries whose decision concerns this role, resource or node." }),
   ),
-  decisions: Type.Optional(choice(["true"], "Only what people asked for, and what something followed from.")),
+  decisions: Type.Optional(choice(["true"], "Only user commands, and inputs that had an effect.")),
   limit: Type.Optional(
-    Type.String({ pattern: "^[0-9]{1,4}$", description: `The newest so many; at most ${LINES_MAX}.` }),
+    Type.String({ pattern: "^[0-9]{1,4}$", description: `The number of recent entries; at most ${LINES_MAX}.` }),
   ),
 });
 const AtQuery = Type.Object({
@@ -62,7 +62,7 @@ export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "historyAt",
         tags: ["history"],
-        summary: "The cluster at a moment of the past, played again",
+        summary: "The state of the cluster at a past time, replayed from the history",
         querystring: AtQuery,
         response: { 200: PastSchema, ...failures },
       },

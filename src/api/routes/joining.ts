@@ -44,7 +44,7 @@ export function joiningRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "nodeToken",
         tags: ["node"],
-        summary: "Make a token with which one machine may join",
+        summary: "Create a token with which one machine may join",
         body: IssueTokenSchema,
         response: { 200: JoinTokenSchema, ...failures },
       },

@@ -24,7 +24,7 @@ export function keyRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "clusterKeys",
         tags: ["cluster"],
-        summary: "How far the rotation of the cluster's keys is",
+        summary: "Progress of the key rotation",
         response: { 200: KeysSchema, ...failures },
       },
     },

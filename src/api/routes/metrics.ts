@@ -35,7 +35,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "metrics",
         tags: ["cluster"],
-        summary: "For Prometheus: the cluster as the node that answers sees it",
+        summary: "For Prometheus: the cluster as the responding node sees it",
         response: { 200: { ...Type.String(), description: "Text." }, ...failures },
       },
     },

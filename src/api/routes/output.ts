@@ -14,7 +14,7 @@ import { OutputLineSchema } from "../schemas/output.ts";
 
 const Params = Type.Object({ group: NameSchema });
 const Query = Type.Object({
-  lines: Type.Optional(Type.String({ pattern: "^[0-9]{1,5}$", description: "The newest so many." })),
+  lines: Type.Optional(Type.String({ pattern: "^[0-9]{1,5}$", description: "The number of recent entries." })),
   sinceMs: Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description: "Only lines of this wall time on." })),
 });
 const LINES_DEFAULT = 50;
@@ -46,7 +46,7 @@ export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "roleLogStream",
         tags: ["role"],
-        summary: "The same, and what is added, on whatever node the role is (server-sent events)",
+        summary: "Stream the output of a role from whichever node runs it (server-sent events)",
         params: Params,
         querystring: Query,
         response: failures,

@@ -16,7 +16,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "unitFix",
         tags: ["node"],
-        summary: "Leave services of roles to the cluster: no node runs or starts them by itself any more",
+        summary: "Stop and disable the services of roles that systemd would run outside the cluster",
         body: Type.Object(
           {
             units: Type.Optional(
@@ -25,7 +25,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
                 description: "Services that are to be part of a role, beside those that are.",
               }),
             ),
-            dryRun: Type.Optional(Type.Boolean({ description: "Only say which commands would be run." })),
+            dryRun: Type.Optional(Type.Boolean({ description: "Only list the commands that would be run." })),
           },
           { additionalProperties: false },
         ),

@@ -17,7 +17,7 @@ export function userRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "userToken",
         tags: ["user"],
-        summary: "Make a token with which a user is known; the last one ends",
+        summary: "Create a token for a user, and revoke the previous one",
         params: Type.Object({ user: NameSchema }),
         body: UserTokenWishSchema,
         response: { 200: UserTokenSchema, ...failures },

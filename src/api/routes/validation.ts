@@ -73,7 +73,7 @@ export function validationRoutes(server: ApiServer, facade: ServiceFacade): void
     {
       config,
       schema: {
-        ...about("validationRun", "Validate the cluster, and keep the report on the node that answers"),
+        ...about("validationRun", "Validate the cluster, and keep the report on the responding node"),
         body: RequestSchema,
         response: { 200: ReportSchema, ...failures },
       },
@@ -92,7 +92,7 @@ export function validationRoutes(server: ApiServer, facade: ServiceFacade): void
     {
       config,
       schema: {
-        ...about("validationList", "The validation reports that the node that answers has kept, newest first"),
+        ...about("validationList", "The validation reports that the responding node has kept, newest first"),
         response: { 200: Type.Array(Type.Object(summary)), ...failures },
       },
     },

@@ -22,7 +22,7 @@ export function whatIfRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: "whatIf",
         tags: ["cluster"],
-        summary: "What would happen",
+        summary: "Simulate commands and failures",
         body: HypothesesSchema,
         response: { 200: ref(PlanSchema), ...failures },
       },

@@ -11,8 +11,8 @@ import { PropertyBagSchema } from "./common.ts";
 
 const Cut = Type.Object(
   {
-    survivedMs: number("One that is shorter changes nothing."),
-    endedMs: number("When it lasts, the node has ended its roles so long after it began, at the latest."),
+    survivedMs: number("A shorter outage has no effect."),
+    endedMs: number("In a longer outage, the node has stopped its roles after at most this time."),
   },
   { description: "What a cut of the network does to the roles of a node that hears no majority." },
 );
@@ -37,10 +37,10 @@ export const HeartbeatSchema = component(
       cut: Cut,
       inForce: Type.Object(
         { tokenMs: Type.Number(), detectionMs: Type.Number(), cut: Cut },
-        { description: "The same of the token in force; another one while the change is on its way." },
+        { description: "The values for the token in effect, which differ while a change is pending." },
       ),
     },
-    { description: "What the heartbeat properties come to." },
+    { description: "The timing that results from the heartbeat properties." },
   ),
 );
 
@@ -49,14 +49,14 @@ export const HoldSchema = component(
   Type.Object(
     {
       sinceWallMs: Type.Number(),
-      why: text("In the words of who began it."),
+      why: text("The reason that was given for the hold."),
       phase: Type.Unsafe<HoldView["phase"]>({ type: "string", enum: ["beginning", "lasting", "over"] }),
-      leftMs: orNull(number("Until it ends by itself; null = somebody must end it.")),
+      leftMs: orNull(number("Time until the hold expires; null = until it is released.")),
       unheard: Type.Array(Type.String(), {
-        description: "Nodes that nobody hears: what they had may still be running there, and starts nowhere else.",
+        description: "Unreachable nodes. Their roles may still be running, and are not started elsewhere.",
       }),
     },
-    { description: "The cluster changes nothing by itself, or not every node has heard yet that it does again." },
+    { description: "The cluster is on hold, or not every node has learned of the release yet." },
   ),
 );
 
@@ -83,7 +83,7 @@ export const HealthSchema = component(
       accepted: number("Further risks, which an administrator has accepted."),
       isChecked: Type.Boolean({ description: "Whether the risks are those of the cluster as it is now." }),
     },
-    { description: "How the cluster is, in one word and in lines with commands that help." },
+    { description: "Health level, with problems and suggested commands." },
   ),
 );
 
@@ -98,7 +98,7 @@ export const ClusterSchema = Type.Object({
   nodesUp: Type.Number(),
   groups: Type.Number(),
   groupsOnline: Type.Number(),
-  problems: Type.Array(text("A whole sentence about what is not as it should be.")),
+  problems: Type.Array(text("A description of one problem.")),
   health: ref(HealthSchema),
   hold: orNull(ref(HoldSchema)),
   stop: orNull(Type.Object({ running: Type.Array(text("A role that has not stopped yet.")) })),

@@ -20,10 +20,10 @@ export const PropertyBagSchema = Type.Record(Type.String({ maxLength: 64 }), Pro
 export const ReasonSchema = component(
   "Reason",
   Type.Object({
-    text: text("Why it is as it is, in a sentence."),
+    text: text("The reason for its state, in a sentence."),
     rule: text("Short name of the rule that decided."),
     sinceMs: number("Cluster time."),
-    forMs: number("How long it has been so."),
+    forMs: number("Time in this state."),
     command: orNull(text("The one command that helps.")),
   }),
 );
@@ -32,11 +32,11 @@ export const KnownSchema = component(
   "Known",
   Type.Object(
     {
-      by: text("The node that answers."),
+      by: text("The responding node."),
       forMs: orNull(number("For how long it has not known more; null = since its service started, or longer.")),
       lastState: orNull(text("The state that it knew last.")),
     },
-    { description: "Whose knowledge a state is, when it is not the cluster's: that of one node without a majority." },
+    { description: "Set when the state is only the last one known to a node without quorum." },
   ),
 );
 

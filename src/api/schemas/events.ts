@@ -27,8 +27,8 @@ export const EventSchema = component(
     next: orNull(Type.String()),
     lasted: Type.Optional(
       Type.Object({
-        fromMs: number("What was measured, and is told when it was over: when it began (wall time)."),
-        untilMs: number("When it ended."),
+        fromMs: number("Start of the measured period (wall time)."),
+        untilMs: number("End of the measured period."),
       }),
     ),
   }),

@@ -98,7 +98,7 @@ export const PlanSchema = component(
     ),
     events: Type.Array(ref(EventSchema)),
     durationMs: Type.Number(),
-    stopped: Type.Boolean({ description: "In the end no set of nodes may go on." }),
+    stopped: Type.Boolean({ description: "The cluster would lose quorum." }),
     quiet: Type.Boolean(),
     notes: Type.Array(Type.String()),
     unchecked: Type.Optional(

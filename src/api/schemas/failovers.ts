@@ -22,7 +22,7 @@ export const FailoverSchema = component(
         what: choice(FAILOVER_STEPS),
         resource: orNull(Type.String()),
         fromMs: orNull(number("null = not known.")),
-        untilMs: orNull(number("null = not known, or it has not ended.")),
+        untilMs: orNull(number("null = not known, or it has not finished.")),
       }),
     ),
   }),

@@ -11,7 +11,7 @@ export const ReadySchema = Type.Object({ node: Type.String(), epoch: Type.Number
 export const IssueTokenSchema = Type.Object(
   {
     validMs: Type.Optional(
-      Type.Integer({ minimum: MINUTE_MS, maximum: WEEK_MS, description: "How long it counts; default one hour." }),
+      Type.Integer({ minimum: MINUTE_MS, maximum: WEEK_MS, description: "How long it is valid; default one hour." }),
     ),
   },
   closed,

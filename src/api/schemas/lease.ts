@@ -16,7 +16,7 @@ export const LeaseSchema = component(
     tickMs: number("P: the shortest time from one tick to the next; while all is healthy there is one every two P."),
     granularityMs: number("g: how late the kernel's timers may be; it is part of the hold."),
     holdMs: number("H: how long others wait after they last answered this node."),
-    permitMs: number("For processes that only their own deadline ends."),
+    permitMs: number("For processes that are stopped only by their own deadline."),
     permitHoldMs: number("How long others wait for those."),
     detectionMs: number("A member whose ticks stay away that long is treated as lost."),
     gate: orNull(
@@ -38,10 +38,10 @@ export const LeaseSchema = component(
     epoch: orNull(number("Of the view under which it is given.")),
     confirmed: Type.Number(),
     reopened: number("Confirmations that came after the lease had run out: the gate had been closed in between."),
-    repairs: number("How often somebody else had changed the gate's tables."),
+    repairs: number("How often another program changed the gate's tables."),
     realTime: Type.Object({ priority: orNull(Type.Number()), problems: Type.Array(Type.String()) }),
     holds: Type.Array(Type.Object({ node: Type.String(), leaseMs: Type.Number(), permitMs: Type.Number() }), {
-      description: "What this node still counts for others that were left out.",
+      description: "Takeover waits that this node still observes for lost nodes.",
     }),
   }),
 );

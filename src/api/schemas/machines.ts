@@ -82,7 +82,7 @@ export const DiskSizeSchema = Type.Integer({ minimum: 1024 ** 2, maximum: IMAGE_
 
 const common = {
   cpuModel: word("A named processor model of QEMU. For a new machine, the default is the best that all nodes have."),
-  force: Type.Optional(Type.Boolean({ description: "Go on although some nodes could not run the machine." })),
+  force: Type.Optional(Type.Boolean({ description: "Continue even if some nodes could not run the machine." })),
 };
 const size = { memoryMib: Type.Optional(Type.Integer()), processors: Type.Optional(Type.Integer()) };
 
@@ -100,7 +100,7 @@ export const NewMachineSchema = Type.Object(
     cephUser: word("Default: muster."),
     cephConf: path("Default: /etc/ceph/ceph.conf."),
     sizeBytes: Type.Optional(DiskSizeSchema),
-    image: path("A cloud image on the node that answers. The new disk is a copy of it."),
+    image: path("A cloud image on the responding node. The new disk is a copy of it."),
     disks: words("Existing disks, each as SOURCE or SOURCE,format=FORMAT."),
     iso: word("An ISO file that all nodes have."),
     bridges: words("One network adapter is created for each."),

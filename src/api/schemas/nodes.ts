@@ -30,7 +30,7 @@ export const InformationSchema = Type.Object({
       problem: orNull(text("Why it does not protect the node as it should.")),
     }),
   ),
-  realTimeProblem: orNull(text("What the system refused real-time priority.")),
+  realTimeProblem: orNull(text("Why real-time priority was refused.")),
   outdated: Type.Array(Type.Object({ role: Type.String(), file: text("A file that an update has replaced.") }), {
     description: "Roles here whose programs run code of before an update.",
   }),

@@ -13,8 +13,8 @@ const Wanted = Type.Unsafe<"Online" | "Offline">({ type: "string", enum: ["Onlin
 const glance = {
   id: Type.String(),
   name: Type.String(),
-  lastState: orNull(text("What the node that answers knew last, when it cannot know; null = it knows.")),
-  reason: text("Why it is as it is, in a sentence."),
+  lastState: orNull(text("What the responding node knew last, when it cannot know; null = it knows.")),
+  reason: text("The reason for its state, in a sentence."),
   command: orNull(text("The one command that helps.")),
   sinceMs: number("Cluster time."),
 };

@@ -16,7 +16,7 @@ export const FaultDomainSchema = component(
     parent: orNull(Type.String()),
     location: Type.String(),
     description: Type.String(),
-    children: Type.Array(text("Names of the domains and nodes that stand directly in it.")),
+    children: Type.Array(text("Names of the domains and nodes directly in it.")),
   }),
 );
 
@@ -29,7 +29,7 @@ export const AffinityRuleSchema = component(
     groups: Type.Array(Type.String()),
     enabled: Type.Boolean(),
     soft: Type.Boolean(),
-    violations: Type.Array(text("What is not as the rule wants it now.")),
+    violations: Type.Array(text("A current violation of the rule.")),
   }),
 );
 

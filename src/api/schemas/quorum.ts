@@ -46,7 +46,7 @@ export const QuorumSchema = component(
     held: Type.Number(),
     nodes: Type.Array(QuorumNode),
     witness: Witness,
-    claimed: Type.Boolean({ description: "The view stands on the vote of the witness." }),
+    claimed: Type.Boolean({ description: "The view depends on the vote of the witness." }),
     forced: Type.Boolean({ description: "The cluster was started by force, and no majority has been there since." }),
     change: Type.Number({ description: "Counts the changes of the votes." }),
     sinceMs: Type.Number(),

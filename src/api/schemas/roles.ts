@@ -133,7 +133,7 @@ const CallFiguresSchema = Type.Object({
   type: Type.String(),
   entry: text("The function of the type: online, isAlive …"),
   calls: Type.Number(),
-  failed: number("Threw, or said that the resource is not alive."),
+  failed: number("Calls that threw, or reported the resource as not alive."),
   late: number("Did not answer within their time limit."),
   totalMs: Type.Number(),
   longestMs: Type.Number(),
@@ -144,7 +144,7 @@ export const ResourceTypeAnswerSchema = component(
   Type.Object({
     ...resourceTypeFields,
     calls: Type.Array(CallFiguresSchema, {
-      description: "How its calls went on each node that answers, since its service was started.",
+      description: "Call statistics of each reachable node since its service started.",
     }),
   }),
 );

@@ -26,13 +26,13 @@ export const UserSchema = component(
 export const UserTokenWishSchema = Type.Object(
   {
     validMs: Type.Optional(
-      Type.Integer({ minimum: MINUTE_MS, maximum: YEAR_MS, description: "How long it counts; default 90 days." }),
+      Type.Integer({ minimum: MINUTE_MS, maximum: YEAR_MS, description: "How long it is valid; default 90 days." }),
     ),
   },
   closed,
 );
 export const UserTokenSchema = Type.Object({
-  token: Type.String({ description: "It is shown once, and takes the place of the user's last one." }),
+  token: Type.String({ description: "Shown only once. Replaces the user's previous token." }),
   expiresAtWallMs: Type.Number(),
 });
 

@@ -27,29 +27,29 @@ const create = namedCommands.get("alert add")!;
 
 /** People are told what happens. */
 export function alertCommands(program: Program): void {
-  const alert = program.command("alert").description("alerts: who is told what happens");
-  listCommand(alert, "alert", "where events are sent", {
+  const alert = program.command("alert").description("alerts: send events to a webhook or a program");
+  listCommand(alert, "alert", "alerts and their destinations", {
     ALERT: (one) => one.name,
     TO: (one) => one.to,
     LEVEL: (one) => `${one.level} and worse`,
   });
-  showCommand(alert, "alert", "where one alert goes", (one) =>
+  showCommand(alert, "alert", "an alert", (one) =>
     [`${one.name}: to ${one.to}`, `Events of level ${one.level} and worse.`].join("\n"),
   );
   changing(
     alert
       .command("add")
-      .argument("<where...>", "a web address, or a program with its arguments; - = read it from the standard input")
+      .argument("<where...>", "a URL, or a program with its arguments; - reads it from standard input")
       .usage("<address> [options]\n       muster alert add [options] -- PROGRAM ARGUMENT...")
       .description(create.declaration.words),
   )
-    .option("--level <word>", "events of this level and worse: critical, error, warning (default), information, audit")
+    .option("--level <word>", "events of this level and above: critical, error, warning (default), information, audit")
     .option("--name <name>", "its name; default: the host or the program")
-    .option("--to <text>", "where events go, when the name is given in its place")
+    .option("--to <text>", "the destination, if the argument is the name of the alert")
     .action(add);
   declaredCommands(alert, ["add"]);
   asking(alert.command("test").argument("<alert>", "its name or id"))
-    .description("have every node send a trial message there")
+    .description("send a test alert from every node")
     .action(test);
 }
 

@@ -18,10 +18,10 @@ interface AuditOptions extends CommonOptions {
 
 export function auditCommands(program: Program): void {
   asking(program.command("audit").description("show who changed what, and what was refused"))
-    .option("-n, --lines <count>", `the newest so many, at most ${AUDIT_CHANGES_KEPT}`, "100")
-    .option("--user <user>", "of this user")
+    .option("-n, --lines <count>", `the number of recent entries, at most ${AUDIT_CHANGES_KEPT}`, "100")
+    .option("--user <user>", "only for this user")
     .option("--role <role>", "about this role or its resources")
-    .option("--since <time>", "from then on: 2026-05-04T02:00, or 90min, 12h, 3d ago")
+    .option("--since <time>", "since this time: 2026-05-04T02:00, or 90min, 12h, 3d ago")
     .option("--until <time>", "before then")
     .option("--utc", "times in UTC")
     .action(showAudit);

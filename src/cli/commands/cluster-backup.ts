@@ -17,13 +17,13 @@ const PLAN_LIMIT_MS = 1_800_000;
 
 /** What is kept in the Cluster Database, in a file, and back. */
 export function backupCommands(cluster: Program): void {
-  asking(cluster.command("backup").argument("<file>", "a new or older backup; - is the standard output"))
-    .description("save what the cluster keeps: roles, settings, users, database; secrets are encrypted")
+  asking(cluster.command("backup").argument("<file>", "the file to write or overwrite; - for standard output"))
+    .description("back up roles, settings, users and the database; secrets are encrypted")
     .action(backup);
-  changing(cluster.command("restore").argument("<file>", "a backup; - is the standard input"))
-    .description("make the cluster what it was when a backup was made; what is as it was runs on")
-    .option("--delete", "also delete what the backup does not name, and end what runs of it")
-    .option("--key <file>", "of a backup of another cluster: the file 'key' from the directory of one of its nodes")
+  changing(cluster.command("restore").argument("<file>", "a backup; - for standard input"))
+    .description("restore the cluster from a backup; unchanged roles keep running")
+    .option("--delete", "also stop and delete objects that are not in the backup")
+    .option("--key <file>", "for a backup of another cluster: the file 'key' from the directory of one of its nodes")
     .option("--from-witness", "<file> is the disk of a witness on this machine: its id or its device")
     .action(restore);
 }
@@ -68,7 +68,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   if (options.json === true) json(plan);
   else for (const { words } of plan.commands) data(words);
   const isSame = plan.commands.length + plan.obstacles.length === 0;
-  talk(isSame ? "The cluster is as the backup says." : "Nothing was changed.");
+  talk(isSame ? "The cluster matches the backup." : "Nothing was changed.");
 }
 
 async function readWitness(disk: string): Promise<string> {
@@ -87,11 +87,11 @@ function parse(text: string, file: string): ClusterBackup {
   } catch (error) {
     throw new MusterError(
       "MUSTER_INVALID_ARGUMENT",
-      { field: file, problem: "it is no backup, or a part of one; the configuration as YAML goes to: cluster apply" },
+      { field: file, problem: "it is not a complete backup; for a YAML configuration, use: cluster apply" },
       { cause: error },
     );
   }
   if (found?.format !== BACKUP_FORMAT)
-    throw invalid(file, `it is no backup that this release knows (format ${String(found?.format)})`);
+    throw invalid(file, `it is not a backup that this release knows (format ${String(found?.format)})`);
   return found as ClusterBackup;
 }

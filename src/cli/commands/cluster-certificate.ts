@@ -17,7 +17,7 @@ interface CertificateOptions extends ChangeOptions {
 export function certificateCommand(cluster: Program): void {
   changing(cluster.command("certificate").argument("[files...]", "the certificate with its chain, and the key: PEM"))
     .description("set or renew the certificate that browsers and tools trust, on all nodes, without a restart")
-    .option("--remove", "show the cluster's own again")
+    .option("--remove", "use the cluster's own certificate again")
     .action(setCertificate);
 }
 
@@ -37,8 +37,8 @@ async function setCertificate(files: readonly string[], options: CertificateOpti
   if (options.json === true) return json({ names: certificate?.names ?? null, until });
   talk(
     certificate === null
-      ? "The nodes show the cluster's own certificate again."
-      : `All nodes show it from now on: ${certificate.names}, until ${until!.slice(0, 10)}.`,
+      ? "The nodes use the cluster's own certificate again."
+      : `All nodes use it from now on: ${certificate.names}, until ${until!.slice(0, 10)}.`,
   );
 }
 

@@ -39,7 +39,7 @@ export function clusterCreateCommand(cluster: Program): void {
   )
     .option(
       "--address <address>",
-      "an address of the cluster's own, ADDRESS/LENGTH: its API answers there from whichever node has the core group",
+      "the cluster address, ADDRESS/LENGTH: the node that owns the core group serves the API there",
     )
     .option(
       "--dns <property...>",
@@ -49,7 +49,7 @@ export function clusterCreateCommand(cluster: Program): void {
     .option("--witness <words...>", "the witness, as with muster witness set: its kind, then NAME=VALUE")
     .option(
       "--primary-key-file <file>",
-      "PrimaryKey of the witness is the first line of this file; - is the standard input",
+      "PrimaryKey of the witness is the first line of this file; - for standard input",
     )
     .addOption(
       new Option("--profile <profile>", "how soon a lost node is detected: standard 1.2 s, fast 0.6 s, slow 5.6 s")
@@ -118,7 +118,7 @@ async function configure(directory: string, core: CoreGroup | null, witness: New
     if (core !== null) await createCoreGroup(await connect({ directory }), core);
     if (witness !== null) await (await connect({ directory })).command({ verb: "quorum.set", witness });
   } catch (error) {
-    talk("The cluster runs, but it is not fully configured. Correct what follows, or end it: muster cluster destroy");
+    talk("The cluster is running, but not fully configured. Fix the error below, or run: muster cluster destroy");
     throw error;
   }
 }

@@ -15,20 +15,20 @@ import { restartPending } from "../restart-pending.ts";
 
 /** As `diff` says it. */
 const DIFFERS_EXIT_CODE = 1;
-const FILE = "a YAML file; - is the standard input";
+const FILE = "a YAML file; - for standard input";
 
 /** The configuration of the cluster as a file. */
 export function documentCommands(cluster: Program): void {
-  asking(cluster.command("export").argument("[file]", "it keeps its comments; without one, it is printed"))
+  asking(cluster.command("export").argument("[file]", "comments in it are preserved; default: standard output"))
     .description("write the configuration to a file")
     .action(exportTo);
   asking(cluster.command("diff").argument("<file>", FILE))
-    .description("show the commands that would make the cluster what a file says; exit code 1 when there are any")
-    .option("--delete", "also delete what the file does not name")
+    .description("show the commands that would make the cluster match a file; exit 1 if there are any")
+    .option("--delete", "also delete objects that are not in the file")
     .action(diff);
   changing(cluster.command("apply").argument("<file>", FILE))
-    .description("make the cluster what a file says")
-    .option("--delete", "also delete what the file does not name, and end what runs of it")
+    .description("apply a configuration file")
+    .option("--delete", "also stop and delete objects that are not in the file")
     .option("--restart", "then restart the resources of the file's roles that still run with former values")
     .option("--force", "also create or change resources that no node can run yet")
     .action(apply);
@@ -99,7 +99,7 @@ async function diff(file: string, options: DiffOptions): Promise<void> {
 }
 
 function unchangedText({ restartPending: pending = [] }: DocumentChanges): string {
-  return pending.length === 0 ? "The cluster is as the file says." : "The configuration is as the file says.";
+  return pending.length === 0 ? "The cluster matches the file." : "The configuration matches the file.";
 }
 
 export function talkOfOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
@@ -149,8 +149,8 @@ async function carryOut(
     if (plan !== null) return printPlan(options, plan);
     return talk(
       commands.length === 0
-        ? "The cluster is as the file says."
-        : `Nothing was changed. What follows from more than ${REHEARSED_MAX} commands is not worked out.`,
+        ? "The cluster matches the file."
+        : `Nothing was changed. The effect of more than ${REHEARSED_MAX} commands is not simulated.`,
     );
   }
   for (const { command, words } of commands) {
@@ -159,5 +159,5 @@ async function carryOut(
     for (const change of done.changes ?? []) talk(`  ${changeText(change)}`);
   }
   if (options.json === true) json(changes);
-  talk(commands.length === 0 ? unchangedText(changes) : "Done. How it is: muster status");
+  talk(commands.length === 0 ? unchangedText(changes) : "Done. Check the result: muster status");
 }

@@ -16,8 +16,8 @@ import { clusterDomainCommands } from "./domain.ts";
 
 /** Properties of the cluster as a whole; `muster status` says how it is. */
 export function clusterCommands(program: Program): Program {
-  const cluster = program.command("cluster").description("the cluster as a whole: create it, set it, end it");
-  asking(cluster.command("show").description("the properties of the cluster and their values")).action(
+  const cluster = program.command("cluster").description("create, configure, back up and stop the cluster");
+  asking(cluster.command("show").description("show the properties of the cluster")).action(
     async (options: CommonOptions) => {
       const one = await (await connect(options)).ask("cluster show");
       print(

@@ -17,5 +17,5 @@ export function consoleCommand(program: Program): void {
 
 export function printLink(options: CommonOptions, link: ConsoleLink): void {
   print(options, link, () => link.url);
-  talk(`It logs one browser in as you, once, until ${moment(link.untilWallMs, false)}.`);
+  talk(`The link logs you in once, and is valid until ${moment(link.untilWallMs, false)}.`);
 }

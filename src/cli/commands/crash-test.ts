@@ -24,10 +24,10 @@ const ASK_EVERY_MS = 100;
 /** `role crash-test NAME`: the owner really crashes, and clients say how that was. */
 export function crashTestCommand(role: Program): void {
   asking(role.command("crash-test").argument("<role>", "a role that is online"))
-    .description("kill the Cluster Service of the role's owner, and tell what clients saw")
-    .option("--url <url>", "what clients ask: http://…, https://… or tcp://HOST:PORT; default its HealthCheckUrl")
-    .option("--by-hand", "end the owner yourself, for example by its power switch")
-    .option("--yes", "do it: the role is interrupted")
+    .description("kill the Cluster Service of the role's owner, and measure the outage")
+    .option("--url <url>", "the URL to probe: http://…, https://… or tcp://HOST:PORT; default its HealthCheckUrl")
+    .option("--by-hand", "take the owner down yourself, for example by powering it off")
+    .option("--yes", "confirm that the role may be interrupted")
     .action(crashTest);
 }
 
@@ -41,8 +41,8 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
   if (!(await isAnswering(target)))
     throw invalid("--url", `${target.href} does not answer from here, although '${role.name}' is online`);
   if (options.yes !== true && options.byHand !== true)
-    throw invalid("--yes", `${owner} will crash, and '${role.name}' is interrupted. If that may be, add --yes`);
-  if (options.byHand === true) talk(`Clients ask ${target.href}. End ${owner} now.`);
+    throw invalid("--yes", `${owner} will crash, and '${role.name}' will be interrupted. To confirm, add --yes`);
+  if (options.byHand === true) talk(`Probing ${target.href}. Take ${owner} down now.`);
   else await client.send("POST", `/v1/nodes/${encodeURIComponent(owner)}/crash`);
   const moved = untilElsewhere(client, role, owner);
   const { longestMs, attempts, failed } = await watchAnswers(target, moved, LIMIT_MS);
@@ -57,7 +57,7 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
     longestMs === null
       ? `'${role.name}' went from ${owner} to ${node}. All ${attempts} clients were answered.`
       : `'${role.name}' went from ${owner} to ${node}. Clients had no answer for ${duration(longestMs)} ` +
-          `(${failed} of ${attempts}). Why so long: muster events`,
+          `(${failed} of ${attempts}). Details: muster events`,
   );
 }
 
@@ -68,7 +68,10 @@ async function targetOf(client: ClusterClient, role: GroupView, given: string | 
   const found = given ?? urls.find(Boolean);
   const text = String(found ?? "");
   if (!/^(https?|tcp):\/\//i.test(text) || !URL.canParse(text))
-    throw invalid("--url", `say what clients of '${role.name}' ask: http://ADDRESS:PORT/ or tcp://ADDRESS:PORT`);
+    throw invalid(
+      "--url",
+      `specify the URL that clients of '${role.name}' use: http://ADDRESS:PORT/ or tcp://ADDRESS:PORT`,
+    );
   return new URL(text);
 }
 

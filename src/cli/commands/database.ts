@@ -22,23 +22,23 @@ function changeText(change: Change): string {
     ({ key, value }) => `${change.at}  ${key} ${value === null ? "was deleted" : `= ${JSON.stringify(value.value)}`}`,
   );
   return [
-    ...(change.readAgain ? [`${change.at}  changes may have been missed: read again what matters`] : []),
+    ...(change.readAgain ? [`${change.at}  changes may have been missed: read the keys again`] : []),
     ...lines,
   ].join("\n");
 }
 
 export function databaseCommands(program: Program): void {
-  const database = program.command("kv").description("the free part of the Cluster Database");
+  const database = program.command("kv").description("a replicated key-value store for your own scripts");
 
-  asking(database.command("list").argument("[prefix]", "keys that begin so", "").description("keys")).action(
-    async (prefix: string, options: CommonOptions) => {
-      const keys = await (await connect(options)).get<string[]>("/v1/database", { query: { prefix } });
-      if (options.json) json(keys);
-      else for (const key of keys) data(key);
-    },
-  );
+  asking(
+    database.command("list").argument("[prefix]", "only keys with this prefix", "").description("list keys"),
+  ).action(async (prefix: string, options: CommonOptions) => {
+    const keys = await (await connect(options)).get<string[]>("/v1/database", { query: { prefix } });
+    if (options.json) json(keys);
+    else for (const key of keys) data(key);
+  });
 
-  asking(database.command("get").argument("<key>").description("a value, as new as the cluster")).action(
+  asking(database.command("get").argument("<key>").description("print the current value of a key")).action(
     async (key: string, options: CommonOptions) => {
       const value = await (
         await connect(options)
@@ -49,7 +49,7 @@ export function databaseCommands(program: Program): void {
   );
 
   asking(
-    database.command("watch").argument("[prefix]", "keys that begin so", "").description("changes as they happen"),
+    database.command("watch").argument("[prefix]", "only keys with this prefix", "").description("follow changes"),
   ).action(async (prefix: string, options: CommonOptions) => {
     const client = await connect(options);
     for await (const change of client.stream<Change>("/v1/database/changes", { prefix })) {
@@ -59,7 +59,7 @@ export function databaseCommands(program: Program): void {
   });
 
   changing(database.command("set").argument("<key>").argument("<value>").description("set a value"))
-    .option("--if-equal <value>", "only when the value now is this")
+    .option("--if-equal <value>", "only if the key has this value")
     .option("--if-absent", "only when there is no such key")
     .action((key: string, value: string, options: SetOptions) => {
       const text = (of: string): DatabaseValue => ({ type: "string", value: of });

@@ -28,10 +28,10 @@ export function destroyCommand(cluster: Program): void {
   cluster
     .command("destroy")
     .description("delete the cluster that this machine is a node of")
-    .option("--force", "also when it has roles: they are taken offline and forgotten")
+    .option("--force", "also stop and delete any roles")
     .option("--dry-run", "show what would happen, change nothing")
     .option("--json", "print JSON")
-    .option("--directory <dir>", "where this machine keeps its membership")
+    .option("--directory <dir>", "the state directory of this machine")
     .action(async (options: DestroyOptions) => {
       requireRoot("Destroying a cluster");
       const directory = directoryOf(options);
@@ -54,7 +54,7 @@ export function destroyCommand(cluster: Program): void {
         if (options.json === true) json(plan);
         else
           data(
-            `Roles that would be taken offline and forgotten: ${list(roles)}.\nNodes that would be evicted: ` +
+            `Roles that would be taken offline and deleted: ${list(roles)}.\nNodes that would be evicted: ` +
               `${list(plan.evicted)}; last this one, ${host.node}.`,
           );
         return;

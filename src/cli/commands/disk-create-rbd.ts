@@ -76,7 +76,7 @@ export async function createImage(name: string, options: CreateImageOptions): Pr
   const found = await inspect(client, image, { name, disk: image.id, fileSystem })
     .then(async (result) => (await planToAdd(client, result.command), result))
     .catch((error: unknown) => {
-      talk(`The image stays in Ceph. To go on with it later: muster disk add ${quoteWord(name)} ${image.id}`);
+      talk(`The image stays in Ceph. To add it later: muster disk add ${quoteWord(name)} ${image.id}`);
       throw error;
     });
   return addDisk(client, found.command, options, monotonicMs() + limitMs, found.warnings);

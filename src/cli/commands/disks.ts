@@ -23,12 +23,12 @@ import { fenceTestCommand } from "./fence-test.ts";
 
 export function diskCommands(program: Program): void {
   const disk = program.command("disk").description("cluster disks: data that follows its role");
-  asking(disk.command("list").description("the cluster disks"))
-    .option("--available", "the disks that the nodes see and that are no cluster disks")
+  asking(disk.command("list").description("list cluster disks"))
+    .option("--available", "list the disks that could be added")
     .action((options: CommonOptions & { readonly available?: true }) =>
       options.available === true ? listAvailable(options) : listDisks(options),
     );
-  asking(disk.command("show").argument("<name>").description("one disk, with its copies and operations")).action(
+  asking(disk.command("show").argument("<name>").description("show a disk, with its copies and operations")).action(
     showDisk,
   );
   createCommand(disk);
@@ -53,7 +53,7 @@ export function diskCommands(program: Program): void {
     .option("--force", "erase what is on the new device")
     .action(replaceCopy);
   changing(disk.command("remove").argument("<name>"))
-    .description("Take an offline disk out of the cluster; its data stay on it")
+    .description("Take an offline disk out of the cluster; its data stays on it")
     .action(remove);
   fenceTestCommand(disk);
   declaredCommands(disk);
@@ -141,6 +141,7 @@ async function remove(name: string, options: ChangeOptions): Promise<void> {
   if (options.dryRun === true) return printPlan(options, await client.whatIf([{ what: "command", command }]));
   await client.command(command, { timeoutMs: limitMs });
   if (options.json === true) print(options, disk, () => disk.name);
-  const reserved = disk.driver === "scsi" ? " So is its reservation: docs/how-to/disks.md says how to clear that." : "";
-  talk(`Removed disk '${disk.name}'. Its data are still on it.${reserved}`);
+  const reserved =
+    disk.driver === "scsi" ? " So is its reservation: docs/how-to/disks.md shows how to clear that." : "";
+  talk(`Removed disk '${disk.name}'. Its data is still on it.${reserved}`);
 }

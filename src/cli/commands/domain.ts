@@ -34,7 +34,7 @@ interface JoinOptions extends DomainOptions {
 
 export function clusterDomainCommands(cluster: Program): void {
   asking(cluster.command("domain"))
-    .description("the Active Directory domain of the cluster, and its names there")
+    .description("show the Active Directory domain of the cluster, and its names there")
     .action(async (options: CommonOptions) => {
       const view = await (await connect(options)).ask("cluster domain");
       print(options, view, () => domainText(view));
@@ -42,7 +42,7 @@ export function clusterDomainCommands(cluster: Program): void {
   changing(cluster.command("join-domain").argument("<domain>", "its name in DNS"))
     .description("give the cluster a computer account in Active Directory, or repair that account")
     .option("--user <name>", "who may create or use the account; the password is not stored", "Administrator")
-    .option("--password-file <path>", "its first line, - for the standard input; default: ask")
+    .option("--password-file <path>", "read the password from this file, - for standard input; default: prompt")
     .option("--name <name>", "of the account, at most 15 characters; default: the name of the cluster")
     .option(...OU)
     .action(async (domain: string, options: JoinOptions) => {

@@ -29,18 +29,18 @@ const EVENTS_MAX = 1_000;
 const CODE_MAX = 99_999;
 
 export function eventCommands(program: Program): void {
-  asking(program.command("events").description("show what happened; -f continues"))
-    .option("-f, --follow", "continue as things happen, also when the node that answers fails")
-    .option("-n, --lines <count>", `the newest so many, at most ${EVENTS_MAX}`, "100")
-    .addOption(new Option("--level <level>", "this and worse").choices(EVENT_LEVELS))
-    .option("--role <role>", "of this role")
-    .option("--node <node>", "of this node")
-    .option("--resource <resource>", "of this resource")
-    .option("--since <time>", "from then on: 2026-05-04T02:00, or 90min, 12h, 3d ago")
+  asking(program.command("events").description("show the event log"))
+    .option("-f, --follow", "follow new events, switching nodes if one fails")
+    .option("-n, --lines <count>", `the number of recent entries, at most ${EVENTS_MAX}`, "100")
+    .addOption(new Option("--level <level>", "minimum severity").choices(EVENT_LEVELS))
+    .option("--role <role>", "only for this role")
+    .option("--node <node>", "only for this node")
+    .option("--resource <resource>", "only for this resource")
+    .option("--since <time>", "since this time: 2026-05-04T02:00, or 90min, 12h, 3d ago")
     .option("--until <time>", "before then")
     .option("--code <number>", "with this number")
     .option("--after <id>", "after this event (see --json)")
-    .option("--before <id>", "before this event: the page before")
+    .option("--before <id>", "only events before this one, for paging")
     .option("--utc", "times in UTC")
     .action(showEvents);
 }

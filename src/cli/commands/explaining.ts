@@ -16,10 +16,10 @@ export function explainingCommands(program: Program, create: () => Program): voi
     program
       .command("why")
       .argument("<name>", "a role, a resource, a node, or 'quorum'")
-      .description("explain why something is as it is, and what would change it"),
+      .description("explain the state of a role, resource, node or the quorum"),
   )
-    .option("--of <kind>", "role, resource or node, when a name could be several")
-    .option("--at <time>", "as it was then: 02:00, 2026-05-04T02:00, or 12h ago")
+    .option("--of <kind>", "role, resource or node, if the name is ambiguous")
+    .option("--at <time>", "explain the state at this time: 02:00, 2026-05-04T02:00, or 12h ago")
     .action(async (name: string, options: CommonOptions & { readonly of?: string; readonly at?: string }) => {
       const client = await connect(options);
       if (options.at !== undefined) {
@@ -34,13 +34,13 @@ export function explainingCommands(program: Program, create: () => Program): voi
   asking(
     program
       .command("what-if")
-      .argument("<words...>", "what is assumed; several with 'then' between")
+      .argument("<words...>", "a failure or command; separate several with 'then'")
       .allowUnknownOption()
-      .description("show what would happen, without doing it"),
+      .description("simulate a failure or a command without changing anything"),
   )
     .addHelpText(
       "after",
-      `\nWhat may be assumed:\n${HYPOTHESES.map(([form, meaning]) => `  ${form}\n      ${meaning}`).join("\n")}`,
+      `\nScenarios:\n${HYPOTHESES.map(([form, meaning]) => `  ${form}\n      ${meaning}`).join("\n")}`,
     )
     .action(async (words: string[], options: CommonOptions, command: Program) => {
       const steps = await parseHypotheses(withDashes(words, wordsAfterDashes(command)), { create, options });

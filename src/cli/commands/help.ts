@@ -14,7 +14,7 @@ export function helpCommand(program: Program): void {
   program
     .command("help")
     .argument("[words...]", "a command of Muster, or one of PowerShell, cluster.exe, pcs or crm")
-    .description("show help, also for what you know from other clusters")
+    .description("show help, or the equivalent of a Windows or Pacemaker command")
     .option("--all", "list all commands, not only the everyday ones")
     .action((words: readonly string[], { all }: { readonly all?: true }) => {
       const own = commandNamed(program, words);
@@ -23,7 +23,7 @@ export function helpCommand(program: Program): void {
       if (known.length === 0)
         throw new MusterError("MUSTER_INVALID_ARGUMENT", {
           field: words.join(" "),
-          problem: "there is no such command, neither here nor among those that are known from elsewhere",
+          problem: "there is no such command in Muster, and no known equivalent",
           next: "All commands: muster help --all",
         });
       data(known.slice(0, SHOWN_MAX).map(textOf).join("\n"));

@@ -30,14 +30,14 @@ const LINES_MAX = 1_000;
 
 /** What happened, from what a node was told and decided. */
 export function historyCommands(program: Program): void {
-  const history = program.command("history").description("show what was decided and why, also last night");
+  const history = program.command("history").description("show past decisions and their reasons");
 
-  asking(history.command("list").description("what came in and what followed, oldest first"))
-    .option("--since <time>", "from then on: 2026-05-04T02:00, or 90min, 12h, 3d ago")
+  asking(history.command("list").description("list inputs and their effects, oldest first"))
+    .option("--since <time>", "since this time: 2026-05-04T02:00, or 90min, 12h, 3d ago")
     .option("--until <time>", "before then")
-    .option("--about <name>", "of this role, resource or node")
-    .option("--limit <count>", "the newest so many", "100")
-    .option("--all", "also reports of nodes that nothing followed from")
+    .option("--about <name>", "only for this role, resource or node")
+    .option("--limit <count>", "the number of recent entries", "100")
+    .option("--all", "include node reports that had no effect")
     .option("--utc", "times in UTC")
     .action(listHistory);
 
@@ -45,7 +45,7 @@ export function historyCommands(program: Program): void {
     history
       .command("show")
       .argument("<entry>", "epoch.index, as in the list")
-      .description("one entry: what came in, what was decided and ordered"),
+      .description("show the input, decision and actions of an entry"),
   ).action(async (id: string, options: CommonOptions) => {
     if (!/^\d+\.\d+$/.test(id))
       throw new MusterError("MUSTER_INVALID_ARGUMENT", {
@@ -60,19 +60,17 @@ export function historyCommands(program: Program): void {
   asking(
     history
       .command("failovers")
-      .argument("[id]", "one of the list: step by step")
-      .description("what took the time of each failover and move, in milliseconds"),
+      .argument("[id]", "show the steps of this failover")
+      .description("show the timing of each failover and move, in milliseconds"),
   )
     .option("--role <name>", "only those of this role")
-    .option("--since <time>", "from then on: 2026-05-04T02:00, or 90min, 12h, 3d ago")
+    .option("--since <time>", "since this time: 2026-05-04T02:00, or 90min, 12h, 3d ago")
     .option("--until <time>", "before then")
-    .option("--limit <count>", "the newest so many", "20")
+    .option("--limit <count>", "the number of recent entries", "20")
     .option("--utc", "times in UTC")
     .action(listFailovers);
 
-  asking(
-    history.command("replay").description("the cluster as it was at a moment; with --why, why a role was where it was"),
-  )
+  asking(history.command("replay").description("show the cluster at a past time; --why explains a role's placement"))
     .requiredOption("--at <time>", "2026-05-04T02:00, 02:00, or 90min, 12h, 3d ago")
     .option("--why <group>", "explain this role as it was then")
     .action(async (options: CommonOptions & { readonly at: string; readonly why?: string }) => {
@@ -93,7 +91,7 @@ async function listHistory(options: ListOptions): Promise<void> {
   };
   const lines = await (await connect(options)).get<HistoryLine[]>("/v1/history", { query });
   if (options.json === true) return json(lines);
-  if (lines.length === 0) return data("Nothing is kept of that time.");
+  if (lines.length === 0) return data("There is no history for that period.");
   const rows = lines.map(({ wallTimeMs, id, orders, moves, text }) => [
     moment(wallTimeMs, options.utc),
     id,
@@ -101,7 +99,7 @@ async function listHistory(options: ListOptions): Promise<void> {
     String(moves),
     text,
   ]);
-  data(table(["TIME", "ENTRY", "ORDERS", "MOVES", "WHAT CAME IN"], rows));
+  data(table(["TIME", "ENTRY", "ORDERS", "MOVES", "INPUT"], rows));
 }
 
 async function listFailovers(id: string | undefined, options: FailoverOptions): Promise<void> {
@@ -118,11 +116,11 @@ async function listFailovers(id: string | undefined, options: FailoverOptions): 
   const { answer, missing } = await client.getOfAll<readonly Failover[]>("/v1/failovers", { query });
   const [first] = answer;
   if (options.json === true) json(answer);
-  else if (first === undefined) data("No failover or move is known of that time.");
+  else if (first === undefined) data("No failover or move was recorded in that period.");
   else
     data(id === undefined ? failoversText(answer, options.utc === true) : waterfallText(first, options.utc === true));
   if (first !== undefined && id === undefined && options.json !== true)
-    talk(`One of them step by step: muster history failovers ${answer.at(-1)!.id}`);
+    talk(`Show the steps of one: muster history failovers ${answer.at(-1)!.id}`);
   talkOfMissing(missing, "its own measurements");
 }
 
@@ -138,14 +136,12 @@ export function pastOf(
 function entryText({ id, kind, stamp, input, decision }: HistoryEntry): string {
   const parts = [
     `${moment(stamp.wallTimeMs)}  entry ${id} (${kind})`,
-    `What came in:\n  ${input === "" ? "(too large to be kept)" : input}`,
+    `Input:\n  ${input === "" ? "(too large to be kept)" : input}`,
   ];
   if (decision.refusal !== null) parts.push(`It was refused: ${decision.refusal}`);
   if (decision.events.length > 0)
-    parts.push(
-      `What was decided:\n${decision.events.map((event) => `  ${event.level.padEnd(11)} ${event.text}`).join("\n")}`,
-    );
-  if (decision.orders.length > 0) parts.push(`What was ordered:\n${decision.orders.map(orderText).join("\n")}`);
+    parts.push(`Decision:\n${decision.events.map((event) => `  ${event.level.padEnd(11)} ${event.text}`).join("\n")}`);
+  if (decision.orders.length > 0) parts.push(`Actions:\n${decision.orders.map(orderText).join("\n")}`);
   return parts.join("\n\n");
 }
 

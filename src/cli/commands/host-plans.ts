@@ -61,8 +61,8 @@ export function planCreate(
     ],
     notes: [
       ...notes,
-      ...(address === null ? [] : [`Whether another machine has ${address} is seen when it is brought online.`]),
-      ...(witness === null ? [] : ["Whether the witness works is seen when it is tried: that writes to it."]),
+      ...(address === null ? [] : [`Whether another machine has ${address} is checked when it is brought online.`]),
+      ...(witness === null ? [] : ["The witness is not tested in a dry run, because the test writes to it."]),
     ],
   };
 }
@@ -80,8 +80,8 @@ export async function planJoin(options: JoinOptions, start: boolean, notes: read
     ],
     notes: [
       ...notes,
-      "Whether the token still counts, and whether the cluster takes this name, these addresses and this machine's " +
-        "clock, is seen when it is used.",
+      "Whether the token is valid, and whether the cluster accepts this name, these addresses and this machine's " +
+        "clock, is checked when it is used.",
     ],
   };
 }
@@ -100,7 +100,7 @@ export async function planStart(directory: string, how: StartHow, clearQuarantin
       `The Cluster Service of ${node} would be started ` +
         `${unit === null ? "as a process of its own" : `by systemd (${unit})`}.`,
       ...(how === undefined ? [] : [said[how]]),
-      ...(clearQuarantine ? [`${node} would be let host roles again, should it be quarantined.`] : []),
+      ...(clearQuarantine ? [`Any quarantine of ${node} would be cleared.`] : []),
     ],
     notes:
       data === null
@@ -128,8 +128,8 @@ export async function planStop(directory: string): Promise<MachinePlan> {
       moves === null
         ? roles.length === 0
           ? []
-          : [`These roles would end with it, as no other node is in its view: ${list(roles)}.`]
-        : ["Its roles would leave first, as DrainOnShutdown says, and its vote would move."];
+          : [`These roles would stop with it, as no other node is in its view: ${list(roles)}.`]
+        : ["Its roles would leave first, according to DrainOnShutdown, and its vote would move."];
     return {
       facts: { ...facts, runs: true, roles, plan: moves },
       steps: [...first, stopped],
@@ -139,7 +139,7 @@ export async function planStop(directory: string): Promise<MachinePlan> {
     return {
       facts: { ...facts, runs: true, roles: null, plan: null },
       steps: [stopped],
-      notes: [`What would become of its roles cannot be said: ${MusterError.from(error).message}`],
+      notes: [`The effect on its roles cannot be predicted: ${MusterError.from(error).message}`],
     };
   }
 }

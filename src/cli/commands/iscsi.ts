@@ -27,9 +27,9 @@ export function iscsiCommands(program: Program): void {
     waiting(noun.command(verb).argument("<name>").description(words)).option("--role <name>", "if there are several");
   const listing = (noun: Program, words: string): Program =>
     asking(noun.command("list").description(words)).option("--role <name>", "only those of this role");
-  listing(target, "the targets of all roles").action(listTargets);
+  listing(target, "list the targets of all roles").action(listTargets);
   withChapOptions(about(target, "add", "Add a target to a role that was created with --template iscsi-target"))
-    .option("--initiators <names>", "the iSCSI names of those that may log in, with commas")
+    .option("--initiators <names>", "the iSCSI names of those that may log in, comma-separated")
     .option("--iqn <name>", "its iSCSI name; default: made of the names of the cluster, role and target")
     .action(addTarget);
   withChapOptions(about(target, "set", "Change who may log in to a target"))
@@ -37,7 +37,7 @@ export function iscsiCommands(program: Program): void {
     .option("--remove-initiators <names>", "they lose their sessions and reservations at once")
     .action(setTarget);
   about(target, "remove", "Remove a target that has no virtual disks").action(removeTarget);
-  listing(disk, "the virtual disks of all roles").action(listDisks);
+  listing(disk, "list the virtual disks of all roles").action(listDisks);
   about(disk, "add", "Add a virtual disk to a target. If its file exists, its data is kept")
     .requiredOption("--target <name>", "the target that serves it")
     .requiredOption("--size <size>", "such as 20G")
@@ -53,7 +53,7 @@ export function iscsiCommands(program: Program): void {
 function withChapOptions(command: Program): Program {
   return command
     .option("--chap-user <name>", "initiators must log in with this name and the secret; '' turns CHAP off")
-    .option("--chap-secret-file <file>", "its first line is the secret; - is the standard input; default: ask")
+    .option("--chap-secret-file <file>", "its first line is the secret; - for standard input; default: ask")
     .option("--mutual-user <name>", "the target answers with this name and its own secret; '' turns that off")
     .option("--mutual-secret-file <file>", "its first line is the target's secret");
 }
@@ -141,7 +141,7 @@ async function chooseRole(client: ClusterClient, command: WithoutGroup<IscsiComm
   );
   if (roles.length === 1) return roles[0]!;
   if (having.length === 1 && command.verb !== "iscsi.target-add") return having[0]!.role;
-  throw invalid("--role", `say which ${ISCSI_TARGET_SERVER}: ${list(roles)}`);
+  throw invalid("--role", `specify which ${ISCSI_TARGET_SERVER}: ${list(roles)}`);
 }
 
 interface Subject {

@@ -8,15 +8,13 @@ import { data, duration, json, list } from "../output.ts";
 /** Why this node may serve now, and for how long. */
 export function leaseCommands(program: Program): void {
   const lease = program.command("lease", { hidden: true }).description("what keeps an address from being served twice");
-  asking(
-    lease
-      .command("show")
-      .description("the lease of the node that answers: its lengths, what is left, and the gate in the kernel"),
-  ).action(async (options: CommonOptions) => {
-    const view = await (await connect(options)).get<LeaseView>("/v1/lease");
-    if (options.json) json(view);
-    else data(leaseText(view));
-  });
+  asking(lease.command("show").description("show the timing of this node's lease, the time left, and the gate")).action(
+    async (options: CommonOptions) => {
+      const view = await (await connect(options)).get<LeaseView>("/v1/lease");
+      if (options.json) json(view);
+      else data(leaseText(view));
+    },
+  );
 }
 
 function leaseText(view: LeaseView): string {

@@ -29,7 +29,7 @@ interface AddOptions extends CommonOptions, SshOptions {
 
 /** How machines become nodes, and how they stop being ones. */
 export function membershipCommands(node: Program): void {
-  asking(node.command("token").description("make a token with which one machine may join the cluster, once"))
+  asking(node.command("token").description("create a single-use token for joining the cluster"))
     .option("--valid <time>", "how long it is valid: 30m, 2h", "60m")
     .action(async (options: CommonOptions & { readonly valid: string }) => {
       const issued = await issueToken(options, options.valid);
@@ -50,8 +50,8 @@ export function membershipCommands(node: Program): void {
     asking(
       node
         .command("add")
-        .argument("<machine>", "as ssh knows it")
-        .description("tell a machine over ssh to join the cluster"),
+        .argument("<machine>", "its ssh destination")
+        .description("add a machine to the cluster over ssh"),
     ),
   )
     .option("--dry-run", "show what would happen, change nothing")
@@ -59,10 +59,8 @@ export function membershipCommands(node: Program): void {
     .action((name: string, options: AddOptions) =>
       options.configurationOnly === true ? addName(name, options) : add(name, options),
     );
-  changingMachine(
-    node.command("reset").description("make this machine forget that it was a node; its service must be stopped"),
-  )
-    .option("--force", "also when the cluster may still count on it")
+  changingMachine(node.command("reset").description("delete this machine's membership; its service must be stopped"))
+    .option("--force", "even if the node has not been removed from the cluster")
     .action(reset);
 }
 
@@ -114,7 +112,7 @@ async function add(host: string, options: AddOptions): Promise<void> {
     return showMachinePlan(
       {
         facts: { cluster: name, machine: host },
-        steps: [`A token would be made, and ${host} would be told over ssh: muster node join TOKEN`],
+        steps: [`A token would be created, and ${host} would run this over ssh: muster node join TOKEN`],
         notes: ["The machine checks the rest when it joins. On it: muster node join TOKEN --dry-run"],
       },
       options,
@@ -125,7 +123,7 @@ async function add(host: string, options: AddOptions): Promise<void> {
 }
 
 async function reset(options: MachineChangeOptions & { readonly force?: boolean }): Promise<void> {
-  requireRoot("Forgetting a membership");
+  requireRoot("Resetting a node");
   const directory = directoryOf(options);
   if (options.dryRun === true) return showMachinePlan(await planClean(directory, options.force === true), options);
   const { host, clusterName } = ownMembership(directory);

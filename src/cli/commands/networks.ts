@@ -37,7 +37,7 @@ function networkText(one: NetworkView): string {
     headline(one),
     `Subnets: ${list(one.prefixes)}`,
     `Used by: ${usedBy(one)}; metric ${metricText(one)}`,
-    ...(one.isLink ? ["The nodes keep contact over it."] : []),
+    ...(one.isLink ? ["It carries cluster traffic."] : []),
     `Interfaces: ${list(one.interfaces)}`,
     ...(description === "" ? [] : [`Description: ${description}`]),
     ...nextLine(one.reason),

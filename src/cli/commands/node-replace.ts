@@ -39,7 +39,7 @@ export function nodeReplaceCommand(node: Program): void {
     .command("replace")
     .argument("<node>", "the node whose machine is lost")
     .description("give a lost node a new machine, with its settings and disk copies; replaces the cluster's keys")
-    .option("--with <machine>", "the new machine, as ssh knows it; default: print the command to run there")
+    .option("--with <machine>", "ssh destination of the new machine; default: print the command to run there")
     .option("--network <address...>", "its address in each network that joins the nodes; default: as for node join")
     .option("--copy <disk=device...>", "rebuild its copy of a replicated disk on this device of the new machine")
     .option("--force", "erase these devices even if they hold data")
@@ -135,7 +135,7 @@ function stepsOf(name: string, host: string | undefined, hasJoined: boolean, reb
     "The cluster's keys and root token would be replaced, as by: muster cluster rotate-keys",
     host === undefined
       ? `A command would be printed with which the new machine joins as ${name}.`
-      : `${host} would be told over ssh to join as ${name}.`,
+      : `${host} would join over ssh as ${name}.`,
   ];
   return [
     ...(hasJoined ? [`${host} is already node ${name}. Its service would be started if it does not run.`] : joining),

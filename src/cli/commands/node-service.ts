@@ -21,7 +21,7 @@ interface StopNodeOptions extends MachineChangeOptions, SshOptions {
 }
 
 const NODES = "[node...]";
-const NODES_WORDS = "default: this machine; others are told over ssh";
+const NODES_WORDS = "default: this machine; others are contacted over ssh";
 
 /** The Cluster Service, started and stopped: of this machine, or of others. */
 export function nodeServiceCommands(node: Program, program: Program): void {
@@ -47,7 +47,7 @@ export function nodeServiceCommands(node: Program, program: Program): void {
         .description("stop the service of a node; its roles leave first"),
     ),
   )
-    .option("--timeout <time>", "longest time to wait: 90s, 25m", "25m")
+    .option("--timeout <time>", "maximum time to wait: 90s, 25m", "25m")
     .action(async (names: readonly string[], options: StopNodeOptions) => {
       const limitMs = limitOf(options);
       await forNodes(names, options, ["node", "stop", "--timeout", options.timeout], () => stopOwn(options, limitMs));

@@ -64,7 +64,7 @@ function nodeText(one: NodeAnswer): string {
   if (one.faultDomain.length > 0) lines.push(`Site: ${one.faultDomain.join(", ")}`);
   if (one.quarantinedUntil !== null) {
     const until = one.quarantinedUntil === "cleared" ? "it is resumed" : new Date(one.quarantinedUntil).toISOString();
-    lines.push(`Quarantined until ${until}. To end it now: muster node resume ${one.name}`);
+    lines.push(`Quarantined until ${until}. To clear it now: muster node resume ${one.name}`);
   }
   if (one.drainStatus !== "NotInitiated") lines.push(`Drain: ${one.drainStatus}`);
   if (information === null) lines.push("Its service does not answer.");

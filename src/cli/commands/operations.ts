@@ -14,17 +14,15 @@ const ASK_MS = 500;
 const REPORT_MS = 5_000;
 
 export function operationCommands(program: Program): void {
-  const operation = program
-    .command("operation")
-    .description("work that takes long: synchronizing and checking disks, updating");
-  asking(operation.command("list").description("running and recent operations")).action(listOperations);
+  const operation = program.command("operation").description("long-running operations: disk syncs, checks and updates");
+  asking(operation.command("list").description("list running and recent operations")).action(listOperations);
   asking(operation.command("show").argument("<id>").description("one operation")).action(
     async (id: string, options: CommonOptions) =>
       printOne(options, await (await connect(options)).ask("operation show", id)),
   );
   asking(operation.command("wait").argument("<id>"))
-    .description("Wait for an operation and show its progress; the exit code says whether it has succeeded")
-    .option("--timeout <time>", "longest time to wait: 30s, 5m, 2h; default: no limit")
+    .description("Wait for an operation and show its progress; exit non-zero unless it succeeds")
+    .option("--timeout <time>", "maximum time to wait: 30s, 5m, 2h; default: no limit")
     .action(wait);
   declaredCommands(operation);
 }

@@ -6,20 +6,20 @@ import { list } from "../output.ts";
 
 /** What placement goes by: what starts after what, which roles belong together or apart, where nodes are. */
 export function placementCommands(program: Program): void {
-  orderCommands(program.command("start-order").description("orders: which roles start after which"));
-  ruleCommands(program.command("affinity").description("rules: which roles run together, and which apart"));
+  orderCommands(program.command("start-order").description("start orders: which roles start after which"));
+  ruleCommands(program.command("affinity").description("affinity rules: keep roles together or apart"));
   siteCommands(program.command("site").description("sites, racks and chassis: where the nodes are"));
 }
 
 function orderCommands(order: Program): void {
-  listCommand(order, "order", "all orders", {
+  listCommand(order, "order", "all start orders", {
     ORDER: (one) => one.name,
     READY: (one) => (one.isReady ? "yes" : "no"),
     ROLES: (one) => list(one.groups),
     "STARTS AFTER": (one) => list(one.startsAfter),
     "WAITING FOR IT": (one) => list(one.waiting),
   });
-  showCommand(order, "order", "an order, and what it waits for", (one) =>
+  showCommand(order, "order", "a start order, and what it waits for", (one) =>
     [
       `${one.name}: ${one.reason}`,
       `Roles: ${list(one.groups)}`,
@@ -31,14 +31,14 @@ function orderCommands(order: Program): void {
 }
 
 function ruleCommands(rule: Program): void {
-  listCommand(rule, "rule", "all rules, and whether they are kept", {
+  listCommand(rule, "rule", "all rules, and whether they are satisfied", {
     RULE: (one) => one.name,
     TYPE: (one) => one.type,
     ROLES: (one) => list(one.groups),
     "IN FORCE": inForce,
     KEPT: kept,
   });
-  showCommand(rule, "rule", "a rule, and whether it is kept", (one) =>
+  showCommand(rule, "rule", "a rule, and whether it is satisfied", (one) =>
     [`${one.name}: ${one.type}, ${inForce(one)}`, `Roles: ${list(one.groups)}`, `Kept: ${kept(one)}`].join("\n"),
   );
   declaredCommands(rule);

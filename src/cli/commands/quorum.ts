@@ -26,8 +26,8 @@ export interface NewWitness {
 
 /** Which nodes decide (Windows: quorum), and the witness that helps them. */
 export function quorumCommands(program: Program): void {
-  const quorum = program.command("quorum").description("votes, and what can be lost");
-  asking(quorum.command("show").description("which nodes vote, why, and what can be lost next")).action(
+  const quorum = program.command("quorum").description("quorum: votes and failure tolerance");
+  asking(quorum.command("show").description("show the votes, and which failures the cluster can survive")).action(
     async (options: CommonOptions) => {
       const view = await (await connect(options)).ask("quorum show");
       print(options, view, () => quorumText(view));
@@ -35,10 +35,10 @@ export function quorumCommands(program: Program): void {
   );
 
   const witness = program.command("witness").description("the witness: a vote outside of the nodes");
-  asking(witness.command("show").description("the witness, and whether it answers")).action(
+  asking(witness.command("show").description("show the witness and its state")).action(
     async (options: CommonOptions) => {
       const { witness: one } = await (await connect(options)).ask("quorum show");
-      print(options, one, () => (one === null ? "There is no witness: the nodes alone decide." : witnessText(one)));
+      print(options, one, () => (one === null ? "There is no witness: only the nodes vote." : witnessText(one)));
     },
   );
   changing(
@@ -47,12 +47,12 @@ export function quorumCommands(program: Program): void {
       .argument("<kind>", WitnessKinds.join(", "))
       .argument("[properties...]", "NAME=VALUE")
       .description("configure the witness; it votes once it has answered")
-      .option("--primary-key-file <file>", "PrimaryKey is the first line of this file; - is the standard input"),
+      .option("--primary-key-file <file>", "PrimaryKey is the first line of this file; - for standard input"),
   ).action((kind: string, words: string[], options: WitnessOptions) =>
     setWitness(witnessOf(kind, words, options.primaryKeyFile), options),
   );
-  changing(witness.command("remove").description("have none: the nodes alone decide")).action(
-    (options: WitnessOptions) => setWitness(null, options),
+  changing(witness.command("remove").description("remove the witness")).action((options: WitnessOptions) =>
+    setWitness(null, options),
   );
 }
 
@@ -65,7 +65,7 @@ async function setWitness(given: NewWitness | null, options: ChangeOptions): Pro
   if (options.json === true) json(await client.ask("quorum show"));
   talk(
     witness === null
-      ? "Removed the witness. The nodes alone decide."
+      ? "Removed the witness. Only the nodes vote."
       : "Configured the witness. It votes once it has answered: muster witness show",
   );
   if (options.json !== true) for (const change of done.changes ?? []) talk(`  ${changeText(change)}`);

@@ -10,7 +10,7 @@ import { talk } from "../output.ts";
 /** `resource run NAME`: a scheduled task runs now, beside its schedule. */
 export function runCommand(resource: Program): void {
   asking(resource.command("run").argument("<resource>", "a scheduled task, by name or id"))
-    .description("run a scheduled task now, where it is")
+    .description("run a scheduled task now, on its owner")
     .action(async (name: string, options: CommonOptions) => {
       const client = await connect(options);
       const task = await client.ask("resource show", name);

@@ -22,11 +22,11 @@ export function testCommand(resource: Program): void {
     resource
       .command("test")
       .argument("[NAME=VALUE...]", "its properties")
-      .description("Try a resource on this machine, without a role: start it, check it, stop it, end it"),
+      .description("Test a resource on this machine, without a role: start, check, stop and kill it"),
   )
     .option("--type <name>", "the type; see: muster resource-type list")
     .option("--module <file>", "or a module with a type of yours")
-    .option("--timeout <time>", "longest time for each step: 30s, 5m", "60s")
+    .option("--timeout <time>", "maximum time for each step: 30s, 5m", "60s")
     .addHelpText(
       "after",
       '\nExample:\n  muster resource test --type "Generic Application" CommandLine="python3 /srv/shop.py"',

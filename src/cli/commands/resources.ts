@@ -37,7 +37,7 @@ export function resourceCommands(program: Program): void {
       WHY: ({ reason, checkpoints }) =>
         checkpoints?.problem == null ? reason.text : `${reason.text} Its files are not saved.`,
     },
-    { role: { words: "of this role only", fits: (one, name) => one.group.toLowerCase() === name.toLowerCase() } },
+    { role: { words: "only for this role", fits: (one, name) => one.group.toLowerCase() === name.toLowerCase() } },
   );
   showCommand(resource, "resource", "a resource, with its properties", async (one, client) =>
     resourceText(one, (await client.ask("type list")).find(({ name }) => name === one.type)?.privateProperties ?? []),
@@ -86,9 +86,7 @@ function filesText({ checkpoints }: ResourceView): string[] {
 
 /** Resource types: what a resource can be. */
 export function typeCommands(program: Program): void {
-  const type = program
-    .command("resource-type")
-    .description("resource types: what a resource can be, and its properties");
+  const type = program.command("resource-type").description("resource types and their properties");
   typeList(type);
   newCommand(type);
   checkCommand(type);
@@ -98,7 +96,7 @@ export function typeCommands(program: Program): void {
 
 function typeList(type: Program): void {
   asking(type.command("list"))
-    .description("all types, and the OCF agents of a node that can be used as types")
+    .description("list types, and the OCF agents of a node that can be used as types")
     .action(async (options: CommonOptions) => {
       const client = await connect(options);
       const [types, agents] = await Promise.all([client.ask("type list"), client.ask("agent list")]);
@@ -108,7 +106,7 @@ function typeList(type: Program): void {
         types,
         () =>
           table(
-            ["TYPE", "FROM", "WHAT IT IS"],
+            ["TYPE", "FROM", "DESCRIPTION"],
             types.map((one) => [one.name, originOf(one), one.description]),
           ) + (unused.length === 0 ? "" : `\n\n${agentsText(unused)}`),
         () => types.map(({ name }) => name),
@@ -152,7 +150,7 @@ function checkCommand(type: Program): void {
 /** After a module was copied to the nodes, or changed there. */
 function reloadCommand(type: Program): void {
   asking(type.command("reload"))
-    .description("load the modules of resource types again on all nodes, and say what is wrong with them")
+    .description("reload resource type modules on all nodes, and report errors")
     .action(async (options: CommonOptions) => {
       const client = await connect(options);
       const nodes = await client.send<readonly NodeTypes[]>("POST", "/v1/resource-types/reload", {
@@ -182,7 +180,7 @@ function typeText(type: ResourceTypeAnswer): string {
   return [
     `${type.name}: ${type.description}`,
     table(
-      ["PROPERTY", "DEFAULT", "WHAT IT IS"],
+      ["PROPERTY", "DEFAULT", "DESCRIPTION"],
       type.privateProperties.map((one) => [
         one.name,
         one.required ? "(required)" : writeValue(one.default, one),

@@ -57,43 +57,43 @@ export function createCommand(role: Program): void {
       .command("create")
       .argument("<role...>", "its name")
       .usage("<role...> [NAME=VALUE...] [options] [-- PROGRAM ARGUMENT...]")
-      .description("Create a role; with an address and what it runs, bring it online"),
+      .description("Create a role, and start it if an address or a workload is given"),
   )
     .option("--preferred-owners <names>", "nodes, best first; with commas")
-    .option("--instances <number>", "on how many nodes it runs, or all")
+    .option("--instances <number>", "number of nodes to run on, or all")
     .option("--address <address>", "the address its clients use")
     .option(
       "--disk <name:path>",
       "a cluster disk and where it is mounted, by default /srv/NAME; can be repeated",
       collect,
     )
-    .option("--volume <name>", "a shared volume that it uses; a path below /ClusterStorage says so too", collect)
-    .option("--port <port>", "the port it serves: it is watched there, and a program gets it as PORT")
+    .option("--volume <name>", "a shared volume that it uses; implied by a path below /ClusterStorage", collect)
+    .option("--port <port>", "the port it serves: used for health checks, and passed to a program as PORT")
     .option("--user <name>", "the user that its program runs as")
-    .option("--unit <name>", "it runs this service of systemd")
-    .option("--agent <name>", "it runs what this OCF agent controls")
-    .option("--script <path>", "it runs what this script controls")
-    .option("--template <name>", `it runs a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)
+    .option("--unit <name>", "run this systemd service")
+    .option("--agent <name>", "run this OCF agent")
+    .option("--script <path>", "run this control script")
+    .option("--template <name>", `run a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)
     .option("--ou <dn>", "where the computer object of a file server goes; default: beside the cluster's")
     .option("--no-domain", "a file server does not join the domain of the cluster")
     .option("--type <type>", "program, service, agent or script: asks at a terminal for what is missing")
-    .option("--fix", "with --unit: no node goes on starting the service by itself, as its package wants it")
-    .option("--force", "also when no node can run it or have the address")
+    .option("--fix", "with --unit: stop and disable the service on all nodes, so only the cluster starts it")
+    .option("--force", "even if no node can run it or have the address")
     .addHelpText("after", EXAMPLES)
     .action(async (words: readonly string[], options: CreateOptions, command: Program) => {
       const program = wordsAfterDashes(command);
       const given = words.slice(0, words.length - (program?.length ?? 0));
       const file = given.find((word) => word.includes("/") && !isPair(word));
       if (file !== undefined)
-        throw invalid(file, `a role cannot be called so. To run a file: --script ${file}, or write -- before it`);
+        throw invalid(file, `this is not a valid role name. To run a file: --script ${file}, or write -- before it`);
       const hasTemplate = options.template !== undefined;
       const part = await partOf(hasTemplate ? { ...options, user: undefined } : options, program);
       if (hasTemplate && (part !== null || options.instances !== undefined))
-        throw invalid("--template", "it says what runs, on one node: leave out --instances and what else is to run");
+        throw invalid("--template", "it defines what runs, on one node: leave out --instances and any other workload");
       if (hasTemplate) return createWhole(given, null, options);
       if (options.port !== undefined && part?.word !== "program" && part?.word !== "service")
         throw invalid("--port", "it is the port of a program, which follows after --, or of a service");
-      if (options.fix === true && part?.word !== "service") throw invalid("--fix", "it goes with --unit");
+      if (options.fix === true && part?.word !== "service") throw invalid("--fix", "it requires --unit");
       if (options.address === undefined && (options.disk ?? options.volume) === undefined && part === null)
         return runWords(create, given, { ...options });
       return createWhole(given, part, options);

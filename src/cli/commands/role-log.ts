@@ -16,9 +16,9 @@ interface LogOptions extends CommonOptions {
 const LINES_MAX = 10_000;
 
 export function logCommand(role: Program): void {
-  asking(role.command("log").argument("<role>").description("the output of a role's programs, on all nodes it was on"))
-    .option("-f, --follow", "continue as it grows, also after a failover")
-    .option("-n, --lines <count>", `the newest so many, at most ${LINES_MAX}`, "50")
+  asking(role.command("log").argument("<role>").description("show the output of a role's programs from all nodes"))
+    .option("-f, --follow", "follow new output, also across failovers")
+    .option("-n, --lines <count>", `the number of recent entries, at most ${LINES_MAX}`, "50")
     .option("--utc", "times in UTC")
     .action(showLog);
 }

@@ -16,7 +16,7 @@ import { createCommand } from "./role-create.ts";
 import { logCommand } from "./role-log.ts";
 
 export function roleCommands(program: Program): void {
-  const role = program.command("role").description("roles: programs, addresses and what else is kept running together");
+  const role = program.command("role").description("roles: programs, addresses and disks that fail over together");
   listCommand(role, "role", "all roles", {
     ROLE: (one) => one.name,
     STATE: stateWord,

@@ -19,8 +19,8 @@ export function shareSessionCommands(share: Program): void {
       .option("--user <name>", "only this user")
       .option("--share <name>", "only this share")
       .option("--file <path>", "only the clients that have this file open; the end of its path is enough");
-  withFilter(asking(share.command("clients").description("the connected SMB clients"))).action(listClients);
-  withFilter(asking(share.command("files").description("the files that SMB clients have open"))).action(listFiles);
+  withFilter(asking(share.command("clients").description("list the connected SMB clients"))).action(listClients);
+  withFilter(asking(share.command("files").description("list the files that SMB clients have open"))).action(listFiles);
   withFilter(changing(share.command("close")))
     .description("Disconnect SMB clients from a share. That closes all their files there; unsaved changes are lost")
     .action(close);
@@ -73,7 +73,7 @@ async function listFiles(options: SessionOptions): Promise<void> {
 
 async function close(options: SessionOptions): Promise<void> {
   if (Object.values(filterOf(options)).every((value) => value === undefined))
-    throw invalid("--client", "say whom to disconnect: --client, --user, --share or --file");
+    throw invalid("--client", "specify which clients to disconnect: --client, --user, --share or --file");
   const sessions = await sessionsOf(options, options.dryRun !== true);
   printClients(options, sessions);
   if (options.dryRun === true) talk("Nothing was changed.");

@@ -25,8 +25,8 @@ export function shareUserCommands(share: Program): void {
   const withSettings = (command: Program): Program =>
     command
       .option("--groups <names>", "the user's groups; with commas, or none", commaList)
-      .option("--password-file <path>", "its first line is the password; - is the standard input");
-  withRole(asking(user.command("list").description("the local users and their groups"))).action(listUsers);
+      .option("--password-file <path>", "its first line is the password; - for standard input");
+  withRole(asking(user.command("list").description("list the local users and their groups"))).action(listUsers);
   withSettings(about("add")).action(add);
   withSettings(about("set")).option("--new-password", "ask for a new password").action(set);
   about("remove").action(remove);

@@ -36,13 +36,13 @@ export function shareCommands(program: Program): void {
   const share = program.command("share").description("SMB and NFS shares of file servers, their users and clients");
   const about = (verb: "add" | "set" | "remove"): Program =>
     withRole(waiting(share.command(verb).argument("<name>").description(commands[`share.${verb}`].words)));
-  withRole(asking(share.command("list").description("the shares of all file servers"))).action(listShares);
+  withRole(asking(share.command("list").description("list the shares of all file servers"))).action(listShares);
   withSettings(about("add"))
     .option("--protocol <word>", "smb (default) or nfs")
     .option("--path <path>", fields.path.words)
     .addHelpText("after", EXAMPLES)
     .action(add);
-  withSettings(about("set")).option("--no-root-access", "NFS: root on a client is nobody on the share").action(set);
+  withSettings(about("set")).option("--no-root-access", "NFS: map root on a client to the anonymous user").action(set);
   about("remove").action(remove);
   shareUserCommands(share);
   shareSessionCommands(share);

@@ -5,7 +5,7 @@ import { showStatus } from "../status.ts";
 export function statusCommand(program: Program): void {
   asking(program.command("status").description("show the cluster, its nodes and roles, and explain any problem"))
     .addOption(checkOption())
-    .option("--fix", "mend what nodes can mend by themselves: services of roles that start without the cluster")
+    .option("--fix", "stop and disable services that systemd would start outside the cluster")
     .option("--dry-run", "with --fix: show what would be done, change nothing")
     .action(showStatus);
 }

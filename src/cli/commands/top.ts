@@ -22,8 +22,8 @@ const EVENTS_ONCE = "30";
 
 /** The cluster in a terminal, live. */
 export function topCommand(program: Program): void {
-  asking(program.command("top").description("watch the cluster: what is wrong, what moves, what happened"))
-    .option("--once", "print it once, and end")
+  asking(program.command("top").description("watch problems, moves and events live"))
+    .option("--once", "print once and exit")
     .action((options: TopOptions) =>
       options.once === true || options.json === true || !process.stdout.isTTY ? once(options) : watch(options),
     );

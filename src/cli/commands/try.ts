@@ -55,7 +55,7 @@ export function tryCommands(program: Program): void {
     .description("run a demo cluster on this machine until you press Ctrl-C")
     .option("--nodes <count>", "how many nodes", "3")
     .option("--address <address>", "address of the role, in 127.0.0.0/8", "127.0.0.100")
-    .option("--port <port>", "port the program serves: it is watched there, and gets it as PORT")
+    .option("--port <port>", "the port it serves: used for health checks, and passed to the program as PORT")
     .option("--type <file>", "a module with a resource type of yours; its properties follow as NAME=VALUE")
     .option("--name <name>", "name of the cluster", "demo")
     .option("--directory <dir>", "keep the cluster there; default: a temporary one")
@@ -96,10 +96,10 @@ async function run(words: readonly string[], options: TryOptions): Promise<void>
   } finally {
     stopFollowing();
     stopTelling.abort();
-    say("Ending the role and the nodes…");
+    say("Stopping the role and the nodes…");
     await cluster.stop();
   }
-  say("Everything is ended.");
+  say("Everything has stopped.");
 }
 
 async function roleOf(words: readonly string[], options: TryOptions): Promise<Role> {
@@ -219,7 +219,7 @@ async function untilSettled(client: ClusterClient, name: string): Promise<GroupV
     if (monotonicMs() - startedMs > SLOW_START_MS) {
       const resources = await Promise.all(group.resources.map((resource) => client.ask("resource show", resource)));
       const slow = resources.find(({ state, reason }) => state === "OnlinePending" && reason.forMs < SLOW_START_MS);
-      if (slow !== undefined && slow.reason.text !== said) say(`'${slow.name}' takes its time. ${slow.reason.text}`);
+      if (slow !== undefined && slow.reason.text !== said) say(`'${slow.name}' is slow to start. ${slow.reason.text}`);
       said = slow?.reason.text ?? said;
     }
     await sleepMs(ASK_MS);
@@ -252,7 +252,7 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   say(`  ${muster} role move ${role.group}`);
   say(`  ${muster} events -f`);
   if (role.own !== undefined) say(`Each time you change ${role.own.module}, the role is restarted with it.`);
-  say("Ctrl-C ends everything.");
+  say("Ctrl-C stops everything.");
   say("");
 }
 

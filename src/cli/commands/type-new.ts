@@ -8,7 +8,7 @@ import { talk } from "../output.ts";
 /** `type new FILE`: a module with a resource type that works, to be changed. */
 export function newCommand(type: Program): void {
   printing(type.command("new").argument("<file>", "the module to write: *.mjs, *.js or *.ts"))
-    .description("write a module with a resource type, to begin with")
+    .description("create a resource type module from a template")
     .action((file: string) => {
       if (!/\.(mjs|js|ts)$/.test(file)) throw invalid("file", `${file} does not end in .mjs, .js or .ts`);
       if (existsSync(file)) throw invalid("file", `${file} is there already`);
@@ -31,25 +31,25 @@ function moduleFor(name: string): string {
   return `/** ${name}: a resource type of Muster. See docs/how-to/resource-types.md, "What you write". */
 export default {
   name: ${JSON.stringify(name)},
-  description: "Says what it is.",
+  description: "Describe the type here.",
   privateProperties: [
     { name: "Seconds", type: "number", default: 3600, minimum: 1, description: "How long its program runs." },
   ],
 
-  /** Returns when it serves. All that is started with spawn ends with the resource. */
+  /** Returns once the resource is serving. Processes started with spawn are stopped with the resource. */
   async online(context) {
     const program = context.spawn("sleep", [String(context.values.Seconds)]);
     void program.exited.then(() => {
-      if (!context.signal.aborted) context.signalFailure("its program has ended");
+      if (!context.signal.aborted) context.signalFailure("its program has exited");
     });
   },
 
-  /** Returns true, or why it does not do its work: { reason: "…" }. */
+  /** Returns true, or why the resource is unhealthy: { reason: "…" }. */
   async isAlive() {
     return true;
   },
 
-  /** Stops it in good order; what still runs afterwards is ended. */
+  /** Stops the resource gracefully. Any remaining processes are killed. */
   async offline(context) {
     context.log("it goes offline");
   },

@@ -36,15 +36,15 @@ export function updateCommands(program: Program): void {
   starting("run")
     .option("--dry-run", "the same as muster update scan")
     .action((words: string[], options: StartOptions) => start(options.dryRun ? "scan" : "run", words, options));
-  asking(update.command("status").description("the run in progress or the last one, and the schedule"))
-    .option("-w, --wait", "follow the run; the exit code says whether it has succeeded")
+  asking(update.command("status").description("show the current or last run, and the schedule"))
+    .option("-w, --wait", "follow the run; exit non-zero unless it succeeds")
     .action(status);
   asking(update.command("report").argument("[id]", "of the run; default: the last one"))
-    .description("what a run has installed and restarted on each node")
+    .description("show what a run has installed and restarted on each node")
     .option("--csv", "one row for each package of each node")
     .action(report);
-  asking(update.command("list").description("the runs that are kept")).action(list);
-  asking(update.command("show").description("the stored options and the schedule")).action(show);
+  asking(update.command("list").description("list recent runs")).action(list);
+  asking(update.command("show").description("show the stored options and the schedule")).action(show);
   declaredCommands(update, ["scan", "run"]);
   for (const command of update.commands.filter((one) => ["scan", "run", "set"].includes(one.name())))
     command.addHelpText("after", () => `\n${optionTable({}, "DEFAULT")}`);
@@ -119,7 +119,7 @@ async function status(options: StartOptions): Promise<void> {
 }
 
 async function report(id: string | undefined, options: CommonOptions & { readonly csv?: boolean }): Promise<void> {
-  if (options.csv === true && options.json === true) throw invalid("--csv", "it does not go with --json");
+  if (options.csv === true && options.json === true) throw invalid("--csv", "it cannot be combined with --json");
   const client = await connect(options);
   const run = id === undefined ? (await client.ask("update status")).run : await client.ask("update report", id);
   if (run === null) throw new MusterError("MUSTER_NO_UPDATE_RUN", { what: "There has been no update run" });

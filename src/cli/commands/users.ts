@@ -11,15 +11,15 @@ import { data, json, list, moment, talk } from "../output.ts";
 
 /** Who may use the cluster without being root on a node. */
 export function userCommands(program: Program): void {
-  const user = program.command("user").description("users: who may use the cluster, and for what");
-  listCommand(user, "user", "all users, and what they may do", {
+  const user = program.command("user").description("users and their permissions");
+  listCommand(user, "user", "all users and their permissions", {
     USER: (one) => one.name,
     MAY: mayDo,
     TOKEN: tokenText,
     LOGIN: (one) => one.login ?? "-",
     CERTIFICATE: (one) => one.certificate?.slice(0, 16) ?? "-",
   });
-  showCommand(user, "user", "a user, and what that one may do", (one) =>
+  showCommand(user, "user", "a user and their permissions", (one) =>
     [
       `${one.name}: ${mayDo(one)}`,
       `Token: ${tokenText(one)}`,
@@ -33,7 +33,7 @@ export function userCommands(program: Program): void {
     user
       .command("token")
       .argument("<user>", "its name or id")
-      .description("make the token with which a user is known; the last one ends"),
+      .description("create a token for a user, and revoke the previous one"),
   )
     .option("--valid <time>", "how long it is valid: 12h, 90d", "90d")
     .action(makeToken);

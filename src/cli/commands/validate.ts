@@ -82,7 +82,7 @@ function checkOptions(options: ValidateOptions): void {
   const refuse = (first: keyof ValidateOptions, others: readonly (keyof ValidateOptions)[]): void => {
     const other = others.find((name) => options[name] !== undefined);
     if (options[first] !== undefined && other !== undefined)
-      throw invalid(`--${other}`, `it does not go with --${first}`);
+      throw invalid(`--${other}`, `it cannot be combined with --${first}`);
   };
   refuse("list", ["report", "fix", "destructive", "html"]);
   refuse("report", ["fix", "destructive"]);

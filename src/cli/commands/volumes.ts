@@ -22,8 +22,8 @@ const ASK_EVERY_MS = 200;
 export function volumeCommands(program: Program): void {
   const volume = program.command("volume").description("shared volumes: one directory tree on all nodes");
   const about = (verb: string, words: string): Program => volume.command(verb).argument("<name>").description(words);
-  asking(volume.command("list").description("the shared volumes")).action(listVolumes);
-  asking(about("show", "one volume, with its state on each node")).action(show);
+  asking(volume.command("list").description("list the shared volumes")).action(listVolumes);
+  asking(about("show", "show a volume, with its state on each node")).action(show);
   withCephOptions(waiting(volume.command("add").argument("[disk]", "a cluster disk in Available Storage")))
     .description("Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept")
     .option("--disk <name>", "the same as the argument")
@@ -34,7 +34,7 @@ export function volumeCommands(program: Program): void {
     .option("--to <node>", "default: the best other node")
     .action(move);
   waiting(about("maintenance", "Stop the roles that use a volume, and unmount it on all nodes")).action(suspend);
-  waiting(about("resume", "End the maintenance of a volume, and start its roles again")).action(resume);
+  waiting(about("resume", "Take a volume out of maintenance, and start its roles again")).action(resume);
   changing(about("grow", "Use the space that was added to the disk of a volume; it stays mounted"))
     .option("--size <size>", "of a Ceph image: enlarge it to this size first, as 20G")
     .action(grow);
@@ -170,7 +170,7 @@ async function suspend(name: string, options: ChangeOptions): Promise<void> {
   const wanted = { settled: "offline", noun: "resource", name: server } as const;
   if (!(await carryOut(client, { verb: "resource.offline", resource: server }, options, wanted))) return;
   if (options.json === true) print(options, await findVolume(client, name), () => name);
-  talk(`Volume '${name}' is unmounted on all nodes. To end its maintenance: muster volume resume ${name}`);
+  talk(`Volume '${name}' is unmounted on all nodes. To mount it again: muster volume resume ${name}`);
 }
 
 async function resume(name: string, options: ChangeOptions): Promise<void> {

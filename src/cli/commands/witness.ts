@@ -16,7 +16,7 @@ export function witnessCommands(program: Program): void {
   const witness = program.commands.find((command) => command.name() === "witness")!;
   witness
     .command("serve")
-    .description("run the witness daemon on a machine that is not a node; ends with Ctrl-C or SIGTERM")
+    .description("run the witness daemon on a machine that is not a node, until Ctrl-C or SIGTERM")
     .option("--listen <address>", "ADDRESS:PORT, or a port alone for all addresses", String(PORT_DEFAULT))
     .option("--directory <dir>", "where the records are kept", "/var/lib/muster-witness")
     .action(async (options: ServeOptions) => {

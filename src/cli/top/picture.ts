@@ -157,7 +157,7 @@ function roleLines(roles: readonly GroupView[], look: Look, columns: number, mos
     return [span(text, worry), span(`${cell(duration(role.reason.forMs), 13)} ${why}`, "dim")];
   });
   const nothing =
-    roles.length === 0 ? "There is no role yet: muster role create --help" : `No role fits '${look.filter}'.`;
+    roles.length === 0 ? "There is no role yet: muster role create --help" : `No role matches '${look.filter}'.`;
   return [[span(cell(title, columns), "strong")], ...(lines.length === 0 ? [[span(`  ${nothing}`, "dim")]] : lines)];
 }
 
@@ -171,7 +171,8 @@ function eventLine({ wallTimeMs, level, text }: ClusterEvent): Line {
 }
 
 function footer({ order, filter, isTyping }: Look): Line {
-  if (isTyping) return [span("Filter: ", "strong"), span(`${filter}_`), span("   Enter keeps it, Esc ends it", "dim")];
+  if (isTyping)
+    return [span("Filter: ", "strong"), span(`${filter}_`), span("   Enter keeps it, Esc clears it", "dim")];
   const filtered = filter === "" ? "" : `   only '${filter}', Esc: all`;
   return [span(`q quit   up/down scroll   / filter   s sort: ${order}${filtered}`, "dim")];
 }

@@ -289,7 +289,7 @@ async function restore({ api, given, isDryRun, report }: Filled): Promise<Outcom
   const warnings = obstacles.map(({ what, outcome, problem }) => `${what}: ${outcome}. ${problem}`);
   if (!isDryRun) return { text: warnings.length === 0 ? "The backup is restored." : "It is incomplete.", warnings };
   const lines = plan.commands.map(({ words }) => words);
-  return { text: lines.length + warnings.length === 0 ? "The cluster is as the backup says." : "", lines, warnings };
+  return { text: lines.length + warnings.length === 0 ? "The cluster matches the backup." : "", lines, warnings };
 }
 
 const backupActions: readonly Action[] = [
@@ -312,7 +312,7 @@ const backupActions: readonly Action[] = [
   {
     name: "cluster restore",
     label: "Restore",
-    about: "Make the cluster what it was when a backup was made. What has not changed keeps running",
+    about: "Restore the cluster from a backup. Unchanged roles keep running",
     kind: "backup",
     subjects: "none",
     isFrequent: true,

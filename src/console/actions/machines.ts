@@ -37,7 +37,7 @@ function sizeOf({ given }: Filled) {
 const memory = input("memory", "Such as 512M or 4G.", { field: "memoryMib", current: "1G" });
 const processors = input("processors", "", { current: "1" });
 const cpu = input("cpu", "A named model of QEMU.", { label: "Processor model", field: "cpuModel", group: MORE });
-const force = flag("force", "Also when some nodes could not run it.", { group: MORE });
+const force = flag("force", "Even if some nodes could not run it.", { group: MORE });
 const iso = input("iso", "The path of an installation medium that all nodes have.", { label: "ISO image" });
 const file = (name: string, hint: string, more: Partial<Input>): Input =>
   input(name, hint, { control: "lines", shownAs: "FILE", group: CLOUD_INIT, ...more });
@@ -220,7 +220,7 @@ export const machineActions: readonly Action[] = [
     ...ofMachine,
     name: "vm set",
     label: "Edit",
-    about: "Change its hardware, from its next start on",
+    about: "Change its hardware, effective at the next start",
     inputs: setInputs,
     perform: set,
   },

@@ -146,7 +146,7 @@ async function inputs(request: Request): Promise<Input[]> {
     { ...(await fieldInput(api, "preferredOwners", preferredOwners)), group: MORE },
     ...(isTemplate ? [] : [{ ...(await fieldInput(api, "instances", instances)), group: MORE }]),
     ...(isInDomain ? domain : []),
-    flag("force", "Also when no node can run it.", { group: MORE }),
+    flag("force", "Even if no node can run it.", { group: MORE }),
     ...propertyInputs(table, { values, group: "Properties of the resource" }),
     ...propertyInputs(groupProperties, { group: "Properties of the role" }),
   ];

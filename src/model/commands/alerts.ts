@@ -10,7 +10,7 @@ const alert = name("the alert");
 const to = secret(
   text("where events go: an address such as https://HOST/PATH, or a program with its arguments", TO_MAX),
 );
-const level = optional(choice("events of this level and worse; default warning", EVENT_LEVELS));
+const level = optional(choice("events of this level and above; default warning", EVENT_LEVELS));
 
 const SUBSCRIPTION_TEXT_MAX = 8_192;
 const part = { type: "string", minLength: 1, maxLength: SUBSCRIPTION_TEXT_MAX };
@@ -28,19 +28,19 @@ export const alertCommands = {
   "alert.create": command({
     names: [{ name: "alert add", said: "Added alert '{name}'. To try it: muster alert test {name}" }],
     api: "POST /alerts",
-    words: "Have events sent to a web address or a program",
+    words: "Send events to a webhook or a program",
     fields: { name: name("the name"), to, level, subscription },
   }),
   "alert.set": command({
     names: [{ name: "alert set", said: "Changed alert '{alert}'." }],
     api: "PATCH /alerts/:alert",
-    words: "Change where events go, or which",
+    words: "Change the destination or level of an alert",
     fields: { alert, to: optional(to), level, name: optional(as("rename", name("the new name"))) },
   }),
   "alert.delete": command({
     names: [{ name: "alert delete", said: "Deleted alert '{alert}'." }],
     api: "DELETE /alerts/:alert",
-    words: "Send no more events there",
+    words: "Delete an alert",
     fields: { alert },
   }),
   /** Who sends the next ones goes on behind it. */

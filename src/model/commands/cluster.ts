@@ -54,28 +54,28 @@ export const clusterCommands = {
   "cluster.set": command({
     names: [{ name: "cluster set", said: "Changed the cluster." }],
     api: "PATCH /cluster",
-    words: "Set properties of the cluster, or its name",
+    words: "Set properties of the cluster",
     fields: { properties: optional(properties("cluster")), name: optional(as("rename", name("the new name"))) },
   }),
   "cluster.hold": command({
     names: [
       {
         name: "cluster hold",
-        said: "The cluster is on hold: it changes nothing by itself. End this with: muster cluster release",
+        said: "The cluster is on hold: it changes nothing by itself. Release it with: muster cluster release",
       },
     ],
     api: "POST /cluster/hold",
-    words: "Change nothing by itself: no failover, no restart, no move, while somebody works on the network",
+    words: "Suspend automatic failovers, restarts and moves, for example during network maintenance",
     fields: {
       lastsMs: optional(as("for", length("how long, at most 30d; default: until it is released", HOLD_MS_MAX))),
-      why: optional(text("what is being done, for everybody who looks", 200)),
+      why: optional(text("the reason, shown in the status", 200)),
     },
     settles: "onHold",
   }),
   "cluster.release": command({
     names: [{ name: "cluster release", said: "The cluster is no longer on hold." }],
     api: "POST /cluster/release",
-    words: "End the hold: what has failed meanwhile is started again",
+    words: "Release the hold, and restart anything that failed during it",
     fields: { number: optional(data<number>("only this hold", { type: "integer", minimum: 1 })) },
   }),
   "cluster.stop": command({
@@ -86,7 +86,7 @@ export const clusterCommands = {
       },
     ],
     api: "POST /cluster/stop",
-    words: "Stop all roles in the reverse of their start order, and move none: before the machines are powered off",
+    words: "Stop all roles in reverse start order without moving them, before powering off",
     fields: {},
     settles: "stopped",
   }),
@@ -100,7 +100,7 @@ export const clusterCommands = {
   "cluster.balance": command({
     names: [{ name: "cluster balance", said: "The load is being evened out." }],
     api: "POST /cluster/balance",
-    words: "Move roles from nodes with much to nodes with little load",
+    words: "Rebalance roles from busy nodes to less loaded ones",
     fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=1", 1_000))) },
   }),
   "cluster.upgrade": command({
@@ -155,7 +155,7 @@ export const clusterCommands = {
   "network.set": command({
     names: [{ name: "network set", said: "Changed network '{network}'." }],
     api: "PATCH /networks/:network",
-    words: "Set role, metric, description or the name of a network",
+    words: "Set the role, metric or description of a network",
     fields: {
       network: name("the network"),
       properties: optional(properties("network")),
@@ -165,13 +165,13 @@ export const clusterCommands = {
   "network.link": command({
     names: [{ name: "network link", said: "The nodes also keep contact over '{network}'." }],
     api: "POST /networks/:network/link",
-    words: "Let the nodes also keep contact over a network",
+    words: "Use a network for cluster traffic",
     fields: { network: name("the network") },
   }),
   "network.unlink": command({
     names: [{ name: "network unlink", said: "The nodes no longer keep contact over '{network}'." }],
     api: "POST /networks/:network/unlink",
-    words: "No longer let the nodes keep contact over a network",
+    words: "Stop using a network for cluster traffic",
     fields: { network: name("the network") },
   }),
   /** Services report what interfaces they have; networks follow from the subnets. Replaces what the node had. */

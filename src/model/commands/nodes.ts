@@ -25,7 +25,7 @@ export const nodeCommands = {
     fields: {
       node,
       properties: optional(properties("node")),
-      faultDomain: optional(as("site", orNone(name("the site, rack or chassis it is in; none = none")))),
+      faultDomain: optional(as("site", orNone(name("the site, rack or chassis it is in; none to clear")))),
       addresses: optional(names("where the other nodes reach it: one address for each link, in order", LINKS_MAX)),
     },
   }),
@@ -33,25 +33,25 @@ export const nodeCommands = {
     names: [
       {
         name: "node drain",
-        words: "Move all roles away from a node and place nothing there",
+        words: "Move all roles off a node, and pause it",
         sets: { drain: true },
-        said: "Node {node} is drained. Take it back with: muster node resume {node}",
+        said: "Node {node} is drained. Undo with: muster node resume {node}",
       },
       {
         name: "node pause",
-        words: "Place nothing more on a node; its roles stay",
+        words: "Keep new roles off a node; its current roles stay",
         sets: { drain: false },
         without: ["target", "force", "retry"],
-        said: "Node {node} is paused. Take it back with: muster node resume {node}",
+        said: "Node {node} is paused. Undo with: muster node resume {node}",
       },
     ],
     api: "POST /nodes/:node/pause",
-    words: "Place nothing there; with drain, move its roles away",
+    words: "Pause a node; with drain, also move its roles away",
     fields: {
       node,
       drain: optional(flag("move its roles to other nodes")),
-      target: optional(as("to", name("the node that takes them, as far as it can"))),
-      force: optional(flag("also roles that are locked: they are ended and started elsewhere")),
+      target: optional(as("to", name("the preferred target node"))),
+      force: optional(flag("also stop locked roles, and start them elsewhere")),
       retry: optional(flag("when a role cannot leave, try again as soon as another node can take it")),
     },
     settles: "drained",
@@ -63,7 +63,7 @@ export const nodeCommands = {
     fields: {
       node,
       failback: optional(failback),
-      stopping: optional(flag("also when it is about to stop: that is taken back")),
+      stopping: optional(flag("also cancel a prepared stop")),
     },
     settles: "broughtBack",
   }),
@@ -71,7 +71,7 @@ export const nodeCommands = {
   "node.declareOff": command({
     names: [{ name: "node declare-off", said: "Node {node} counts as off. What it ran is started elsewhere." }],
     api: "POST /nodes/:node/declare-off",
-    words: "State that an unreachable machine is off: roles that wait for it are started elsewhere",
+    words: "Declare an unreachable machine powered off, so that its roles can start elsewhere",
     fields: { node },
   }),
   "node.clearQuarantine": command({
@@ -87,16 +87,14 @@ export const nodeCommands = {
         name: "node prepare-stop",
         isHidden: true,
         without: ["final", "keepMachines"],
-        said: "The service of node {node} can be stopped now. Take it back with: muster node resume {node}",
+        said: "The service of node {node} can be stopped now. Undo with: muster node resume {node}",
       },
     ],
     api: "POST /nodes/:node/shutdown",
     words: "Move roles and vote away from a node whose service is about to stop",
     fields: {
       node,
-      drain: optional(
-        reversible("keep-roles", flag("move its roles to other nodes; default: as DrainOnShutdown says")),
-      ),
+      drain: optional(reversible("keep-roles", flag("move its roles to other nodes; default: DrainOnShutdown"))),
       final: optional(flag("its service stops in any case: that cannot be taken back")),
       keepMachines: optional(
         flag("its service restarts: virtual machines with a resiliency period keep running there"),
@@ -133,7 +131,7 @@ export const nodeCommands = {
   "node.evict": command({
     names: [{ name: "node remove", said: "Removed node {node} from the cluster." }],
     api: "DELETE /nodes/:node",
-    words: "Remove a node from the cluster: its vote and its places in lists of owners end",
-    fields: { node, force: optional(flag("also when it is not drained")) },
+    words: "Remove a node from the cluster, with its vote and its entries in owner lists",
+    fields: { node, force: optional(flag("even if it is not drained")) },
   }),
 };

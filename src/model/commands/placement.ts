@@ -15,13 +15,13 @@ const inOrder = {
 const ruleTypes = Object.keys(AffinityRuleType) as AffinityRuleType[];
 const ofRule = {
   groups: optional(names("the roles it is about; none = no role", 1_000)),
-  enabled: optional(reversible("disable", as("enable", flag("in force, which is the default")))),
+  enabled: optional(reversible("disable", as("enable", flag("enforce the rule (default)")))),
   soft: optional(reversible("hard", flag("may be broken rather than leave a role offline"))),
 };
 const ofSite = {
-  parent: optional(as("in", orNone(name("the site or rack it is in; none = none")))),
-  location: optional(text("where it is", TEXT_MAX)),
-  description: optional(text("what it is", TEXT_MAX)),
+  parent: optional(as("in", orNone(name("the site or rack it is in; none to clear")))),
+  location: optional(text("physical location", TEXT_MAX)),
+  description: optional(text("a free-form description", TEXT_MAX)),
 };
 
 /** What placement goes by: what starts after what, which roles belong together or apart, where nodes are. */
@@ -29,32 +29,32 @@ export const placementCommands = {
   "groupset.create": command({
     names: [{ name: "order create", said: "Created order '{name}'." }],
     api: "POST /groupsets",
-    words: "Create an order: roles that start together, before or after others",
+    words: "Create a start order: roles that start together, before or after others",
     fields: { name: order, ...inOrder },
   }),
   "groupset.set": command({
     names: [{ name: "order set", said: "Changed order '{set}'." }],
     api: "PATCH /groupsets/:set",
-    words: "Set its roles, what it starts after, properties or the name",
+    words: "Set the roles, dependencies or properties of a start order",
     fields: { set: order, ...inOrder, name: newName },
   }),
   "groupset.delete": command({
     names: [{ name: "order delete", said: "Deleted order '{set}'." }],
     api: "DELETE /groupsets/:set",
-    words: "Delete an order; its roles stay",
+    words: "Delete a start order; its roles stay",
     fields: { set: order },
   }),
   "affinity.create": command({
     names: [{ name: "rule create", said: "Created rule '{name}'." }],
     api: "POST /affinity-rules",
-    words: "Keep roles together or apart",
-    fields: { name: rule, type: choice("what it wants", ruleTypes), ...ofRule },
+    words: "Create a rule that keeps roles together or apart",
+    fields: { name: rule, type: choice("the kind of rule", ruleTypes), ...ofRule },
   }),
   "affinity.set": command({
     names: [{ name: "rule set", said: "Changed rule '{rule}'." }],
     api: "PATCH /affinity-rules/:rule",
     words: "Change a rule",
-    fields: { rule, type: optional(choice("what it wants", ruleTypes)), ...ofRule, name: newName },
+    fields: { rule, type: optional(choice("the kind of rule", ruleTypes)), ...ofRule, name: newName },
   }),
   "affinity.delete": command({
     names: [{ name: "rule delete", said: "Deleted rule '{rule}'." }],
@@ -68,14 +68,14 @@ export const placementCommands = {
     words: "Create a site, rack or chassis",
     fields: {
       name: site,
-      type: choice("what it is", Object.keys(FaultDomainType) as FaultDomainType[]),
+      type: choice("the kind of fault domain", Object.keys(FaultDomainType) as FaultDomainType[]),
       ...ofSite,
     },
   }),
   "faultdomain.set": command({
     names: [{ name: "site set", said: "Changed '{domain}'." }],
     api: "PATCH /fault-domains/:domain",
-    words: "Rename it, put it into another one, describe it",
+    words: "Change the parent, location or description of a site, rack or chassis",
     fields: { domain: site, ...ofSite, name: newName },
   }),
   "faultdomain.delete": command({

@@ -12,12 +12,12 @@ export interface Restored {
 }
 
 const resource = name("the resource");
-const needs = dependency("the resources it needs, with commas, or an expression such as '[a] and ([b] or [c])'");
+const needs = dependency("the resources it needs, comma-separated, or an expression such as '[a] and ([b] or [c])'");
 
-const primary = optional(flag("of a role on several nodes: only its primary has it"));
+const primary = optional(flag("in a role with several instances, run it only on the primary"));
 
 const checkpoints = optional(
-  paths("files and directories that follow it; none = none", CHECKPOINT_PATHS_MAX, CHECKPOINT_PATH_LENGTH_MAX),
+  paths("files and directories that follow it; none to clear", CHECKPOINT_PATHS_MAX, CHECKPOINT_PATH_LENGTH_MAX),
 );
 
 /** Resources: the parts that a role is made of, and their types. */
@@ -36,13 +36,13 @@ export const resourceCommands = {
       dependency: optional(as("needs", needs)),
       possibleOwners: optional(names("nodes that may run it; without it, every node", 64)),
       checkpoints,
-      force: optional(flag("also when no node can run it")),
+      force: optional(flag("even if no node can run it")),
     },
   }),
   "resource.set": command({
     names: [{ name: "resource set", said: "Changed resource '{resource}'." }],
     api: "PATCH /resources/:resource",
-    words: "Set properties, possible owners, the files that follow it, or the name",
+    words: "Set properties, possible owners or checkpoints",
     fields: {
       resource,
       properties: optional(properties("resource")),
@@ -50,25 +50,25 @@ export const resourceCommands = {
       possibleOwners: optional(orNone(names("nodes that may run it; all = every node", 64))),
       checkpoints,
       name: optional(as("rename", name("the new name"))),
-      force: optional(flag("also when no node can run it then")),
+      force: optional(flag("even if no node can run it then")),
     },
   }),
   "resource.depend": command({
     names: [{ name: "resource depend", said: "Changed what resource '{resource}' needs." }],
     api: "PUT /resources/:resource/dependency",
-    words: "Replace what a resource needs",
+    words: "Set the dependencies of a resource",
     fields: { resource, dependency: as("needs", needs) },
   }),
   "resource.delete": command({
     names: [{ name: "resource delete", said: "Deleted resource '{resource}'." }],
     api: "DELETE /resources/:resource",
     words: "Delete a resource",
-    fields: { resource, force: optional(flag("also when it is online")) },
+    fields: { resource, force: optional(flag("even if it is online")) },
   }),
   "resource.move": command({
     names: [{ name: "resource move", said: "Resource '{resource}' is in role '{group}' now." }],
     api: "POST /resources/:resource/move",
-    words: "Move an offline resource, with all it is connected with, to another role",
+    words: "Move an offline resource, with its dependencies and dependents, to another role",
     fields: { resource, group: as("to-role", name("the role")), primary },
   }),
   /** The node that has a resource says what became of the files that follow it. */
@@ -78,7 +78,7 @@ export const resourceCommands = {
     words: "Note what became of the files that follow a resource",
     fields: {
       resource,
-      node: data<NodeId>("who says it", { type: "integer", minimum: 1 }),
+      node: data<NodeId>("the reporting node", { type: "integer", minimum: 1 }),
       generation: data<number>("of the role on that node", { type: "integer", minimum: 0 }),
       saved: optional(data<Pick<SavedFiles, "digest" | "files" | "bytes">>("what was saved", { type: "object" })),
       restored: optional(

@@ -6,7 +6,7 @@ import { as, choice, countOrAll, flag, name, names, optional, properties } from 
 const role = name("the role");
 const preferredOwners = optional(names("nodes, best first; none = no preference", 64));
 
-const instances = optional(countOrAll("on how many nodes it runs, or all", NODES_MAX));
+const instances = optional(countOrAll("number of nodes to run on, or all", NODES_MAX));
 
 /** Roles (Windows: groups): what they are, and where they run. */
 export const roleCommands = {
@@ -19,7 +19,7 @@ export const roleCommands = {
   "group.set": command({
     names: [{ name: "role set", said: "Changed role '{group}'." }],
     api: "PATCH /groups/:group",
-    words: "Set properties, preferred owners, what it starts after, its number of instances, or the name",
+    words: "Set properties, preferred owners, start order or instances",
     fields: {
       group: role,
       properties: optional(properties("group")),
@@ -33,7 +33,7 @@ export const roleCommands = {
     names: [{ name: "role delete", said: "Deleted role '{group}'." }],
     api: "DELETE /groups/:group",
     words: "Delete a role and its resources",
-    fields: { group: role, force: optional(flag("also when it is online")) },
+    fields: { group: role, force: optional(flag("even if it is online")) },
   }),
   "group.move": command({
     names: [{ name: "role move", said: "Moved role '{group}'." }],
@@ -41,12 +41,12 @@ export const roleCommands = {
     words: "Move a role to another node",
     fields: {
       group: role,
-      node: optional(as("to", name("the node; without it, the best other one"))),
-      queue: optional(flag("when something is locked, wait until it is not")),
-      ignoreLocked: optional(flag("also end what is locked")),
-      returnToSource: optional(as("return-on-error", flag("go back when it cannot come online there"))),
+      node: optional(as("to", name("the target node; default: the best other node"))),
+      queue: optional(flag("if the role is locked, wait until it is unlocked")),
+      ignoreLocked: optional(flag("also stop locked resources")),
+      returnToSource: optional(as("return-on-error", flag("move back if the role fails to start on the target"))),
       highPriorityStart: optional(flag("start it there ahead of others")),
-      ignoreAffinity: optional(flag("also against a rule")),
+      ignoreAffinity: optional(flag("ignore affinity rules")),
       migration: optional(
         choice("how a virtual machine moves; without it, live where that is possible", MIGRATION_KINDS),
       ),

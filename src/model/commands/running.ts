@@ -4,7 +4,7 @@ import { as, choice, flag, name, optional } from "./field.ts";
 
 const role = name("the role");
 const resource = name("the resource");
-const ignoreLocked = optional(flag("also end what is locked"));
+const ignoreLocked = optional(flag("also stop locked resources"));
 
 /** What runs and what does not: the same verbs for roles and for single resources. */
 export const runningCommands = {
@@ -17,7 +17,7 @@ export const runningCommands = {
       node: optional(as("on", name("the node; without it, its owner"))),
       bestPossible: optional(as("best", flag("on the best possible node"))),
       ignoreLocked,
-      ignoreAffinity: optional(flag("also against a rule")),
+      ignoreAffinity: optional(flag("ignore affinity rules")),
     },
     settles: "online",
     isOperation: true,
@@ -37,7 +37,7 @@ export const runningCommands = {
   "group.restart": command({
     names: [{ name: "role restart", said: "Restarted role '{group}'." }],
     api: "POST /groups/:group/restart",
-    words: "Stop a role and start it again where it is",
+    words: "Restart a role on its current node",
     fields: { group: role, ignoreLocked },
     settles: "online",
     isOperation: true,
@@ -61,7 +61,7 @@ export const runningCommands = {
   "resource.restart": command({
     names: [{ name: "resource restart", said: "Restarted resource '{resource}'." }],
     api: "POST /resources/:resource/restart",
-    words: "Stop a resource, with what depends on it, and start all of it again",
+    words: "Restart a resource and its dependents",
     fields: { resource, ignoreLocked },
     settles: "online",
     isOperation: true,
@@ -71,14 +71,14 @@ export const runningCommands = {
       { name: "role hold", sets: { isOnHold: true }, said: "Role '{group}' is on hold: it is left as it is." },
       {
         name: "role release",
-        words: "End the hold of a role",
+        words: "Release the hold of a role",
         sets: { isOnHold: false },
         said: "Role '{group}' is no longer on hold.",
       },
     ],
     api: "POST /groups/:group/hold",
-    words: "Leave a role as it is: it is watched, and neither started, stopped, restarted nor moved",
-    fields: { group: role, isOnHold: flag("on hold, or not any more") },
+    words: "Put a role on hold: it is monitored, but not started, stopped or moved",
+    fields: { group: role, isOnHold: flag("true to hold, false to release") },
     isOperation: true,
   }),
   "resource.hold": command({
@@ -90,7 +90,7 @@ export const runningCommands = {
       },
       {
         name: "resource release",
-        words: "End the hold of a resource",
+        words: "Release the hold of a resource",
         sets: { isOnHold: false },
         said: "Resource '{resource}' is no longer on hold.",
       },
@@ -102,14 +102,14 @@ export const runningCommands = {
       },
       {
         name: "disk resume",
-        words: "End the maintenance of a disk",
+        words: "Take a disk out of maintenance",
         sets: { isOnHold: false },
         said: "Disk '{resource}' is no longer in maintenance.",
       },
     ],
     api: "POST /resources/:resource/hold",
-    words: "Leave the role of a resource as it is",
-    fields: { resource, isOnHold: flag("on hold, or not any more") },
+    words: "Put the role of a resource on hold",
+    fields: { resource, isOnHold: flag("true to hold, false to release") },
     isOperation: true,
   }),
   "resource.fail": command({

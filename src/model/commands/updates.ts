@@ -64,7 +64,7 @@ export const updateCommands = {
       ...ofStep,
       phase: choice("the next phase", UPDATE_PHASES),
       isRetry: optional(flag("it counts against MaxRetriesPerNode")),
-      stopsRun: optional(flag("no further node may be updated, whatever MaxFailedNodes says")),
+      stopsRun: optional(flag("no further node may be updated, regardless of MaxFailedNodes")),
       note: optional(text("why", 4 * UPDATE_TEXT_MAX)),
       places: optional(data<readonly PlannedPlace[]>("where its roles are meanwhile", { type: "array" })),
     },

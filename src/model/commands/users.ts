@@ -12,10 +12,10 @@ const rights = {
   roles: optional(orNone(names("the roles that an operator may operate; all = all of them", 1_000))),
   certificate: optional(
     orNone(
-      text("the SHA-256 fingerprint of a client certificate that stands for the user; none = none", FINGERPRINT_MAX),
+      text("the SHA-256 fingerprint of a client certificate that stands for the user; none to clear", FINGERPRINT_MAX),
     ),
   ),
-  login: optional(orNone(text("the login name with which the user needs no token on a node; none = none", 32))),
+  login: optional(orNone(text("the login name with which the user needs no token on a node; none to clear", 32))),
 };
 
 /** Who may use the cluster without being root on a node (Windows: access rights). */
@@ -28,7 +28,7 @@ export const userCommands = {
       },
     ],
     api: "POST /users",
-    words: "Let somebody use the cluster",
+    words: "Create a user",
     fields: { name: user, access, ...rights },
   }),
   "user.set": command({
@@ -38,7 +38,7 @@ export const userCommands = {
     fields: { user, access: optional(access), ...rights, name: optional(as("rename", name("the new name"))) },
   }),
   "user.delete": command({
-    names: [{ name: "user delete", said: "Deleted user '{user}'. The token does not count any more." }],
+    names: [{ name: "user delete", said: "Deleted user '{user}'. The token is revoked." }],
     api: "DELETE /users/:user",
     words: "Delete a user",
     fields: { user },
@@ -59,7 +59,7 @@ export const userCommands = {
   "user.token": command({
     names: [],
     api: null,
-    words: "Keep what a new token is known by",
+    words: "Store the hash of a new token",
     fields: {
       user,
       hash: data<string>("the SHA-256 of the token", { type: "string", pattern: "^[0-9a-f]{64}$" }),

@@ -45,9 +45,9 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
   const agent = await NlbAgent.start({
     directory,
     log,
-    onLeft: () => void stop("this machine is no host any more"),
+    onLeft: () => void stop("this machine is no longer a host"),
     onEnd: (problem) => {
-      log(`ends: ${problem}`);
+      log(`exiting: ${problem}`);
       process.exit(70);
     },
   });

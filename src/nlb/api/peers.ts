@@ -53,7 +53,7 @@ export const peerRoutes: readonly Route[] = [
     path: "/leaving",
     operationId: "peerLeaving",
     tag: "peer",
-    summary: "This host is about to leave the cluster: the others do not miss it",
+    summary: "This host is about to leave the cluster: the others must not report it as lost",
     answer: Type.Object({}),
     run: async (facade) => {
       await facade.announceLeaving();
@@ -65,7 +65,7 @@ export const peerRoutes: readonly Route[] = [
     path: "/trial",
     operationId: "peerTrial",
     tag: "peer",
-    summary: "What a command would make of this host",
+    summary: "Simulate a command on this host",
     body: ref(CommandSchema),
     answer: Type.Unknown(),
     run: (facade, { body }) => facade.tries(body),
@@ -84,7 +84,7 @@ export const peerRoutes: readonly Route[] = [
     path: "/connections/waiting",
     operationId: "peerWaiting",
     tag: "peer",
-    summary: "Connections of another host that stand still: their clients are freed when it is gone",
+    summary: "Idle connections of another host, whose clients are notified if it is lost",
     body: Type.Object(
       {
         host: Type.Integer({ minimum: 1, maximum: HOSTS_MAX }),

@@ -12,7 +12,7 @@ const Whole = (minimum: number, maximum: number, description: string) =>
 const Host = Whole(1, 64, "Id of a host.");
 
 const TimesSchema = {
-  intervalMs: Whole(1, 3_600_000, "From one look to the next, ms."),
+  intervalMs: Whole(1, 3_600_000, "Interval between checks, ms."),
   timeoutMs: Whole(1, 3_600_000, "How long one may take, ms."),
 };
 
@@ -26,13 +26,13 @@ export const ProbeSchema = Type.Union([
       kind: Type.Literal("http"),
       port: Whole(1, 65_535, "Of this host's own application."),
       path: Text("Begins with /."),
-      expectedStatus: Whole(100, 599, "The answer that means well."),
+      expectedStatus: Whole(100, 599, "The HTTP status that means healthy."),
       ...TimesSchema,
     },
     closed,
   ),
   Type.Object(
-    { kind: Type.Literal("command"), command: Text("For sh; well when it ends with 0."), ...TimesSchema },
+    { kind: Type.Literal("command"), command: Text("A shell command; exit code 0 means healthy."), ...TimesSchema },
     closed,
   ),
 ]);
@@ -202,7 +202,7 @@ export const JoinSchema = component(
   ),
 );
 
-const dryRun = Type.Optional(choice(["true", "false"], "true = say what would happen, and change nothing."));
+const dryRun = Type.Optional(choice(["true", "false"], "true = report what would happen, and change nothing."));
 /** The host that is asked passes the request on. */
 const host = Type.Optional(
   Type.String({
@@ -224,7 +224,7 @@ export const EventsQuerySchema = Type.Object(
 
 /** 0 to 10,000. */
 const Limit = Type.Optional(
-  Type.String({ pattern: "^(?:[0-9]{1,4}|10000)$", description: "So many of a host at most." }),
+  Type.String({ pattern: "^(?:[0-9]{1,4}|10000)$", description: "Maximum entries per host." }),
 );
 export const ConnectionsQuerySchema = Type.Object(
   {

@@ -186,7 +186,7 @@ export function decodeMap(bytes: Uint8Array): NlbMap | null {
       const parts = reader.within(1, 0, BUCKETS);
       if (parts > 1 && parts !== BUCKETS) throw new Malformed(`${parts} parts`);
       const own = Uint8Array.from(reader.raw(parts));
-      if (own.some((owner) => !hosts.has(owner))) throw new Malformed("owned by who is no member");
+      if (own.some((owner) => !hosts.has(owner))) throw new Malformed("owned by a non-member");
       owners.push(own);
       reports.push(members.map(() => readReport(reader)));
     }

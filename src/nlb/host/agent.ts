@@ -369,7 +369,7 @@ export class NlbAgent implements NlbFacade {
   #missSilent(snapshot: BalancerSnapshot): void {
     for (const { id, name, hasStopped } of this.#roster.look(snapshot, this.#others.names)) {
       const host = name ?? `host ${id}`;
-      if (!hasStopped) this.#note("NlbHostNotHeard", null, `${host} is not heard any more.`, `muster nlb why ${id}`);
+      if (!hasStopped) this.#note("NlbHostNotHeard", null, `${host} has stopped responding.`, `muster nlb why ${id}`);
     }
   }
 

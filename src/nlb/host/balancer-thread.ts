@@ -33,7 +33,7 @@ export class BalancerThread {
     });
     this.#worker.on("message", (message: FromBalancer) => this.#receive(message));
     this.#worker.on("error", (error: Error) => this.#ended(error.message, onEnd));
-    this.#worker.on("exit", (code) => this.#ended(`the thread ended with ${code}`, onEnd));
+    this.#worker.on("exit", (code) => this.#ended(`the thread exited with ${code}`, onEnd));
   }
 
   /**
@@ -76,7 +76,7 @@ export class BalancerThread {
     return new Promise((resolve, reject) => {
       if (this.#waiting.size >= WAITING_MAX)
         return reject(
-          new MusterError("MUSTER_BUSY", { what: "The queue of questions to the balancer", limit: WAITING_MAX }),
+          new MusterError("MUSTER_BUSY", { what: "The queue of requests to the balancer", limit: WAITING_MAX }),
         );
       const request = ++this.#request;
       const limit = setTimeout(() => {

@@ -193,7 +193,7 @@ function run(
       child.stderr?.destroy();
       finish(problem);
     };
-    const limit = setTimeout(() => abandon(`did not end within ${timeoutMs} ms`), timeoutMs);
+    const limit = setTimeout(() => abandon(`did not finish within ${timeoutMs} ms`), timeoutMs);
     for (const name of ["stdout", "stderr"] as const) {
       // There is none where no more files can be opened.
       child[name]?.setEncoding("utf8").on("data", (text: string) => {
@@ -202,7 +202,7 @@ function run(
       });
     }
     child.once("error", (error) => finish(`could not be started: ${error.message}`));
-    child.once("close", (code, signal) => finish(code === 0 ? null : `ended with ${code ?? signal}`));
+    child.once("close", (code, signal) => finish(code === 0 ? null : `exited with ${code ?? signal}`));
   }).catch((error: Error) => ({ problem: `'${command}' could not be started: ${error.message}`, output: "" }));
 }
 

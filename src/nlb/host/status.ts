@@ -89,7 +89,7 @@ function silentView(
   wallMs: number,
 ): Omit<HostView, "code" | "isMember"> {
   const heardAgoMs = Math.max(0, wallMs - heardAtWallMs);
-  const what = hasStopped ? "It was stopped, and has not been heard" : "It has not been heard";
+  const what = hasStopped ? "It was stopped, and has not responded" : "It has not responded";
   return {
     id,
     name,
@@ -184,7 +184,7 @@ function whyNot(host: HostId, state: HostState, reason: OutReason, other: HostId
     return { text: "It accepts only the resume command.", next: `muster nlb host resume ${host}` };
   if (state === "draining")
     return {
-      text: "It takes no new connections, and stops when its last connection ends.",
+      text: "It takes no new connections, and stops when its last connection closes.",
       next: `muster nlb host start ${host}`,
     };
   if (state === "mediaDisconnected")

@@ -44,7 +44,7 @@ export class WaitingClients {
       tells: "still",
       send: (datagram) => this.#tell(datagram),
       onFreed: (host, connections) =>
-        options.log(`clients of host ${host} were told that it is gone (connections: ${connections})`),
+        options.log(`clients of host ${host} were notified that it is gone (connections: ${connections})`),
       log: options.log,
     });
   }

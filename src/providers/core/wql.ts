@@ -55,7 +55,7 @@ function tokensOf(text: string): Token[] {
   while (TOKEN.lastIndex < end) {
     const at = TOKEN.lastIndex;
     const { groups } = TOKEN.exec(text) ?? {};
-    if (groups === undefined) throw misread(`'${text.slice(at, at + 20).trim()}' cannot stand there`);
+    if (groups === undefined) throw misread(`'${text.slice(at, at + 20).trim()}' is unexpected`);
     const { word, number, single, double, sign } = groups;
     const quoted = single ?? double;
     if (quoted !== undefined) tokens.push({ kind: "text", text: quoted.replace(/\\(.)|(['"])\2/gs, "$1$2") });
@@ -82,7 +82,7 @@ class Parser {
     const className = this.#word("a class");
     const test = this.#has("where") ? this.#or() : null;
     const rest = this.#tokens[this.#at];
-    if (rest !== undefined) throw misread(`'${rest.text}' cannot stand there`);
+    if (rest !== undefined) throw misread(`'${rest.text}' is unexpected`);
     return {
       className,
       properties,
@@ -160,7 +160,7 @@ class Parser {
     if (token.kind === "number") return Number(token.text);
     const words: Readonly<Record<string, Literal>> = { true: true, false: false, null: null };
     const value = token.kind === "word" ? words[token.text.toLowerCase()] : undefined;
-    if (value === undefined) throw misread(`'${token.text}' is no value; texts stand in quotes`);
+    if (value === undefined) throw misread(`'${token.text}' is not a value; strings must be quoted`);
     return value;
   }
 

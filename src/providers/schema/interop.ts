@@ -87,7 +87,7 @@ const text = (name: string, about: string, more: Partial<CimTyped> = {}): CimTyp
 
 const filter = keptClass(
   "CIM_IndicationFilter",
-  "Which events somebody wants to be told.",
+  "The events that a subscriber wants to receive.",
   text("Query", "In WQL: select * from MSCluster_Event where Level = 'error'", { isQuery: true }),
   [
     text("QueryLanguage", "WQL, or DMTF:CQL as far as it is the same."),
@@ -99,7 +99,7 @@ const filter = keptClass(
 
 const listener = keptClass(
   "CIM_ListenerDestinationCIMXML",
-  "Where somebody waits to be told.",
+  "The destination of a subscriber's events.",
   text("Destination", "Its address: http://HOST:PORT/ or https://HOST:PORT/"),
   [
     text("PersistenceType", "Not used: a subscription stays until it is deleted.", { type: "uint16" }),
@@ -139,7 +139,7 @@ const reference = (name: "Filter" | "Handler", to: CimClass<Kept>, side: "filter
 
 const subscription: CimClass<AlertView> = {
   name: "CIM_IndicationSubscription",
-  about: "What a listener is told. It is an alert: muster alert list shows it.",
+  about: "Connects a filter to a listener. It is an alert: muster alert list shows it.",
   properties: [reference("Filter", filter, "filter"), reference("Handler", listener, "listener")],
   all: async (read) => (await ask(read, "alert list")).filter((one) => one.subscription !== null),
   create: async ({ Filter, Handler }, _changes, read) => {

@@ -28,8 +28,8 @@ const diskKey: CimProperty<Disk> = {
 };
 
 const state: readonly CimProperty<IscsiStatus>[] = [
-  property("State", "string", "Muster's own: Online, Pending, Failed or Offline.", (one) => one.state),
-  property("Reason", "string", "Muster's own: why it is Failed.", ({ problem }) => problem),
+  property("State", "string", "Muster extension: Online, Pending, Failed or Offline.", (one) => one.state),
+  property("Reason", "string", "Muster extension: why it is Failed.", ({ problem }) => problem),
 ];
 
 const host: CimClass<IscsiTargetView> = {
@@ -47,7 +47,7 @@ const host: CimClass<IscsiTargetView> = {
       name: "Initiators",
       type: "string",
       isArray: true,
-      about: "Muster's own: the iSCSI names that may log in.",
+      about: "Muster extension: the iSCSI names that may log in.",
       read: ({ initiators }) => initiators,
     },
     ...state,

@@ -53,8 +53,8 @@ const computerSystem: CimClass<Machine> = {
       ),
       words: HealthState,
     },
-    property("OwnerNode", "string", "Muster's own: the node that has it.", ({ ownerNode }) => ownerNode),
-    property("Reason", "string", "Muster's own: why it is in this state.", ({ reason }) => reason.text),
+    property("OwnerNode", "string", "Muster extension: the node that has it.", ({ ownerNode }) => ownerNode),
+    property("Reason", "string", "Muster extension: why it is in this state.", ({ reason }) => reason.text),
   ],
   methods: [
     {

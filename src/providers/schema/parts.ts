@@ -28,7 +28,7 @@ export function output(name: string, about: string, more: More = {}): CimParamet
   return { name, type: "string", about, way: "out", ...more };
 }
 
-export const timeOut = optional("TimeOut", "How many seconds to wait until it is done; without it, nobody waits.", {
+export const timeOut = optional("TimeOut", "How many seconds to wait until it is done; without it, return at once.", {
   type: "uint32",
 });
 export const flags = optional("Flags", "Not used.", { type: "uint32" });
@@ -93,7 +93,7 @@ export function stateFrom<State extends string>(
     name: "State",
     type: "uint32",
     words: Object.fromEntries(Object.entries<number>(states).map(([word, number]) => [word, unsigned(number)])),
-    about: "How it is.",
+    about: "Its state.",
     read: ({ state }) => unsigned(states[state]),
   };
 }
@@ -106,7 +106,7 @@ export function status<View>(of: (view: View) => string): CimProperty<View> {
 export const reason: CimProperty<{ readonly reason: { readonly text: string; readonly command: string | null } }> = {
   name: "Reason",
   type: "string",
-  about: "Muster's own: why it is as it is, and the command that helps.",
+  about: "Muster extension: the reason for its state, and the command that helps.",
   read: ({ reason: { text, command } }) => (command === null ? text : `${text} Next: ${command}`),
 };
 

@@ -26,7 +26,7 @@ interface DelayCommandOptions extends LabCommandOptions {
 }
 
 export function cableCommands(lab: Program): void {
-  common(lab.command("cut").argument("<host>").description("let the switch drop what goes to or from a host"))
+  common(lab.command("cut").argument("<host>").description("drop a host's traffic at the switch"))
     .option("--network <name>", "on this network only")
     .option("--from <host>", "only what goes between the two")
     .option("--direction <which>", "both, or as seen from the host: in, out")
@@ -44,7 +44,7 @@ export function cableCommands(lab: Program): void {
     lab
       .command("heal")
       .argument("[host]", "this host's only")
-      .description("end cuts, delays, losses and disk faults; plug in what was out"),
+      .description("remove cuts, delays, packet loss and disk faults; reconnect cables"),
   )
     .option("--network <name>", "on this network only")
     .option("--from <host>", "only cuts that were made with the same --from")
@@ -60,8 +60,8 @@ export function cableCommands(lab: Program): void {
   common(lab.command("delay").argument("<host>").description("make a host's cables slow or lossy, each way"))
     .option("--network <name>", "on this network only")
     .option("--delay <time>", "such as 20ms; needs netem in the kernel")
-    .option("--rate <rate>", "a second, as 500kbit or 10mbit")
-    .option("--loss <percent>", "of the packets")
+    .option("--rate <rate>", "bandwidth limit, such as 500kbit or 10mbit")
+    .option("--loss <percent>", "packet loss")
     .action((host: string, { network, delay, rate, loss, ...options }: DelayCommandOptions) =>
       change(
         options,
@@ -72,7 +72,7 @@ export function cableCommands(lab: Program): void {
             rateBitsPerSecond: rate === undefined ? undefined : scaled("--rate", rate, /^(\d+)(|k|m|g)bit$/),
             lossPercent: numberOf("--loss", loss),
           }),
-        `The cables of '${host}' are worse now; 'muster lab heal ${host}' ends it.`,
+        `The links of '${host}' are degraded. To restore them: muster lab heal ${host}`,
       ),
     );
 }
@@ -94,21 +94,15 @@ export function powerCommands(lab: Program): void {
   each(
     lab,
     "pause",
-    "stop every process of hosts where it is",
+    "freeze all processes of hosts",
     (found, hosts) => inTurn(hosts, (host) => found.pause(host)),
     "paused",
   );
-  each(
-    lab,
-    "resume",
-    "let the processes of paused hosts go on",
-    (found, hosts) => inTurn(hosts, (host) => found.resume(host)),
-    "resumed",
-  );
+  each(lab, "resume", "resume paused hosts", (found, hosts) => inTurn(hosts, (host) => found.resume(host)), "resumed");
   each(
     lab,
     "power-off",
-    "pull the plug of hosts: everything in them is dead at once",
+    "power hosts off, killing all their processes at once",
     (found, hosts) => found.powerOff(...hosts),
     "off",
   );
@@ -147,7 +141,7 @@ function each(
     .option("--all", "every host, the client too")
     .action(async (hosts: string[], options: LabCommandOptions & { readonly all?: boolean }) => {
       if ((hosts.length === 0) === (options.all !== true))
-        throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "hosts", problem: "name hosts, or say --all" });
+        throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "hosts", problem: "name hosts, or use --all" });
       const found = await open(options);
       const wanted = options.all
         ? found.everyHost.filter((host) => host.isOn !== (verb === "power-on")).map((host) => host.name)

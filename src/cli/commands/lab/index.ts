@@ -36,23 +36,19 @@ const NETWORKS_MAX = 8;
 const SIGNAL_EXIT_BASE = 128;
 
 export function labCommands(program: Program): void {
-  const lab = program
-    .command("lab")
-    .description("hosts on this machine, made of namespaces, to break things in (as root)");
+  const lab = program.command("lab").description("virtual hosts on this machine for testing failures (needs root)");
 
   upCommand(lab);
   labNlbCommand(lab);
 
-  common(lab.command("down").description("end a lab and leave nothing of it")).action(
-    async (options: LabCommandOptions) => {
-      await (await open(options)).down();
-      if (options.json) json({ name: options.name, down: true });
-      else talk(`The lab '${options.name}' is gone.`);
-    },
-  );
+  common(lab.command("down").description("stop and delete a lab")).action(async (options: LabCommandOptions) => {
+    await (await open(options)).down();
+    if (options.json) json({ name: options.name, down: true });
+    else talk(`The lab '${options.name}' is gone.`);
+  });
 
   listCommand(lab);
-  common(lab.command("status").description("hosts, cuts and cables of a lab")).action(
+  common(lab.command("status").description("show the hosts, cuts and cables of a lab")).action(
     async (options: LabCommandOptions) => {
       const view = await viewOf(await open(options));
       if (options.json) json(view);
@@ -68,7 +64,7 @@ export function labCommands(program: Program): void {
     .command("run")
     .argument("<host>")
     .argument("<command...>", "the program, after --")
-    .description("run a program in a host; its exit code is this one's")
+    .description("run a program in a host, and return its exit code")
     .option("--name <name>", "the lab", "lab")
     .action(async (host: string, words: string[], options: LabCommandOptions) =>
       inside((await open(options)).host(host), words),
@@ -77,7 +73,7 @@ export function labCommands(program: Program): void {
   lab
     .command("shell")
     .argument("<host>")
-    .description("a shell in a host")
+    .description("open a shell in a host")
     .option("--name <name>", "the lab", "lab")
     .action(async (host: string, options: LabCommandOptions) =>
       inside((await open(options)).host(host), ["sh", "-c", "command -v bash >/dev/null && exec bash || exec sh"]),
@@ -85,9 +81,9 @@ export function labCommands(program: Program): void {
 }
 
 function upCommand(lab: Program): void {
-  common(lab.command("up").description("make a lab, with all its hosts on and a cluster on them"))
+  common(lab.command("up").description("create a lab, start its hosts and form a cluster"))
     .option("--nodes <count>", "how many hosts: n1, n2, …", "3")
-    .option("--names <names>", "their names instead, with commas")
+    .option("--names <names>", "their names instead, comma-separated")
     .addOption(new Option("--hosts <names>").hideHelp())
     .option("--networks <count>", "how many networks: net0, for clients as well, net1, …", "2")
     .option("--state-size <size>", "limit of each host's state, as 64M; default: the disk's")
@@ -114,7 +110,7 @@ function upCommand(lab: Program): void {
         ownRoot: true,
       }),
     )
-    .option("--no-cluster", "hosts alone: they form no cluster")
+    .option("--no-cluster", "start the hosts without forming a cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
 }
@@ -122,7 +118,7 @@ function upCommand(lab: Program): void {
 function listCommand(lab: Program): void {
   lab
     .command("list")
-    .description("the labs of this machine")
+    .description("list the labs of this machine")
     .option("--json", "print JSON")
     .action(async (options: { readonly json?: boolean }) => {
       const { Lab } = await import("../../../lab/lab.ts");

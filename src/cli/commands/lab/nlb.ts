@@ -38,7 +38,7 @@ const ASK = "ask.mjs";
 export function labNlbCommand(lab: Program): void {
   lab
     .command("nlb")
-    .description("make a lab whose hosts share an address: network load balancing, with a web server on each")
+    .description("create a load balancing lab with a web server on each host")
     .option("--name <name>", "the lab", "lab")
     .option("--json", "print JSON")
     .option("--nodes <count>", "how many hosts: n1, n2, …", "3")

@@ -22,7 +22,7 @@ interface AddressView {
 /** `nlb address …`: virtual addresses, equal on all hosts. */
 export function addressCommands(nlb: Program): void {
   const address = nlb.command("address").description("virtual addresses: those that the hosts share");
-  asksNlb(address.command("list").description("all virtual addresses, and the rules for them alone")).action(
+  asksNlb(address.command("list").description("list virtual addresses and their own rules")).action(
     async (options: NlbOptions) => {
       const { cluster, host } = await ask<BalancedHost>(options, "configuration");
       const found = addressViews(cluster, host.id);
@@ -38,7 +38,7 @@ export function addressCommands(nlb: Program): void {
     address
       .command("add")
       .argument("<address...>", "ADDRESS, or ADDRESS/LENGTH")
-      .description("more addresses, on all hosts; rules for all addresses apply to them"),
+      .description("add addresses on all hosts; rules for all addresses apply to them"),
   ).action((words: readonly string[], options: NlbChangeOptions) => {
     const addresses = listOf(words).map(plainAddress);
     const changes = addresses.map((one) => [one, { kind: "addAddress", address: one }] as const);
@@ -48,7 +48,7 @@ export function addressCommands(nlb: Program): void {
     address
       .command("remove")
       .argument("<address...>", "additional ones")
-      .description("remove addresses from all hosts; connections to them end"),
+      .description("remove addresses from all hosts; connections to them are dropped"),
   ).action((words: readonly string[], options: NlbChangeOptions) => {
     const addresses = listOf(words).map(plainAddress);
     const changes = addresses.map((one) => [one, { kind: "removeAddress", address: one }] as const);
@@ -58,7 +58,7 @@ export function addressCommands(nlb: Program): void {
     address
       .command("set")
       .argument("<address>", "an additional one")
-      .description("replace an address on all hosts, also in rules; connections to it end"),
+      .description("replace an address on all hosts, also in rules; connections to it are dropped"),
   )
     .requiredOption("--to <address>", "the new address")
     .action((text: string, options: NlbChangeOptions & { readonly to: string }) => {
@@ -70,7 +70,7 @@ export function addressCommands(nlb: Program): void {
     nlb
       .command("ip2mac")
       .argument("<address>", "a primary address")
-      .description("hardware addresses of a cluster with this address, in each mode"),
+      .description("show the hardware addresses of a cluster with this address, in each mode"),
   ).action((text: string, options: CommonOptions) => {
     const modes = ["unicast", "multicast", "igmpMulticast"] as const;
     const found = Object.fromEntries(modes.map((mode) => [mode, clusterHardware(text, mode, 1).hardwareAddress]));

@@ -41,19 +41,19 @@ const HOST_VERBS: readonly HostVerb[] = [
   {
     name: "start",
     verb: "start",
-    words: "serve clients; ends draining. Starts the process of this host if it is not running",
+    words: "serve clients, cancel a drain, and start this host's process if needed",
     isDone: (state) => state === "converged" || state === "default",
   },
   {
     name: "stop",
     verb: "stop",
-    words: "serve no clients; connections end at once",
+    words: "stop serving clients, and drop open connections",
     isDone: (state) => state === "stopped",
   },
   {
     name: "drain",
     verb: "drainstop",
-    words: "take no new connections, and stop when the last one ends",
+    words: "accept no new connections, and stop when the last one closes",
     isDone: (state) => state === "stopped",
   },
   {
@@ -65,13 +65,13 @@ const HOST_VERBS: readonly HostVerb[] = [
   {
     name: "resume",
     verb: "resume",
-    words: "end a suspension; the host is stopped then",
+    words: "lift a suspension; the host stays stopped",
     isDone: (state) => state !== "suspended",
   },
 ];
 const RULE_VERBS: readonly (readonly [verb: CommandRequest["verb"], words: string])[] = [
   ["enable", "serve clients of a rule"],
-  ["disable", "serve no clients of a rule; its connections end at once"],
+  ["disable", "stop serving a rule, and drop its open connections"],
   ["drain", "take no new connections of a rule"],
 ];
 const SECOND_MS = 1_000;
@@ -88,10 +88,11 @@ export function hostControlCommands(host: Program): void {
         .description(verb.words)
         .option("--all", "all hosts that can be reached"),
     )
-      .addOption(common("--timeout <time>", "longest time to wait: 30s, 5m").default(WAIT_DEFAULT))
+      .addOption(common("--timeout <time>", "maximum time to wait: 30s, 5m").default(WAIT_DEFAULT))
       .addOption(common("-w, --wait", "wait until it is done (default)"))
-      .addOption(common("--no-wait", "return as soon as the hosts have the command"));
-    if (verb.name === "drain") command.option("--deadline <time>", "then stop, whatever is still open: 30s, 5m");
+      .addOption(common("--no-wait", "return as soon as the hosts accept the command"));
+    if (verb.name === "drain")
+      command.option("--deadline <time>", "stop after this time, even with open connections: 30s, 5m");
     command.action((names: readonly string[], options: HostControlOptions) => controlHosts(verb, names, options));
   }
 }
@@ -104,10 +105,11 @@ export function ruleControlCommands(rule: Program): void {
         .command(verb)
         .argument("[rule...]", "keys, or ports that they cover; default: all rules")
         .description(words)
-        .option("--host <hosts>", "on these hosts: IDs or names, with commas; default: this host", collect)
+        .option("--host <hosts>", "on these hosts: IDs or names, comma-separated; default: this host", collect)
         .option("--all-hosts", "on all hosts that can be reached"),
     );
-    if (verb === "drain") command.option("--deadline <time>", "then disable it, whatever is still open: 30s, 5m");
+    if (verb === "drain")
+      command.option("--deadline <time>", "disable the rule after this time, even with open connections: 30s, 5m");
     command.action((names: readonly string[], options: RuleControlOptions) => controlRules(verb, names, options));
   }
 }
@@ -129,7 +131,7 @@ async function controlHosts(verb: HostVerb, words: readonly string[], options: H
   const outcomes = await send<readonly HostOutcome[]>(options, "POST", "command", request);
   printOutcomes(options, outcomes, outcomes, status);
   throwRefusal(request, outcomes);
-  if (options.wait === false) return talk("The hosts have the command.");
+  if (options.wait === false) return talk("The hosts accepted the command.");
   for (const { host } of outcomes) await settle(verb, host, options, limitMs);
 }
 

@@ -18,7 +18,7 @@ interface DestroyOptions extends NlbChangeOptions {
  */
 export function destroyCommand(nlb: Program): void {
   changesNlb(nlb.command("destroy").description("delete the load balancing cluster from all hosts that can be reached"))
-    .option("--force", "also while hosts serve clients; connections end")
+    .option("--force", "even while hosts serve clients; drops their connections")
     .action(destroy);
 }
 

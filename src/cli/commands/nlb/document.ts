@@ -17,18 +17,18 @@ import { outcomeText } from "./rule-texts.ts";
 
 /** As `diff` says it. */
 const DIFFERS_EXIT_CODE = 1;
-const FILE = "a YAML file; - is the standard input";
+const FILE = "a YAML file; - for standard input";
 
 /** The parameters of a load balancing cluster as a file. */
 export function nlbDocumentCommands(nlb: Program): void {
-  asksNlb(nlb.command("export").argument("[file]", "it keeps its comments; without one, it is printed"))
+  asksNlb(nlb.command("export").argument("[file]", "comments in it are preserved; default: standard output"))
     .description("write the parameters, rules and weights to a file")
     .action(exportTo);
   asksNlb(nlb.command("diff").argument("<file>", FILE))
     .description("show what differs from a file; exit code 1 when something does")
     .action(diff);
   changesNlb(nlb.command("apply").argument("<file>", FILE))
-    .description("make the cluster what a file says, on all hosts at once")
+    .description("apply a configuration file to all hosts at once")
     .action(apply);
 }
 
@@ -64,7 +64,7 @@ async function diff(file: string, options: NlbOptions): Promise<void> {
   if (options.json === true) json(found);
   else for (const line of found) data(line);
   if (found.length > 0) process.exitCode = DIFFERS_EXIT_CODE;
-  else talk("The cluster is as the file says.");
+  else talk("The cluster matches the file.");
 }
 
 /** The settings of a host must not be dropped in silence. */
@@ -72,7 +72,7 @@ function checkHosts(wanted: NlbDocument, { status, hosts }: Now): void {
   refuseUnknownHosts(wanted, [...new Set([...hosts, ...status.hosts].flatMap(({ name }) => name ?? []))]);
   for (const { name, state } of status.hosts)
     if (state === "notHeard" && wanted.hosts?.[name ?? ""] !== undefined)
-      talk(`Host ${name} is not heard, so its settings are left out. Repeat the command when it is back.`);
+      talk(`Host ${name} is not responding, so its settings are left out. Repeat the command when it is back.`);
 }
 
 function rulesThen(
@@ -107,6 +107,6 @@ async function apply(file: string, options: NlbChangeOptions): Promise<void> {
   else for (const outcome of outcomes) data(outcomeText(outcome));
   if (names.length > 0) talk(`Weights or priorities of: ${names.join(", ")}.`);
   const isDone = outcomes.length === 0 && names.length === 0;
-  const done = options.dryRun === true ? "Nothing was changed." : "Done. How it is: muster nlb status";
-  talk(isDone ? "The cluster is as the file says." : done);
+  const done = options.dryRun === true ? "Nothing was changed." : "Done. Check the result: muster nlb status";
+  talk(isDone ? "The cluster matches the file." : done);
 }

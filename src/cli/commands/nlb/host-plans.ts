@@ -57,7 +57,7 @@ export async function planJoin(host: NewHost, token: string, start: boolean): Pr
     ],
     notes: [
       `The cluster answers at ${address}, with the certificate that the token names.`,
-      "Whether the token is still valid, and whether the ID is free, is seen when it is used.",
+      "Whether the token is still valid, and whether the ID is free, is checked when it is used.",
     ],
   };
 }
@@ -68,7 +68,7 @@ export async function planRemove(directory: string): Promise<MachinePlan> {
   const runs = await isHostRunning(directory);
   const serving = runs ? await servingOf(directory) : { others: null, open: null, problem: null };
   const { others, open, problem } = serving;
-  const ending = open === null ? "" : `, and ${open} open connection${open === 1 ? "" : "s"} would end`;
+  const ending = open === null ? "" : `, and ${open} open connection${open === 1 ? "" : "s"} would be dropped`;
   return {
     facts: {
       cluster: cluster.name,
@@ -84,7 +84,7 @@ export async function planRemove(directory: string): Promise<MachinePlan> {
       `The filter of its adapter and ${list(virtualAddresses(cluster))} would be removed from this machine.`,
       `Its key, certificates and parameters would be deleted from ${directory}.`,
     ],
-    notes: problem === null ? [] : [`The host cannot say what it serves: ${problem}`],
+    notes: problem === null ? [] : [`The host cannot report what it serves: ${problem}`],
   };
 }
 

@@ -29,19 +29,19 @@ const HOST_WORDS = "ID or name; default: this host";
 
 /** `nlb host list`, `show`, `set` and `sync`: any host can be asked about any other. */
 export function hostCommands(host: Program): void {
-  asksNlb(host.command("list").description("all hosts that can be reached, and their states")).action(listHosts);
+  asksNlb(host.command("list").description("list hosts and their states")).action(listHosts);
   asksNlb(
     host
       .command("show")
       .argument("[host...]", "IDs or names; default: this host")
-      .description("state and parameters of hosts"),
+      .description("show the state and parameters of hosts"),
   ).action(showHosts);
   changesNlb(host.command("set").argument("[host]", HOST_WORDS).description("change the parameters of a host"))
     .option("--id <number>", "1 to 64; the host with the lowest ID is the default host")
     .option("--name <name>", "its name")
     .option(
       "--dedicated <addresses>",
-      "addresses of the host alone, which are never balanced: all of them, with commas; none; +ADDRESS adds one, " +
+      "addresses of the host alone, which are never balanced: all of them, comma-separated; none; +ADDRESS adds one, " +
         "-ADDRESS removes one",
     )
     .option("--engine <engine>", `what filters packets: ${ENGINES.join(", ")}. No connection breaks`)
@@ -62,7 +62,7 @@ export function hostCommands(host: Program): void {
       print(
         options,
         dedicatedAddresses,
-        () => dedicatedAddresses.join("\n") || "None is set: those of the adapter are.",
+        () => dedicatedAddresses.join("\n") || "None is set, so the addresses of the adapter are used.",
       );
     },
   );

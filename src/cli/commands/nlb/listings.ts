@@ -21,14 +21,16 @@ const LIMIT_MAX = 10_000;
 
 /** What may be long: connections, and clients that extended affinity keeps on their host. */
 export function nlbListingCommands(nlb: Program): void {
-  limited(nlb.command("connections").description("open TCP connections of each rule and host: counted, or one by one"))
-    .option("--list", "one by one")
+  limited(nlb.command("connections").description("count or list the open TCP connections of each rule and host"))
+    .option("--list", "list each connection")
     .option("--rule <rule>", "of one rule: its key, or a port that it covers")
     .action(connections);
   const affinity = nlb
     .command("affinity")
     .description("extended affinity: clients that stay with a host after their last connection");
-  limited(affinity.command("list").description("clients that stay with a host, and those that it leaves to others"))
+  limited(
+    affinity.command("list").description("list clients that stay with a host, and those that it leaves to others"),
+  )
     .option("--host <host>", "ID or name; default: this host")
     .action(clients);
 }
@@ -57,7 +59,7 @@ async function clients(options: LimitedOptions & { readonly host?: string }): Pr
 function limited(command: Program): Program {
   return asksNlb(command).option(
     "-n, --limit <count>",
-    `how many of a host, at most; the rest is counted, up to ${LIMIT_MAX}`,
+    `maximum entries per host, up to ${LIMIT_MAX}; the rest are only counted`,
     LIMIT_DEFAULT,
   );
 }

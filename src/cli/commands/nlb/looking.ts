@@ -28,7 +28,7 @@ const FOLLOW_EVERY_MS = 1_000;
 
 /** How the cluster is, and why. */
 export function nlbLookingCommands(nlb: Program): void {
-  asksNlb(nlb.command("status").description("hosts, rules and load shares, and what is wrong"))
+  asksNlb(nlb.command("status").description("show hosts, rules, load shares and problems"))
     .addOption(checkOption())
     .action(async (options: NlbOptions & { readonly check?: CheckLevel }) => {
       const status = await ask<NlbStatus>(options, "status");
@@ -44,7 +44,7 @@ export function nlbLookingCommands(nlb: Program): void {
   asksNlb(
     nlb.command("console").description("print a link that opens the console of this host in a browser, logged in"),
   ).action(async (options: NlbOptions) => printLink(options, await consoleLink(options)));
-  asksNlb(nlb.command("show").description("parameters of the cluster and of this host")).action(
+  asksNlb(nlb.command("show").description("show the parameters of the cluster and of this host")).action(
     async (options: NlbOptions) => {
       const { cluster, host, adapter, clusterId } = await ask<BalancedHost>(options, "configuration");
       print(
@@ -60,7 +60,7 @@ export function nlbLookingCommands(nlb: Program): void {
       .command("who")
       .argument("<client>", "ADDRESS, ADDRESS:PORT or [ADDRESS]:PORT")
       .argument("<target>", "a virtual address with its port")
-      .description("which host takes a new connection, and why"),
+      .description("show which host takes a new connection, and why"),
   )
     .option("--udp", "a datagram")
     .action(who);
@@ -68,9 +68,9 @@ export function nlbLookingCommands(nlb: Program): void {
     nlb
       .command("why")
       .argument("[name]", "ID or name of a host, key or port of a rule; default: this host")
-      .description("why it is as it is, and what helps"),
+      .description("explain the state of a host or rule"),
   ).action(why);
-  asksNlb(nlb.command("watch").description("hosts, shares and connections, live")).action(
+  asksNlb(nlb.command("watch").description("watch hosts, shares and connections live")).action(
     async (options: NlbOptions) => {
       for await (const item of watch<NlbEvent | NlbStatus>(options)) {
         if (options.json) data(JSON.stringify(item));
@@ -78,10 +78,10 @@ export function nlbLookingCommands(nlb: Program): void {
       }
     },
   );
-  asksNlb(nlb.command("events").description("what happened on a host since its process was started"))
+  asksNlb(nlb.command("events").description("show the events of a host since its process started"))
     .option("--host <host>", "ID or name; default: this host")
-    .option("-n, --limit <count>", "how many from the end", "100")
-    .option("-f, --follow", "continue as things happen")
+    .option("-n, --limit <count>", "number of recent events to show", "100")
+    .option("-f, --follow", "follow new events")
     .option("--utc", "times in UTC")
     .action(events);
 }

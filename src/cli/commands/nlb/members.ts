@@ -66,7 +66,7 @@ export function memberCommands(nlb: Program): void {
       .argument("<token>", "from 'muster nlb token' on a host of the cluster; - is read from the standard input")
       .description("make this machine a host of a load balancing cluster"),
   ).action(join);
-  asksNlb(nlb.command("token").description("make a token with which one machine can join, once"))
+  asksNlb(nlb.command("token").description("create a single-use token for joining the cluster"))
     .option("--valid <time>", "how long it is valid: 30m, 2h", VALID_DEFAULT)
     .action(async (options: NlbOptions & { readonly valid: string }) => {
       const issued = await issueToken(options, options.valid);
@@ -83,7 +83,7 @@ export function newHost(command: Program): Program {
     .requiredOption("--adapter <name>", "the network adapter; all hosts are on one network")
     .option("--id <number>", "ID of the host, 1 to 64; the lowest is the default host. Default: the first that is free")
     .option("--name <name>", "name of the host; default: that of the machine")
-    .option("--dedicated <addresses...>", "addresses of the host alone, with commas; default: those of the adapter")
+    .option("--dedicated <addresses...>", "addresses of the host alone, comma-separated; default: those of the adapter")
     .option("--no-start", "do not start it yet");
 }
 

@@ -23,15 +23,15 @@ export function otherHostCommands(host: Program): void {
     newHost(
       host
         .command("add")
-        .argument("<machine...>", "as ssh knows them")
-        .description("tell machines over ssh to join; the options apply to them"),
+        .argument("<machine...>", "their ssh destinations")
+        .description("add machines over ssh; the options apply to them"),
     ),
   ).action(addHosts);
   changesNlb(
     host
       .command("remove")
       .argument("[host...]", "IDs or names; default: this host")
-      .description("remove hosts from the cluster; their connections end"),
+      .description("remove hosts from the cluster; their connections are dropped"),
   ).action(removeHosts);
 }
 
@@ -48,7 +48,7 @@ async function addHosts(machines: readonly string[], options: NewHostOptions & S
     const line = sshArguments(machine, words, {}).slice(2).join(" ");
     const plan = {
       facts: { cluster: cluster.name, machine, machines, ssh: sshArguments(machine, words, options) },
-      steps: machines.map((one) => `A token would be made, and ${one} would be told over ssh: ${line}`),
+      steps: machines.map((one) => `A token would be created, and ${one} would run this over ssh: ${line}`),
       notes: [`The machine checks the rest when it joins. On it: ${BY_HAND} --dry-run`],
     };
     return showMachinePlan(plan, options);

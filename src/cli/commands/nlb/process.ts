@@ -21,6 +21,6 @@ export function processCommands(nlb: Program): void {
     },
   );
   asksNlb(
-    nlb.command("run", { hidden: true }).description("be the host, in the foreground, until SIGTERM (for systemd)"),
+    nlb.command("run", { hidden: true }).description("run the host in the foreground, until SIGTERM (for systemd)"),
   ).action((options: NlbOptions) => runHost(options.directory));
 }

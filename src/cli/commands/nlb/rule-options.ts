@@ -34,7 +34,7 @@ export function ruleFields(command: Program): Program {
     )
     .option("--weight <weight>", "0 to 100, or equal: the share of a host")
     .option("--priority <number>", "1 to 64, in the mode single: the host with the lowest takes everything")
-    .option("--host <hosts>", "whose weight and priority: IDs or names, with commas; default: this host", collect)
+    .option("--host <hosts>", "whose weight and priority: IDs or names, comma-separated; default: this host", collect)
     .option(
       "--probe <probe>",
       "tcp:PORT, http:PORT/PATH or command:WORDS; a host that is not healthy gives its share away; none",

@@ -18,7 +18,7 @@ const RULES_WORDS = "keys, or ports that they cover";
 
 /** Port rules are equal on all hosts. Weight and priority belong to one host. */
 export function ruleCommands(rule: Program): void {
-  asksNlb(rule.command("list").description("all rules, and the share of each host")).action(
+  asksNlb(rule.command("list").description("list rules, and the share of each host")).action(
     async (options: NlbOptions) => {
       const { rules } = await ask<NlbStatus>(options, "status");
       print(
@@ -30,9 +30,12 @@ export function ruleCommands(rule: Program): void {
     },
   );
   asksNlb(
-    rule.command("show").argument("<rule...>", RULES_WORDS).description("rules, with weights and shares of the hosts"),
+    rule
+      .command("show")
+      .argument("<rule...>", RULES_WORDS)
+      .description("show rules, with weights and shares of the hosts"),
   ).action(showRules);
-  ruleFields(changesNlb(rule.command("create").description("a new rule, on all hosts"))).action(createRule);
+  ruleFields(changesNlb(rule.command("create").description("create a rule on all hosts"))).action(createRule);
   ruleFields(
     changesNlb(rule.command("set").argument("<rule...>", RULES_WORDS).description("change rules, on all hosts")),
   ).action(setRules);

@@ -27,7 +27,7 @@ export function setCommand(nlb: Program): void {
   changesNlb(nlb.command("set").description("change the parameters of the cluster, on all hosts"))
     .option("--full-name <name>", "full Internet name")
     .option("--mode <mode>", `${MODE_WORDS}; connections break when it changes`)
-    .option("--address <addresses...>", "all additional virtual addresses, with commas")
+    .option("--address <addresses...>", "all additional virtual addresses, comma-separated")
     .option("--period <time>", "from one heartbeat to the next: 100ms, 1s")
     .option("--tolerance <count>", "missing heartbeats before a host counts as lost")
     .option("--filter-icmp <yes|no>", "yes: only the default host answers echo requests")

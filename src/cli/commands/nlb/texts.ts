@@ -21,7 +21,7 @@ export function statusText(status: NlbStatus): string {
     "",
     rulesTable(rules),
     "",
-    `Open here are ${status.counted}.`,
+    `OPEN HERE counts ${status.counted}.`,
     ...healthParts(status).map((part) => `\n${part}`),
   ].join("\n");
 }

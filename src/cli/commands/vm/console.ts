@@ -26,7 +26,7 @@ export function consoleCommand(vm: Program): void {
     .option("--vnc", "instead, offer its screen to one VNC viewer on this machine")
     .option("--listen <port|path>", "with --vnc: a port of 127.0.0.1 or a Unix socket; default: any free port")
     .action(async (name: string, options: ConsoleOptions) => {
-      if (options.listen !== undefined && options.vnc !== true) throw invalid("--listen", "it goes with --vnc");
+      if (options.listen !== undefined && options.vnc !== true) throw invalid("--listen", "it requires --vnc");
       const client = await connect(options);
       await (options.vnc === true ? relayScreen(client, name, options) : useSerialPort(client, name));
     });

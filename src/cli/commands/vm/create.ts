@@ -34,7 +34,7 @@ function withSize(command: Program): Program {
     .option("--memory <size>", "such as 512M or 4G; a new machine has 1G")
     .option("--processors <number>", "a new machine has 1")
     .option("--cpu <model>", "a named model of QEMU; a new machine has the best that all nodes support")
-    .option("--force", "also when some nodes could not run it");
+    .option("--force", "even if some nodes could not run it");
 }
 
 export function createCommand(vm: Program): void {
@@ -104,7 +104,7 @@ async function create(name: string, options: CreateOptions): Promise<void> {
 }
 
 export function setCommand(vm: Program): void {
-  const command = vm.command("set").argument("<name>").description("Change its hardware, from its next start on");
+  const command = vm.command("set").argument("<name>").description("Change its hardware, effective at the next start");
   withSize(changing(command))
     .option("--add-disk <size>", "a new, empty disk beside its others")
     .option("--attach-disk <source>", "an existing file or rbd:POOL/IMAGE, with ,format=qcow2|raw")

@@ -24,7 +24,7 @@ type StopOptions = ChangeOptions & { readonly [Key in "save" | "turnOff" | "shut
 const memoryOf = ({ hardware }: MachineView): string => (hardware ? writeSize(hardware.memoryMib * 1024 ** 2) : "-");
 
 export function vmCommands(program: Program): void {
-  const vm = program.command("vm").description("virtual machines that survive their host and move while they run");
+  const vm = program.command("vm").description("virtual machines with failover and live migration");
   listCommand(vm, "vm", "all virtual machines", {
     MACHINE: ({ name }) => name,
     STATE: stateWord,
@@ -38,12 +38,12 @@ export function vmCommands(program: Program): void {
   createCommand(vm);
   setCommand(vm);
   const several = (verb: string, words: string): Program =>
-    waiting(vm.command(verb).argument("<name...>", "several are possible").description(words));
+    waiting(vm.command(verb).argument("<name...>", "one or more names").description(words));
   several("start", "Start a machine, or restore one that was saved").action((names: string[], options: ChangeOptions) =>
     runOnRoles("role start", names, options, (group) => ({ verb: "group.online", group })),
   );
-  several("stop", "Stop a machine as its OfflineAction says: by default the guest shuts down")
-    .addOption(new Option("--save", "save its memory, to go on from there").conflicts(["turnOff", "shutDown"]))
+  several("stop", "Stop a machine according to its OfflineAction: by default the guest shuts down")
+    .addOption(new Option("--save", "save its memory, to resume later").conflicts(["turnOff", "shutDown"]))
     .addOption(new Option("--turn-off", "cut its power").conflicts("shutDown"))
     .option("--shut-down", "ask the guest to shut down")
     .action((names: string[], options: StopOptions) => {

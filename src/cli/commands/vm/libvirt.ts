@@ -19,7 +19,7 @@ export function libvirtCommands(vm: Program): void {
     .option("--name <name>", "default: the domain's")
     .option("--path <directory>", "shared storage for its saved memory; default: the volume of its disks")
     .option("--cpu <model>", "instead of the domain's")
-    .option("--force", "also when some nodes could not run it")
+    .option("--force", "even if some nodes could not run it")
     .action(async (from: string, options: Given<"name" | "path" | "cpu">) => {
       const xml = /^-$|\/|\.xml$/.test(from) || existsSync(from) ? textOf("file", from) : dumpDomain(from);
       const wish = {

@@ -30,7 +30,7 @@ export async function carryOut(
   print(
     options,
     outcome,
-    () => lines.join("\n") || `'${name}' is like that already.`,
+    () => lines.join("\n") || `'${name}' already has these settings.`,
     () => [name],
   );
   for (const warning of warnings) talk(warning);

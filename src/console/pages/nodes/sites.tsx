@@ -31,7 +31,7 @@ export function List() {
         ]}
         empty={
           <Empty icon={MapPin} title="No sites" next={{ name: "site create" }}>
-            Sites, racks and chassis say where the nodes are, so that roles can prefer one or be kept apart.
+            Sites, racks and chassis describe where the nodes are, so that roles can prefer one or be kept apart.
           </Empty>
         }
       />

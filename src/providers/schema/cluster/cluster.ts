@@ -23,7 +23,7 @@ const methods: readonly CimMethod<View>[] = [
   },
   {
     name: "SetNodeMajorityQuorum",
-    about: "Lets the nodes alone decide, without a witness.",
+    about: "Removes the witness, so that only the nodes vote.",
     parameters: [],
     asks: () => [command({ verb: "quorum.set", witness: null })],
   },
@@ -42,7 +42,7 @@ export const cluster: CimClass<View> = {
       name: "Problems",
       type: "string",
       isArray: true,
-      about: "Muster's own: what is not as it should be, and the commands that help.",
+      about: "Muster extension: current problems, and the commands that help.",
       read: ({ health }) =>
         health.broken.map(({ text, command }) => (command === null ? text : `${text} Next: ${command}`)),
     },

@@ -12,9 +12,9 @@ export const disk: CimClass<DiskView> = {
     caption,
     status(({ state }) => (state === "Failed" ? "Error" : state === "StateUnknown" ? "Unknown" : "OK")),
     { name: "UniqueId", type: "string", about: "What identifies it on every node.", read: ({ id }) => id },
-    { name: "Driver", type: "string", about: "Muster's own: how it is fenced.", read: ({ driver }) => driver },
+    { name: "Driver", type: "string", about: "Muster extension: how it is fenced.", read: ({ driver }) => driver },
     { name: "FileSystem", type: "string", about: "Muster's own: ext4 or xfs.", read: ({ fileSystem }) => fileSystem },
-    { name: "Path", type: "string", about: "Muster's own: its mount point.", read: ({ mountPoint }) => mountPoint },
+    { name: "Path", type: "string", about: "Muster extension: its mount point.", read: ({ mountPoint }) => mountPoint },
   ],
   all: (read) => ask(read, "disk list"),
 };

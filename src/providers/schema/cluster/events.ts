@@ -40,11 +40,11 @@ export const event: CimClass<ClusterEvent> = {
     { name: "EventNode", type: "string", about: "The node.", read: ({ node }) => node },
     { name: "EventGroup", type: "string", about: "The role.", read: ({ group }) => group },
     { name: "Code", type: "uint32", about: "Muster's own: its number.", read: ({ code }) => code },
-    { name: "Level", type: "string", about: "Muster's own: how bad it is.", read: ({ level }) => level },
+    { name: "Level", type: "string", about: "Muster's own: the severity.", read: ({ level }) => level },
     {
       name: "Text",
       type: "string",
-      about: "Muster's own: what happened, and the command that helps.",
+      about: "Muster extension: what happened, and the command that helps.",
       read: ({ text, next }) => (next === null ? text : `${text} Next: ${next}`),
     },
   ],

@@ -30,7 +30,7 @@ const logicalElement: CimClass = {
 
 const property: CimClass = {
   name: "MSCluster_Property",
-  about: "Properties that depend on the type of a resource: they stand inside of it.",
+  about: "Properties that depend on the type of a resource: they are embedded in it.",
   isAbstract: true,
   properties: [],
 };

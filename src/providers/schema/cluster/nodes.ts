@@ -30,7 +30,7 @@ const methods: readonly CimMethod<NodeView>[] = [
         type: "uint32",
         words: DRAIN,
       }),
-      optional("TargetNode", "The node that takes them, as far as it can."),
+      optional("TargetNode", "The preferred target node."),
       timeOut,
     ],
     asks: (given, { name }) => {
@@ -82,7 +82,7 @@ export const node: CimClass<NodeView> = {
     {
       name: "NodeDrainTarget",
       type: "string",
-      about: "Where its roles are drained to, when somebody named a node.",
+      about: "The target node of its drain, if one was specified.",
       read: ({ drainTarget }) => drainTarget,
     },
     {

@@ -59,7 +59,7 @@ export const groupSet: CimClass<GroupSetView> = {
 
 export const affinityRule: CimClass<AffinityRuleView> = {
   name: "MSCluster_AffinityRule",
-  about: "Which roles shall be together or apart.",
+  about: "A rule that keeps roles together or apart.",
   properties: [
     nameKey,
     id,
@@ -67,7 +67,7 @@ export const affinityRule: CimClass<AffinityRuleView> = {
       name: "RuleType",
       type: "uint32",
       words: AffinityRuleType,
-      about: "What it wants.",
+      about: "The kind of rule.",
       read: ({ type }) => AffinityRuleType[type],
     },
     { name: "Groups", type: "string", isArray: true, about: "The roles it is about.", read: ({ groups }) => groups },

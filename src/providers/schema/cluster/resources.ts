@@ -34,7 +34,7 @@ function statusOf({ state }: ResourceView): string {
   return state === "OfflinePending" ? "Stopping" : state === "StateUnknown" ? "Unknown" : "OK";
 }
 
-const settings = optional("PrivateProperties", "Muster's own: properties of the type, each as NAME=VALUE.", {
+const settings = optional("PrivateProperties", "Muster extension: properties of the type, each as NAME=VALUE.", {
   isArray: true,
 });
 
@@ -68,7 +68,7 @@ const running: readonly CimMethod<ResourceView>[] = [
   },
   {
     name: "FailResource",
-    about: "Plays a failure; it counts like a real one.",
+    about: "Simulates a failure; it counts like a real one.",
     parameters: [],
     asks: (_given, { name }) => [command({ verb: "resource.fail", resource: name })],
   },
@@ -118,7 +118,7 @@ const making: readonly CimMethod<ResourceView>[] = [
   },
   {
     name: "SetPrivateProperties",
-    about: "Muster's own: changes properties of its type.",
+    about: "Muster extension: changes properties of its type.",
     parameters: [{ ...settings, isNeeded: true }],
     asks: async (given, { name, type }, read) => [
       command({ verb: "resource.set", resource: name, privateProperties: await settingsFrom(given, type, read) }),

@@ -60,7 +60,7 @@ const methods: readonly CimMethod<GroupView>[] = [
     about: "Moves it to another node.",
     parameters: [
       {
-        ...optional("NodeName", "The node; without it, the best other one. The answer says which it is."),
+        ...optional("NodeName", "The target node; default: the best other one. Returns the chosen node."),
         way: "inout",
       },
       timeOut,
@@ -124,7 +124,7 @@ const methods: readonly CimMethod<GroupView>[] = [
   },
   {
     name: "SetPreferredOwners",
-    about: "Says on which nodes it should run, the best first.",
+    about: "Sets its preferred owners, in order.",
     parameters: [needed("NodeNames", "Names of nodes; one blank = no preference.", { isArray: true })],
     asks: (given, { name }) => [
       command({ verb: "group.set", group: name, preferredOwners: textsOf(given, "NodeNames") }),

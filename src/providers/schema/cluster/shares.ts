@@ -15,7 +15,7 @@ function textProperty(name: string, about: string, read: (share: NamedShare) => 
 export const fileShare: CimClass<NamedShare> = {
   name: "MSCluster_FileShare",
   base: "MSCluster_LogicalElement",
-  about: "Muster's own: an SMB or NFS share of a file server.",
+  about: "Muster extension: an SMB or NFS share of a file server.",
   properties: [
     nameKey,
     caption,
