@@ -14,11 +14,11 @@ export interface Cluster extends Everything {
   readonly Name: Promise<AnswerOf<"cluster show">["name"]>;
   /** Changes it. */
   SetName(value: string): Promise<void>;
-  /** Active, or Waiting when the node that answers is in no active view. */
+  /** Active, or Waiting when the responding node is in no active view. */
   readonly State: Promise<AnswerOf<"cluster show">["state"]>;
-  /** Sentences about what is not as it should be. */
+  /** Descriptions of current problems. */
   readonly Problems: Promise<AnswerOf<"cluster show">["problems"]>;
-  /** The version of Muster on the node that answers. */
+  /** The version of Muster on the responding node. */
   readonly Version: Promise<AnswerOf<"cluster show">["answeredBy"]["version"]>;
   /** NodeMajority or NodeAndWitnessMajority. */
   readonly QuorumType: Promise<AnswerOf<"quorum show">["type"]>;
@@ -164,11 +164,11 @@ export interface Node {
   readonly ResourceGroups: Collection<ResourceGroup> & Indexed<ResourceGroup>;
   /** Its adapters. */
   readonly NetInterfaces: Collection<NetInterface> & Indexed<NetInterface>;
-  /** Place nothing more on a node; its roles stay. */
+  /** Keep new roles off a node; its current roles stay. */
   Pause(): Promise<void>;
   /**
-   * Move all roles away from a node and place nothing there. `target`: the node that takes them, as far as it can.
-   * Waits up to `timeout` seconds, and returns true when it still goes on then.
+   * Move all roles off a node, and pause it. `target`: the preferred target node. Waits up to `timeout` seconds, and
+   * returns true when it still goes on then.
    */
   Drain(target?: string | Node, timeout?: number): Promise<boolean>;
   /**
@@ -176,10 +176,7 @@ export interface Node {
    * seconds, and returns true when it still goes on then.
    */
   Resume(failback?: FieldsOf<"node resume">["failback"], timeout?: number): Promise<boolean>;
-  /**
-   * Remove a node from the cluster: its vote and its places in lists of owners end. `force`: also when it is not
-   * drained.
-   */
+  /** Remove a node from the cluster, with its vote and owner list entries. `force`: even if it is not drained. */
   Evict(force?: FieldsOf<"node remove">["force"]): Promise<void>;
 }
 
@@ -240,11 +237,11 @@ export interface ResourceGroup {
   /** Take a role offline. Waits up to `timeout` seconds, and returns true when it still goes on then. */
   Offline(timeout?: number): Promise<boolean>;
   /**
-   * Move a role to another node. `node`: the node; without it, the best other one. Waits up to `timeout` seconds, and
-   * returns true when it still goes on then.
+   * Move a role to another node. `node`: the target node; default: the best other node. Waits up to `timeout` seconds,
+   * and returns true when it still goes on then.
    */
   Move(node?: string | Node, timeout?: number): Promise<boolean>;
-  /** Delete a role and its resources. `force`: also when it is online. */
+  /** Delete a role and its resources. `force`: even if it is online. */
   Delete(force?: FieldsOf<"role delete">["force"]): Promise<void>;
   /**
    * Give its file server a computer account in the cluster's domain, and restart the server. `ou`: the container for a
@@ -299,9 +296,9 @@ export interface Resource {
   Offline(timeout?: number): Promise<boolean>;
   /** Simulate a failure; it counts like a real one. */
   Fail(): Promise<void>;
-  /** Move an offline resource, with all it is connected with, to another role. `group`: the role. */
+  /** Move an offline resource, with its dependencies and dependents, to another role. `group`: the role. */
   ChangeResourceGroup(group: string | ResourceGroup): Promise<void>;
-  /** Delete a resource. `force`: also when it is online. */
+  /** Delete a resource. `force`: even if it is online. */
   Delete(force?: FieldsOf<"resource delete">["force"]): Promise<void>;
 }
 
@@ -354,9 +351,9 @@ export interface Disk {
   TakeOver(): Promise<void>;
   /** Put the role of a disk on hold, so that the disk can be unmounted and repaired on its owner. */
   Suspend(): Promise<void>;
-  /** End the maintenance of a disk. */
+  /** Take a disk out of maintenance. */
   Resume(): Promise<void>;
-  /** Take it out of the cluster; its data stay. */
+  /** Take it out of the cluster; its data stays. */
   Delete(): Promise<void>;
 }
 
@@ -604,13 +601,13 @@ export interface VirtualMachine {
    */
   Stop(mode?: FieldsOf<"role stop">["mode"], timeout?: number): Promise<boolean>;
   /**
-   * Move a role to another node. `node`: the node; without it, the best other one. `migration`: how a virtual machine
-   * moves; without it, live where that is possible. Waits up to `timeout` seconds, and returns true when it still goes
-   * on then.
+   * Move a role to another node. `node`: the target node; default: the best other node. `migration`: how a virtual
+   * machine moves; without it, live where that is possible. Waits up to `timeout` seconds, and returns true when it
+   * still goes on then.
    */
   Move(node?: string | Node, migration?: FieldsOf<"role move">["migration"], timeout?: number): Promise<boolean>;
   /**
-   * Change its hardware, from its next start on. `memoryMib`: its memory in MiB. `processors`: how many it has.
+   * Change its hardware, effective at the next start. `memoryMib`: its memory in MiB. `processors`: how many it has.
    * `cpuModel`: a named processor model of QEMU.
    */
   SetHardware(
@@ -619,21 +616,21 @@ export interface VirtualMachine {
     cpuModel?: FieldsOf<"vm set">["cpuModel"],
   ): Promise<MachineOutcome>;
   /**
-   * Add a disk, from its next start on. `addDiskBytes`: the size of a new, empty disk. `attachDisk`: an existing disk,
-   * as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`: a virtual disk of the iSCSI target, or an iscsi:// URL.
+   * Add a disk, effective at the next start. `addDiskBytes`: the size of a new, empty disk. `attachDisk`: an existing
+   * disk, as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`: a virtual disk of the iSCSI target, or an iscsi:// URL.
    */
   AddDisk(
     addDiskBytes?: FieldsOf<"vm set">["addDiskBytes"],
     attachDisk?: FieldsOf<"vm set">["attachDisk"],
     addSharedDisk?: FieldsOf<"vm set">["addSharedDisk"],
   ): Promise<MachineOutcome>;
-  /** Remove a disk, from its next start on. `removeDisk`: the name of a disk, whose data is kept. */
+  /** Remove a disk, effective at the next start. `removeDisk`: the name of a disk, whose data is kept. */
   RemoveDisk(removeDisk?: FieldsOf<"vm set">["removeDisk"]): Promise<MachineOutcome>;
-  /** Add a network adapter, from its next start on. `addNetwork`: the bridge of a new adapter. */
+  /** Add a network adapter, effective at the next start. `addNetwork`: the bridge of a new adapter. */
   AddNetwork(addNetwork?: FieldsOf<"vm set">["addNetwork"]): Promise<MachineOutcome>;
-  /** Remove a network adapter, from its next start on. `removeNetwork`: the name of an adapter. */
+  /** Remove a network adapter, effective at the next start. `removeNetwork`: the name of an adapter. */
   RemoveNetwork(removeNetwork?: FieldsOf<"vm set">["removeNetwork"]): Promise<MachineOutcome>;
-  /** Change its medium, from its next start on. `iso`: a medium to insert; empty removes the drive. */
+  /** Change its medium, effective at the next start. `iso`: a medium to insert; empty removes the drive. */
   SetIso(iso?: FieldsOf<"vm set">["iso"]): Promise<MachineOutcome>;
   /** Grow a disk, running or stopped. `sizeBytes`: the new size. `disk`: its name, if there are several. */
   ResizeDisk(

@@ -340,7 +340,7 @@ test("Ctrl-C while a role is created says what goes on, and how to take it back"
   await sleep(500);
   child.kill("SIGINT");
   assert.equal(await exited, 130, said);
-  assert.match(said, /The cluster goes on with it.*muster why slow.*muster role delete slow --force/);
+  assert.match(said, /The operation continues in the cluster.*muster why slow.*muster role delete slow --force/);
   assert.ok(await isStarting());
   await run("role", "delete", "slow", "--force");
 });

@@ -183,7 +183,10 @@ test("a move that takes longer than one waits says what it waits for, and until 
   assert.equal((await launcher.muster("role", "start", "tardy")).exitCode, 0);
   const pending = await launcher.muster("role", "move", "tardy", "--timeout", "3s", "--json");
   assert.deepEqual([pending.exitCode, pending.error().code], [124, "MUSTER_GROUP_PENDING"], pending.stderr);
-  assert.match(pending.error().message, /moving from n\d to n\d: it waits for 'tardy program' to end.* \d\d:\d\d:\d\d/);
+  assert.match(
+    pending.error().message,
+    /moving from n\d to n\d: it waits for 'tardy program' to stop.* \d\d:\d\d:\d\d/,
+  );
   assert.equal((await launcher.muster("role", "delete", "tardy", "--force")).exitCode, 0);
 });
 

@@ -63,7 +63,7 @@ test("a password is known to its program alone, and a backup brings it back, her
   const restored = await launcher.muster("cluster", "restore", backup);
   assert.equal(restored.exitCode, 0, restored.stderr);
   assert.match(restored.stderr, /DB_PASSWORD=\(set\)/);
-  assert.match((await launcher.muster("cluster", "restore", backup)).stderr, /is as the backup says/);
+  assert.match((await launcher.muster("cluster", "restore", backup)).stderr, /matches the backup/);
   await launcher.muster("resource", "restart", "till-program");
   const again = await until("its new program", async () => {
     const one = await untilOnline(launcher, "till-program");

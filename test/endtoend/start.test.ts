@@ -26,7 +26,7 @@ const serves = (): Promise<Served> =>
     (response) => response.json() as Promise<Served>,
   );
 
-test("npm start forms three nodes and serves; Ctrl-C ends everything", async () => {
+test("npm start forms three nodes and serves; Ctrl-C stops everything", async () => {
   const launcher = await Launcher.start(sandbox, {
     command: ["npm", "start", "--silent", "--", "--address", ADDRESS, "--port", String(PORT)],
     currentDirectory: ROOT,

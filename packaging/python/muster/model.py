@@ -21,17 +21,17 @@ class Cluster(Root):
 
     @property
     def State(self):
-        """Active, or Waiting when the node that answers is in no active view."""
+        """Active, or Waiting when the responding node is in no active view."""
         return self._read("state")
 
     @property
     def Problems(self):
-        """Sentences about what is not as it should be."""
+        """Descriptions of current problems."""
         return self._read("problems")
 
     @property
     def Version(self):
-        """The version of Muster on the node that answers."""
+        """The version of Muster on the responding node."""
         return self._read("answeredBy.version")
 
     @property
@@ -237,13 +237,12 @@ class Node(Thing):
         return Collection(self, NetInterface, "interface list", where="node")
 
     def Pause(self):
-        """Place nothing more on a node; its roles stay."""
+        """Keep new roles off a node; its current roles stay."""
         self._run("node pause", {})
 
     def Drain(self, target=None, timeout=60):
-        """Move all roles away from a node and place nothing there. `target`: the node that takes
-        them, as far as it can. Waits up to `timeout` seconds, and returns True when it still
-        goes on then."""
+        """Move all roles off a node, and pause it. `target`: the preferred target node. Waits up
+        to `timeout` seconds, and returns True when it still goes on then."""
         return self._call(
             "node drain",
             {"target": target},
@@ -262,8 +261,8 @@ class Node(Thing):
         )
 
     def Evict(self, force=None):
-        """Remove a node from the cluster: its vote and its places in lists of owners end.
-        `force`: also when it is not drained."""
+        """Remove a node from the cluster, with its vote and owner list entries. `force`: even if
+        it is not drained."""
         self._run("node remove", {"force": force})
 
 
@@ -366,8 +365,8 @@ class ResourceGroup(Thing):
         )
 
     def Move(self, node=None, timeout=60):
-        """Move a role to another node. `node`: the node; without it, the best other one. Waits
-        up to `timeout` seconds, and returns True when it still goes on then."""
+        """Move a role to another node. `node`: the target node; default: the best other node.
+        Waits up to `timeout` seconds, and returns True when it still goes on then."""
         return self._call(
             "role move",
             {"node": node},
@@ -376,7 +375,7 @@ class ResourceGroup(Thing):
         )
 
     def Delete(self, force=None):
-        """Delete a role and its resources. `force`: also when it is online."""
+        """Delete a role and its resources. `force`: even if it is online."""
         self._run("role delete", {"force": force})
 
     def JoinDomain(self, ou=None):
@@ -496,12 +495,12 @@ class Resource(Thing):
         self._run("resource fail", {})
 
     def ChangeResourceGroup(self, group):
-        """Move an offline resource, with all it is connected with, to another role. `group`: the
-        role."""
+        """Move an offline resource, with its dependencies and dependents, to another role.
+        `group`: the role."""
         self._run("resource move", {"group": group})
 
     def Delete(self, force=None):
-        """Delete a resource. `force`: also when it is online."""
+        """Delete a resource. `force`: even if it is online."""
         self._run("resource delete", {"force": force})
 
 
@@ -610,11 +609,11 @@ class Disk(Thing):
         self._run("disk maintenance", {})
 
     def Resume(self):
-        """End the maintenance of a disk."""
+        """Take a disk out of maintenance."""
         self._run("disk resume", {})
 
     def Delete(self):
-        """Take it out of the cluster; its data stay."""
+        """Take it out of the cluster; its data stays."""
         self._run("resource delete", {})
 
 
@@ -1001,7 +1000,7 @@ class VirtualMachine(Thing):
         )
 
     def Move(self, node=None, migration=None, timeout=60):
-        """Move a role to another node. `node`: the node; without it, the best other one.
+        """Move a role to another node. `node`: the target node; default: the best other node.
         `migration`: how a virtual machine moves; without it, live where that is possible. Waits
         up to `timeout` seconds, and returns True when it still goes on then."""
         return self._call(
@@ -1012,7 +1011,7 @@ class VirtualMachine(Thing):
         )
 
     def SetHardware(self, memoryMib=None, processors=None, cpuModel=None):
-        """Change its hardware, from its next start on. `memoryMib`: its memory in MiB.
+        """Change its hardware, effective at the next start. `memoryMib`: its memory in MiB.
         `processors`: how many it has. `cpuModel`: a named processor model of QEMU."""
         return self._run(
             "vm set",
@@ -1020,32 +1019,32 @@ class VirtualMachine(Thing):
         )
 
     def AddDisk(self, addDiskBytes=None, attachDisk=None, addSharedDisk=None):
-        """Add a disk, from its next start on. `addDiskBytes`: the size of a new, empty disk.
-        `attachDisk`: an existing disk, as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`: a
-        virtual disk of the iSCSI target, or an iscsi:// URL."""
+        """Add a disk, effective at the next start. `addDiskBytes`: the size of a new, empty
+        disk. `attachDisk`: an existing disk, as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`:
+        a virtual disk of the iSCSI target, or an iscsi:// URL."""
         return self._run(
             "vm set",
             {"addDiskBytes": addDiskBytes, "attachDisk": attachDisk, "addSharedDisk": addSharedDisk},
         )
 
     def RemoveDisk(self, removeDisk=None):
-        """Remove a disk, from its next start on. `removeDisk`: the name of a disk, whose data is
-        kept."""
+        """Remove a disk, effective at the next start. `removeDisk`: the name of a disk, whose
+        data is kept."""
         return self._run("vm set", {"removeDisk": removeDisk})
 
     def AddNetwork(self, addNetwork=None):
-        """Add a network adapter, from its next start on. `addNetwork`: the bridge of a new
+        """Add a network adapter, effective at the next start. `addNetwork`: the bridge of a new
         adapter."""
         return self._run("vm set", {"addNetwork": addNetwork})
 
     def RemoveNetwork(self, removeNetwork=None):
-        """Remove a network adapter, from its next start on. `removeNetwork`: the name of an
+        """Remove a network adapter, effective at the next start. `removeNetwork`: the name of an
         adapter."""
         return self._run("vm set", {"removeNetwork": removeNetwork})
 
     def SetIso(self, iso=None):
-        """Change its medium, from its next start on. `iso`: a medium to insert; empty removes
-        the drive."""
+        """Change its medium, effective at the next start. `iso`: a medium to insert; empty
+        removes the drive."""
         return self._run("vm set", {"iso": iso})
 
     def ResizeDisk(self, sizeBytes, disk=None):

@@ -58,7 +58,7 @@ class Thing(_Closed):
         for one in answer:
             if _same(one["name"], self._name) and (self._role is None or _same(one["role"], self._role)):
                 return one
-        raise error("MUSTER_INVALID_ARGUMENT", field=self._name, problem="there is no such object any more")
+        raise error("MUSTER_INVALID_ARGUMENT", field=self._name, problem="the object no longer exists")
 
     def _read(self, path, question=None):
         return _at(self._connection.ask(question) if question else self._describe(), path)

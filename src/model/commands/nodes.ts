@@ -131,7 +131,7 @@ export const nodeCommands = {
   "node.evict": command({
     names: [{ name: "node remove", said: "Removed node {node} from the cluster." }],
     api: "DELETE /nodes/:node",
-    words: "Remove a node from the cluster, with its vote and its entries in owner lists",
+    words: "Remove a node from the cluster, with its vote and owner list entries",
     fields: { node, force: optional(flag("even if it is not drained")) },
   }),
 };

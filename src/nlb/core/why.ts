@@ -40,7 +40,7 @@ function reasonOf(state: NlbState, now: HostState, nowMs: number): Reason {
       };
     case "draining":
       return {
-        reason: `Host ${self.host} takes no new connections. It stops when its last connection closes${openText(state)}.`,
+        reason: `Host ${self.host} takes no new connections. It stops when the last one closes${openText(state)}.`,
         next: `muster nlb host start ${self.host}`,
       };
     case "converged":

@@ -85,10 +85,10 @@ function refuseRemoval({ primaryAddress, additionalAddresses, rules }: ClusterPa
       `${address} is the ${additionalAddresses.length === 0 ? "last" : "primary"} address of the cluster, ` +
         "and can only be removed with it: muster nlb destroy",
     );
-  const naming = rules.filter(({ virtualAddress }) => virtualAddress === address).map((rule) => `'${ruleKey(rule)}'`);
+  const naming = rules.filter(({ virtualAddress }) => virtualAddress === address).map(ruleKey);
   if (naming.length > 0)
     throw refusal(
-      `${address} is used by the port rule ${naming.join(", ")}. ` +
+      `${address} is used by the port rule '${naming.join("', '")}'. ` +
         `First delete the rule (muster nlb rule delete '${naming[0]}'), ` +
         `or change its address (muster nlb rule set '${naming[0]}' --address ADDRESS)`,
     );

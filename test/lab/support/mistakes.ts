@@ -74,7 +74,7 @@ export const ON_MACHINES: readonly Mistake[] = [
   {
     name: "ssh does not get through",
     ...firewall("tcp dport 22 reject with tcp reset"),
-    finds: ["machines", /n3 could not be examined: ssh ended with 255/],
+    finds: ["machines", /n3 could not be examined: ssh exited with 255/],
   },
   { name: "equal host names", plant: "hostname n2", undo: "hostname n3", finds: ["host-names", /n2, n3/] },
   {

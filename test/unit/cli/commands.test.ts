@@ -114,7 +114,7 @@ describe("commands, as a cluster answers them", () => {
 
   test("role create leaves nothing half-made when one of its words is no name", async () => {
     const forgotten = await run("role", "create", "a2", "/srv/pump.sh");
-    assert.match(forgotten.error, /a role cannot be called so.*--script \/srv\/pump\.sh/);
+    assert.match(forgotten.error, /this is not a valid role name.*--script \/srv\/pump\.sh/);
     assert.match((await run("role", "create", "a2", "x".repeat(300))).error, /name/);
     assert.notEqual((await run("role", "show", "a2")).code, 0, "nothing was made");
   });
@@ -136,15 +136,15 @@ describe("commands, as a cluster answers them", () => {
 
   test("status --fix says what each node did, or would do", async () => {
     assert.match((await run("status", "--fix")).out, /Nothing to fix/);
-    assert.match((await run("status", "--dry-run")).error, /--dry-run: it goes with --fix/);
+    assert.match((await run("status", "--dry-run")).error, /--dry-run: it requires --fix/);
     const { error } = await run("role", "create", "web2", "--unit", "nginx", "--fix", "--force", "--no-wait");
     assert.match(error, /n\d: systemctl disable --now nginx/);
-    assert.match((await run("role", "create", "web3", "--fix", "--", "/srv/p")).error, /--fix: it goes with --unit/);
+    assert.match((await run("role", "create", "web3", "--fix", "--", "/srv/p")).error, /--fix: it requires --unit/);
   });
 
   test("role create names the option that is missing or too much", async () => {
     for (const [words, problem] of [
-      [["--type", "service"], /--unit: Which service/],
+      [["--type", "service"], /--unit: Which systemd service/],
       [["--type", "agent"], /--agent: Which OCF agent/],
       [["--type", "container"], /--type: one of program, service, agent, script/],
       [["--unit", "cron", "--script", "/srv/p"], /--type: service or script/],

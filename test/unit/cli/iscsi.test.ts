@@ -45,7 +45,7 @@ test("the command finds the role, waits for its server, and takes back what does
     await facade.command({ verb: "resource.create", name: `${group} server`, group, type: ISCSI_TARGET_SERVER });
     await facade.command({ verb: "group.online", group });
   }
-  await assert.rejects(iscsi("target add db"), /--role: say which/);
+  await assert.rejects(iscsi("target add db"), /--role: specify which/);
   await iscsi("target add db --role TWO");
   await assert.rejects(iscsi("disk add data --target db --size 2G"), /Nothing was changed.*no room/);
   await iscsi("disk add data --target db --size 1G --dry-run");

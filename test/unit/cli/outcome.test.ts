@@ -91,7 +91,7 @@ describe("a role", () => {
     const ending: ResourceView = { ...app, state: "OfflinePending", reason: because("moving", 20_000) };
     const { kind, text } = roleOutcome(toNode3, ["node1"], { role, resources: [ending] }, NOW_MS);
     assert.equal(kind, "pending");
-    assert.match(text, /moving from node1 to node3: it waits for 'app' to end, at most until 16:02:10/);
+    assert.match(text, /moving from node1 to node3: it waits for 'app' to stop, at most until 16:02:10/);
   });
 
   test("a program that nothing asks has to live for a moment before it counts", () => {

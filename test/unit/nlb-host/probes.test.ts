@@ -108,7 +108,7 @@ test("a command says with its status how it is, and with its first line why not"
   assert.equal(await look("echo all is healthy"), null);
   assert.equal(
     await look("echo no disk; echo more; exit 3"),
-    "'echo no disk; echo more; exit 3' ended with 3: no disk",
+    "'echo no disk; echo more; exit 3' exited with 3: no disk",
   );
   assert.match((await look("yes"))!, /4096 .*: y$/);
 });

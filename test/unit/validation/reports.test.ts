@@ -84,7 +84,10 @@ test("the command refuses options before it does anything", async () => {
   const { muster, close } = await openInProcess();
   try {
     assert.match(await muster("validate --destructive n2"), /add --yes/);
-    assert.match(await muster("validate --with n2 --destructive n2 --yes"), /--destructive.*does not go with --with/);
+    assert.match(
+      await muster("validate --with n2 --destructive n2 --yes"),
+      /--destructive.*cannot be combined with --with/,
+    );
     assert.match(await muster("validate --with 'n2;id'"), /--with.*host names/);
     assert.match(await muster("validate --html /dev/null/x/report.html"), /--html.*cannot be written/);
     assert.match(await muster("validate"), /Checks: [^]*The report was not kept/);
