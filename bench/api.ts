@@ -14,9 +14,9 @@ import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { pause } from "./support/wait.ts";
 
 /**
- * What programs that are told of all changes cost a node: `npm run bench:api [-- --json] [-- --trials 15] [--
- * --listeners 1000]`. A cluster of three nodes on this machine; all listeners ask n2, which takes over the role. Beside
- * each figure stands the same without listeners, in turns.
+ * Measures what change subscribers cost a node: `npm run bench:api [-- --json] [-- --trials 15] [-- --listeners 1000]`.
+ * A cluster of three nodes on this machine; all listeners ask n2, which takes over the role. Each figure alternates
+ * with a baseline without listeners.
  */
 
 const { values } = parseArgs({
@@ -124,7 +124,7 @@ function processorMs(processId: number): number {
 /** The role runs on n1 again, and all nodes are up, before it begins. */
 async function failoverTime(client: ClusterClient): Promise<number> {
   await until(async () => (await client.ask("node list")).every((node) => node.state === "Up" && node.information));
-  // It is refused until n1 has told what it runs.
+  // It is refused until n1 has reported what it runs.
   await until(async () => {
     if (await isOnlineOn(client, "n2")) await client.run("role move", { group: "web", node: "n1" });
     return isOnlineOn(client, "n1");

@@ -59,7 +59,7 @@ interface Measured {
 }
 
 globalThis.gc?.();
-/** Before anybody has asked: what is taken once is kept for the next time, and counts each time. */
+/** Before the first request: what is taken once is kept for the next time, and counts each time. */
 const idleMiB = process.memoryUsage().rss / MIB;
 
 async function ask(...words: string[]): Promise<Measured> {

@@ -11,8 +11,8 @@ import type { Jobs } from "./support/console-node.ts";
 
 /**
  * How quick the console is, in Debian's chromium, and what it costs the node: `npm run bench:console -- [--json]
- * [--roles 8000] [--trials 10] [--events 100000]`. 64 nodes with 1,000 roles, or as many as you say. Times of the page
- * are those of its main thread. The baseline is the same node when nobody looks.
+ * [--roles 8000] [--trials 10] [--events 100000]`. 64 nodes with 1,000 roles by default. Times of the page are those of
+ * its main thread. The baseline is the same node without a console.
  */
 
 const NODES = 64;

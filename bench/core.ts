@@ -8,9 +8,9 @@ import type { CaseResult, Goal } from "./report.ts";
 
 /**
  * How long decisions take: `npm run bench:core -- [--json] [--trials 20] [--roles 8000] [--before DIRECTORY]`, where
- * the directory is a checkout of an earlier build, measured in the same run. 64 nodes with 1,000 roles, or as many as
- * you say, of three resources each. The baseline of the same run is one look at every record of the state: what any
- * decision would cost that grew with the size of the cluster.
+ * the directory is a checkout of an earlier build, measured in the same run. 64 nodes with 1,000 roles by default, of
+ * three resources each. The baseline of the same run is one read of every record of the state: what any decision would
+ * cost that grew with the size of the cluster.
  */
 
 const NODES = 64;

@@ -59,9 +59,9 @@ for (let round = 0; round < rounds; round++) {
 }
 process.stdout.write(report(results, kinds, faults, failoverGoals(results, earlier?.name ?? null), options.json));
 
-/** A fresh cluster of one contender, and some trials with it. What fails is counted and does not end the run. */
+/** A fresh cluster of one contender, and some trials with it. What fails is counted and does not abort the run. */
 async function visit(kind: ContenderKind, networks: number, count: number, round: number): Promise<void> {
-  // With one network, a node that has lost its carrier can tell nobody: that is "link cut".
+  // With one network, a node that has lost its carrier cannot notify the others: that is "link cut".
   const here = faults.filter((fault) => kind.faults.includes(fault) && networks === (fault === "carrier lost" ? 2 : 1));
   const waiting = Array.from({ length: count }, () => here).flat();
   let isCostMeasured = !kind.hasCost || !parts.includes("cost") || networks > 1;
@@ -105,7 +105,7 @@ async function measureFaults(lab: Lab, kind: ContenderKind, contender: Contender
   }
 }
 
-/** With nobody asking: what the cluster costs when nothing happens. */
+/** The cost of an idle cluster without clients. */
 async function measureCost(lab: Lab, kind: ContenderKind, contender: Contender): Promise<void> {
   await pause(QUIET_MS);
   const lists = (): readonly (readonly number[])[] => lab.hosts.map((host) => processesOf(host, SERVER));

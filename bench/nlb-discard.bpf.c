@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT OR GPL-2.0-only
-/* Makes each frame that the kernel hands it another client's, then lets the filter, the stack or nobody see it. */
+/* Makes each frame that the kernel hands it another client's, then lets the filter, the stack or nothing see it. */
 #include "../src/nlb/filter/xdp/nlb.bpf.c"
 
 #define CLIENT (14 + 12)

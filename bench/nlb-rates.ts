@@ -32,7 +32,7 @@ const KERNEL_THREADS = "/proc/2/task/2/children";
 
 type Outcome = Omit<Turn, "engine" | "kind" | "contender">;
 
-/** Web servers and dispatchers; they end with {@link Stage.close}. */
+/** Web servers and dispatchers; they stop with {@link Stage.close}. */
 export class Stage {
   readonly #contenders: readonly (readonly [name: Contender, address: string])[];
   readonly #cluster: Balanced;
@@ -153,7 +153,7 @@ export class Stage {
       ...(kind === "new" ? ["-H", "Connection: close"] : []),
       `http://${address}/${path}`,
     ];
-    // The client counts as a child of this process that has ended.
+    // The client counts as a child of this process that has exited.
     const traffic = processorWatch([process.pid, ...this.#children.map((child) => child.pid!), ...kernelThreads()]);
     const services = processorWatch(this.#services);
     const { stdout, stderr } = spawnSync(
@@ -165,7 +165,7 @@ export class Stage {
     const errors = [
       .../(?:connect|read|write|timeout) (\d+)/g[Symbol.matchAll](/Socket errors:.*/.exec(stdout)?.[0] ?? ""),
     ].reduce((sum, [, count]) => sum + Number(count), 0);
-    // Nobody listens yet, or any more: that is no answer, and counts as such.
+    // Nothing is listening, which counts as a missing answer.
     if (stdout === "" && stderr !== "" && !stderr.includes("Connection refused")) throw new Error(stderr);
     const requests = Number(/(\d+) requests in/.exec(stdout)?.[1] ?? 0);
     return { requests, perSecond, errors, servicesUs: services(), trafficUs: traffic() };
@@ -178,7 +178,7 @@ export class Stage {
       await this.#use(engine);
       for (let round = 1; round <= rounds; round++) {
         talk(`rates with ${engine}: round ${round} of ${rounds}`);
-        // Nobody always comes after the same contender, whose connections the kernel still clears away.
+        // Vary the order, because the kernel is still clearing the previous contender's connections.
         const order = round % 2 === 1 ? this.#contenders : this.#contenders.toReversed();
         for (const kind of kinds)
           for (const [contender, address] of order) {

@@ -72,7 +72,7 @@ try {
 }
 print("nlb", results, goals, values.json ?? false);
 
-/** What was measured is told, also when a later part fails; a part that failed is told, and is no success. */
+/** Results are printed even if a later part fails. A failed part is reported and fails the run. */
 async function part(name: string, measure: () => Promise<void>): Promise<void> {
   try {
     await cluster.settled();

@@ -1,6 +1,6 @@
 import { get } from "node:http";
 
-/** Programs that are told of all changes, in one process: `listeners.ts SOCKET COUNT`. It says when all of them are. */
+/** Change subscribers in one process: `listeners.ts SOCKET COUNT`. Reports when all are connected. */
 
 const [, , socketPath = "", count = "0"] = process.argv;
 let open = 0;

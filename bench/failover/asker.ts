@@ -64,7 +64,7 @@ export class Asker {
     this.#replies = this.#replies.slice(-1);
   }
 
-  /** Who answers what is asked from now on. @throws Error when nobody does */
+  /** The node that answers new requests. @throws Error if none does */
   async current(limitMs = FIRST_LIMIT_MS): Promise<Reply> {
     return this.first(nowMs(), limitMs, () => true);
   }

@@ -14,7 +14,7 @@ export const FAULTS = [
   "planned move",
 ] as const;
 export type FaultName = (typeof FAULTS)[number];
-/** What is done to the host, and needs nothing of whoever keeps the role available. */
+/** Host faults that are the same for every contender. */
 type HostFault = "node killed" | "link cut" | "carrier lost" | "program crashed";
 export type OwnFault = Exclude<FaultName, HostFault>;
 
@@ -27,12 +27,13 @@ export interface Contender {
   /** True when all nodes take part and the role runs. */
   isWhole(): Promise<boolean>;
   /**
-   * Does it to the node; the role's next node is `target`. Returns when it was done; what a planned change takes may
-   * go on.
+   * Does it to the node; the role's next node is `target`. Returns when it was done; a planned change may still be in
+   * progress.
    */
   inject(fault: OwnFault, node: string, target: string): Promise<void>;
   /**
-   * Undoes it and starts what was ended, as systemd or an administrator does. The cluster may take its time afterwards.
+   * Undoes it and starts what was stopped, as systemd or an administrator does. The cluster may take its time
+   * afterwards.
    */
   mend(fault: FaultName, node: string): Promise<void>;
   /** Where the time went in which the role came to this node; null = not known. */

@@ -65,7 +65,7 @@ export class Keepalived implements Contender {
       .unref();
   }
 
-  /** The one who has the address is the one with the highest priority, and everybody runs. */
+  /** All nodes are running, and the one with the highest priority has the address. */
   async isWhole(): Promise<boolean> {
     if (
       !this.#lab.hosts.every((host) => host.isOn && host.processId(DAEMON) !== null && host.processId(SERVER) !== null)
@@ -84,7 +84,7 @@ export class Keepalived implements Contender {
       case "clean stop":
         return sendSignal(parentOf(host), "SIGTERM");
       case "planned move": {
-        // The next owner says that it is the better one, and takes over.
+        // The next owner advertises a higher priority, and takes over.
         this.#priorities.set(target, Math.max(...this.#priorities.values()) + PRIORITY_STEP);
         this.#write(this.#lab.host(target));
         return sendSignal(parentOf(this.#lab.host(target)), "SIGHUP");

@@ -8,10 +8,10 @@ import { Muster } from "./muster.ts";
 import type { MusterOptions } from "./muster.ts";
 import { Pacemaker } from "./pacemaker.ts";
 
-/** It looks at a carrier only with another agent and a rule. */
+/** It monitors a carrier only with another agent and a rule. */
 const PACEMAKER_FAULTS = FAULTS.filter((fault) => fault !== "carrier lost");
 
-/** Everybody who is compared, in the order in which the first round visits them. */
+/** All contenders, in the order in which the first round visits them. */
 export const KINDS: readonly ContenderKind[] = [
   musterKind(
     {

@@ -21,7 +21,7 @@ const SERVICE = /main\.js service run/;
 const COMMAND_LIMIT_MS = 90_000;
 const WHOLE_LIMIT_MS = 90_000;
 const LOOK_LIMIT_MS = 1_500;
-/** Nothing a trial does shall be what keeps the role from starting again. */
+/** Trials must not exhaust the restart limits of the role. */
 const FAILURES_ALLOWED = 10_000;
 
 /** With which build the cluster of a lab was made: all later commands there are of the same one. */
@@ -29,7 +29,7 @@ const builds = new WeakMap<Lab, Build>();
 
 export interface MusterOptions {
   readonly profile: "standard" | "fast";
-  /** Otherwise a new owner also waits until the processes of a lost node have certainly ended. */
+  /** Otherwise a new owner also waits until the processes of a lost node have certainly exited. */
   readonly isServedByAddressOnly: boolean;
   readonly build: Build;
 }
@@ -140,7 +140,7 @@ export async function untilUp(lab: Lab, count: number): Promise<void> {
   });
 }
 
-/** Runs the command on a host. @returns what it printed @throws Error with what it said when it failed */
+/** Runs the command on a host. @returns what it printed @throws Error with its error output when it failed */
 export function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
   return succeed(lab.host(host), [...commandOf(builds.get(lab) ?? THIS_BUILD), ...words], COMMAND_LIMIT_MS);
 }

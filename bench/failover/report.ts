@@ -139,7 +139,7 @@ function faultTable(results: Results, kinds: readonly ContenderKind[], fault: Fa
   );
 }
 
-/** Empty where nobody waited. */
+/** Empty where no client waited. */
 function waiterTable(results: Results, kinds: readonly ContenderKind[], fault: FaultName): string {
   const rows = kinds.flatMap((kind) => {
     const all = results.of(kind.name, fault).filter(({ freedMs }) => freedMs !== undefined);

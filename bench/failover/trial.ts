@@ -14,7 +14,7 @@ export interface TrialResult {
   readonly holders: number;
   /** False when the service was lost and the role stayed where it was. */
   readonly hasMoved: boolean;
-  /** When a client that had sent its request learnt that it is lost; null = it still waited; absent = not looked at. */
+  /** When a client that had sent its request learnt that it is lost; null = it still waited; absent = not measured. */
   readonly freedMs?: number | null;
   /** The lengths of the steps of the outage; null = not known. */
   readonly stepsMs: readonly number[] | null;
@@ -24,13 +24,13 @@ export interface TrialResult {
 
 const WHOLE_LIMIT_MS = 120_000;
 const SERVED_LIMIT_MS = 60_000;
-/** A crashed service that nobody misses within this time is not missed. */
+/** A crash that is not detected within this time counts as undetected. */
 const CRASH_WATCH_MS = 12_000;
 const AFTERWARDS_MS = 1_000;
 /** Trials begin at no fixed place between two heartbeats, advertisements or monitors. */
 const SETTLE_MS_MIN = 2_000;
 const SETTLE_MS_MAX = 3_500;
-/** Where the node that has the connection says nothing more. */
+/** Faults after which the node with the connection sends nothing more. */
 const SILENT: readonly FaultName[] = ["node killed", "link cut"];
 const LOOK_MS = 200;
 

@@ -34,7 +34,7 @@ export class Waiter {
     return waiter;
   }
 
-  /** @returns when its waiting ended; null = it did not */
+  /** @returns when the client stopped waiting; null = it still waits */
   async end(): Promise<number | null> {
     await until("the client is freed", WAITED_MS_MAX, async () => this.#endedMs !== null).catch(() => undefined);
     this.#process.kill("SIGKILL");

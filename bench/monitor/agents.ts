@@ -9,7 +9,7 @@ import { onOneHost, startRoles } from "./one-host.ts";
 
 /**
  * How long a cluster of one node takes to start many OCF agents of the kind that does nothing, from the command to the
- * last one. Each leaves a file when it is started: looking at those costs neither cluster anything.
+ * last one. Each leaves a file when it is started: checking those costs neither cluster anything.
  */
 
 const LIMIT_MS = 300_000;

@@ -161,7 +161,7 @@ class Simulated {
     return this.activeCount() === this.#count;
   }
 
-  /** Roles that somebody who runs has online, as the first node that runs knows it. */
+  /** Roles that are online on a running node, according to the first running node. */
   onlineCount(): number {
     const slot = this.#firstRunning();
     const up = new Set(this.world.slots.filter((one) => one.process !== null).map((one) => `n${one.node}`));

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 
 const LIMIT_MS = 60_000;
 
-/** Compiles a program for the kernel. @throws Error with what clang said */
+/** Compiles a program for the kernel. @throws Error with clang's output */
 export function compileBpf(source: URL, object: string): void {
   const headers = `-I/usr/include/${clang("-print-multiarch").trim()}`;
   clang("-O2", "-g", "-target", "bpf", "-mcpu=v3", headers, "-c", fileURLToPath(source), "-o", object);

@@ -8,7 +8,7 @@ import { FacadeOfCore } from "../../test/unit/api/facade.ts";
 
 /**
  * The node of `bench:console`: the real core and API, without programs. It has a process of its own, because the one
- * that drives the browser is told of every message that a page gets. NODES ROLES TOKEN
+ * that drives the browser is notified of every message that a page gets. NODES ROLES TOKEN
  */
 const [nodes = "", roles = "", token = ""] = process.argv.slice(2);
 
@@ -39,7 +39,7 @@ async function change(count: number): Promise<number> {
   return isOnline ? 0 : count;
 }
 
-/** @returns how many changes were told */
+/** @returns how many changes were sent */
 async function churn(count: number, least: number): Promise<number> {
   let told = 0;
   const stop = facade.changes.listen((one) => (told += one.changes.length));

@@ -23,7 +23,7 @@ export function processesOf(host: LabHost, leftOut: string): readonly number[] {
 
 /**
  * Memory in MB (10^6 bytes): the distinct pages that the processes have mapped. This is the sum of their PSS on a
- * machine where nobody else runs; the PSS that this kernel shows would be too small, because all nodes share the pages
+ * machine where nothing else runs; the PSS that this kernel shows would be too small, because all nodes share the pages
  * of programs.
  */
 export function memoryMb(processIds: readonly number[]): number {
@@ -32,7 +32,7 @@ export function memoryMb(processIds: readonly number[]): number {
     try {
       collectFrames(processId, frames);
     } catch (error) {
-      // It ended meanwhile.
+      // The process has exited in the meantime.
       if (!["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
     }
   }
@@ -84,7 +84,7 @@ function residentRegions(smaps: string): readonly { readonly start: number; read
   return regions;
 }
 
-/** Processor time of each list of processes, their ended children included, in per cent of one core. */
+/** Processor time of each list of processes, their exited children included, in per cent of one core. */
 export async function busyPercent(
   lists: () => readonly (readonly number[])[],
   seconds: number,
@@ -96,13 +96,16 @@ export async function busyPercent(
   const passedS = (performance.now() - begunMs) / 1_000;
   return after.map((now, position) => {
     let ticks = 0;
-    // One that began meanwhile was a child: its parent counts it when it has ended.
+    // One that began meanwhile was a child: its parent counts it when it has exited.
     for (const [processId, count] of now) ticks += count - (before[position]!.get(processId) ?? 0);
     return (ticks / TICKS_PER_SECOND / passedS) * 100;
   });
 }
 
-/** Begins to count. @returns what tells the microseconds that the processes, and ended children, have used since */
+/**
+ * Begins to count. @returns a function that returns the microseconds that the processes, and exited children, have used
+ * since
+ */
 export function processorWatch(processIds: readonly number[]): () => number {
   const before = ticksOf(processIds);
   return () => {
@@ -126,7 +129,7 @@ function ticksOf(processIds: readonly number[]): ReadonlyMap<number, number> {
       for (let field = STAT_USER; field <= STAT_CHILDREN_SYSTEM; field++) sum += Number(fields[field - 3]);
       ticks.set(processId, sum);
     } catch {
-      // It has ended; its parent has its time.
+      // The process has exited, and its time is counted in its parent.
     }
   }
   return ticks;

@@ -2,7 +2,7 @@ import type { Goal } from "./table.ts";
 
 /** Figures that are close to what the machine allows are compared with an earlier build, not with a fixed number. */
 
-/** What `--against` measures when it has no value. Change it only on purpose, and say why in the commit. */
+/** What `--against` measures when it has no value. Change it only on purpose, and explain why in the commit. */
 export const BASELINE_COMMIT = "85beae52";
 export const REGRESSION_LIMIT = 1.15;
 

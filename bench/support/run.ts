@@ -1,6 +1,6 @@
 import type { LabHost } from "../../src/lab/lab.ts";
 
-/** Runs a program in a host. @returns what it printed @throws Error with what it said when it failed */
+/** Runs a program in a host. @returns what it printed @throws Error with its error output when it failed */
 export async function succeed(
   host: LabHost,
   argv: readonly string[],

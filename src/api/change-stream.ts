@@ -7,8 +7,8 @@ import { ownTurn } from "../platform/clock.ts";
 import type { ChangeLog } from "../service/events/change-log.ts";
 
 /**
- * A change is told almost at once to few readers. To many, all that comes within a moment goes out together: a failover
- * is over by then, and does not wait for them.
+ * With few readers, a change is sent almost at once. With many, changes are batched briefly, so that a failover does
+ * not wait for them.
  */
 const SOON_MS = 10;
 const LATER_MS_PER_READER = 0.5;
@@ -25,7 +25,7 @@ interface Reader {
   readonly from: string;
 }
 
-/** Tells many readers of changes: each text is made once, and written in turns. */
+/** Streams changes to many readers. Each message is serialized once and written to them in turns. */
 export class ChangeStream {
   readonly #log: Pick<ChangeLog, "listen" | "since" | "newest">;
   readonly #readers = new Set<Reader>();
@@ -38,15 +38,15 @@ export class ChangeStream {
   }
 
   /**
-   * @param after the last that the reader has seen; undefined = it begins now
-   * @returns how to end it
+   * @param after the last change that the reader has seen; undefined = start now
+   * @returns the unsubscribe function
    */
   add(stream: EventStream, filter: ChangeFilter, after: string | undefined): () => void {
     const from = this.#log.newest;
-    // Whoever has heard nothing yet can go on from here.
+    // Gives a reader that has received nothing yet a position to resume from.
     if (after === undefined) stream.write(eventText(from, "begin", { id: from, changes: [], readAgain: false }));
     else stream.write(textOf(this.#log.since(after), filter));
-    // A node that is behind tells nothing again that the reader knows.
+    // A lagging node must not resend changes that the reader has.
     const known = after !== undefined && compareOrdinalIds(after, from) > 0 ? after : from;
     const reader: Reader = { stream, filter, key: JSON.stringify(filter), from: known };
     this.#readers.add(reader);

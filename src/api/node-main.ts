@@ -29,7 +29,7 @@ import { createApi } from "./server.ts";
 export interface NodeObserver {
   /** The API answers. */
   ready(service: Pick<ServiceFacade, "status" | "onChange">): void;
-  /** It is about to end; its roles leave first where they can. */
+  /** The process is about to exit. Its roles move away first where possible. */
   stopping(reason: string): void;
 }
 
@@ -45,14 +45,14 @@ export interface NodeProcessOptions {
   readonly observer?: NodeObserver;
 }
 
-/** What the process tells its parent over IPC. */
+/** Messages from the process to its parent over IPC. */
 export type NodeProcessMessage =
   | { readonly kind: "started"; readonly url: string | null; readonly socket: string }
   | { readonly kind: "failed"; readonly error: ReturnType<MusterError["toBody"]> };
 
 /**
- * Makes this process a node: its Cluster Service and its API. On SIGTERM its roles leave for other nodes first; on
- * SIGINT they end with it, and when the process that started it goes away while `endWithParent` is set.
+ * Runs a node in this process: the Cluster Service and the API. On SIGTERM, roles move to other nodes first. They stop
+ * with the node on SIGINT, and when the parent exits while `endWithParent` is set.
  */
 export async function runNode(options: NodeProcessOptions): Promise<void> {
   preferThisProcess();
@@ -77,9 +77,9 @@ class NodeProcess {
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
-    // One node stops, the others go on: its roles leave for them first. Asked twice, it goes at once.
+    // Stops this node after moving its roles to the others. A second request stops it at once.
     process.on("SIGTERM", () => void this.#leave("the node was asked to stop"));
-    // All nodes stop: there is nobody to go to.
+    // All nodes are stopping, so roles have nowhere to move.
     process.on("SIGINT", () => void this.#stop("the node was interrupted"));
     if (options.endWithParent)
       process.on("disconnect", () => void this.#stop("the process that started this node has exited"));

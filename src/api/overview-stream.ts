@@ -5,22 +5,22 @@ import type { OverviewNews } from "../model/overview.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import type { Overviews } from "./overviews.ts";
 
-/** Who looks at a page hears within a second that nobody answers any more. */
+/** Lets a page detect within a second that the node has stopped responding. */
 const PULSE_MS = 400;
-/** What changes within a moment is told together. */
+/** Changes within this interval are sent together. */
 const TOGETHER_MS = 40;
 const PAUSE_MS = 120;
-/** More of them are not named: whoever wants to know asks again. */
+/** Beyond this number, changes are not listed, and clients must query again. */
 const NAMED_MAX = 200;
 
-/** Tells consoles what has changed, as it happens: worked out and written down once, for all of them. */
+/** Streams changes to consoles. Each update is computed and serialized once for all of them. */
 export class OverviewStream {
   readonly #facade: ServiceFacade;
   readonly #overviews: Overviews;
   readonly #readers = new Set<EventStream>();
   #changes: ObjectChange[] = [];
   #isIncomplete = false;
-  /** The node has changed its phase: all nodes and roles are told, not only those that the log names. */
+  /** The node has changed its phase: all nodes and roles are sent, not only those that the log names. */
   #isInDoubt = false;
   /** The place that all readers know. */
   #at: string | undefined;
@@ -36,11 +36,11 @@ export class OverviewStream {
     this.#overviews = overviews;
   }
 
-  /** @returns how to end it */
+  /** @returns the unsubscribe function */
   add(reader: EventStream): () => void {
     if (this.#readers.size === 0) this.#begin();
     this.#readers.add(reader);
-    // What is told next begins where the others are: it may say again what is known here.
+    // The next update starts at the other readers' position, so it may repeat what this reader has.
     reader.write(this.#news(undefined, []));
     return () => {
       this.#readers.delete(reader);
@@ -76,7 +76,7 @@ export class OverviewStream {
     const { phase } = this.#facade.status;
     this.#write(`event: pulse\ndata: ${JSON.stringify(phase)}\n\n`);
     if (phase === this.#phase) return;
-    // No entry of the log says that a node has lost its majority.
+    // No entry of the log records that a node has lost its majority.
     this.#phase = phase;
     this.#isIncomplete = true;
     this.#isInDoubt = true;
@@ -109,7 +109,7 @@ export class OverviewStream {
     if (changes?.length !== 0 || this.#health !== health) this.#write(text);
   }
 
-  /** @returns "" while the node is between two incarnations: the next phase tells more */
+  /** @returns "" while the node is between two incarnations: the next phase sends an update */
   #news(since: string | undefined, changes: readonly ObjectChange[] | null): string {
     try {
       const overview = this.#overviews.answer(since);

@@ -4,7 +4,7 @@ import type { OverviewView } from "../model/overview.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { clusterAnswer } from "./routes/queries.ts";
 
-/** Working out the health looks at every role: while much changes, it takes a small part of a node's time. */
+/** Computing health reads every role, so it is limited to a small share of the node's time. */
 const HEALTH_SHARE = 400;
 const HEALTH_PAUSE_MIN_MS = 200;
 /** However large the cluster or busy the machine, "all is healthy" is never older. */
@@ -18,7 +18,7 @@ interface Health {
   readonly againFromMs: number;
 }
 
-/** Many consoles look at one node: what costs most is worked out once for all of them. */
+/** Caches the expensive parts of the overview for all consoles connected to this node. */
 export class Overviews {
   readonly #facade: ServiceFacade;
   #health: Health | null = null;
@@ -33,7 +33,7 @@ export class Overviews {
     const state = this.#facade.state();
     const isActive = status.phase === "active";
     const at = changes.newest;
-    // What a node without a majority knows is told as a whole: all of it is in doubt.
+    // A node without quorum sends its whole state, because all of it may be stale.
     const seen = describeOverview(state, since === undefined || !isActive ? null : changes.since(since));
     const of = `${state.revision} ${status.phase}`;
     const health = this.#healthOf(of);

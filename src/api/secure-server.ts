@@ -32,7 +32,7 @@ export function createSecureServer(directory: string, handler: RequestListener):
     {
       ...own,
       SNICallback: (name, done) => done(null, name === CLUSTER_SERVER_NAME ? ownContext : context),
-      // Whose certificate it is, users say: any authority may have signed it.
+      // User records identify client certificates, so any authority may have signed them.
       requestCert: true,
       rejectUnauthorized: false,
     },

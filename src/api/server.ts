@@ -90,7 +90,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     title: "Muster Failover Cluster API",
     description: "Every node answers for the whole cluster.",
   });
-  // Every answer says whether the node that gives it is in an active view.
+  // Every answer indicates whether the node that gives it is in an active view.
   server.addHook("onSend", (_request, reply, _payload, done) => {
     void reply.header(PHASE_HEADER, facade.status.phase);
     done();

@@ -8,7 +8,7 @@ import type { CommandName } from "./requests.ts";
 export interface Owner<One> {
   readonly client: ClusterClient;
   name(): Promise<string>;
-  /** What the cluster says of it now. */
+  /** Reads the current state from the cluster. */
   record(): Promise<unknown>;
   /** An object of the collection; its name may have to be asked for. */
   item(name: () => Promise<string>): One;
@@ -94,7 +94,7 @@ export class Items<One extends object> {
   }
 
   async #find(which: string | number): Promise<string> {
-    // Who is in the cluster it says itself, with the name that was probably meant.
+    // Let the cluster resolve the name: its error suggests the closest match.
     if (typeof which === "string" && this.#isWhole()) return which;
     const names = await this.#read();
     const found = typeof which === "number" ? names.at(which) : names.find((name) => same(name, which));

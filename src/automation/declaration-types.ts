@@ -43,7 +43,7 @@ export interface Value {
 export interface Bag {
   readonly words: string;
   readonly reads: string;
-  /** null = nobody may change them. */
+  /** null = read-only. */
   readonly changes: Change | null;
 }
 
@@ -92,7 +92,7 @@ export interface Method {
 /** The part of an object that must not have failed then: the list that has it, and the field with its name. */
 export type Confirms = readonly [] | readonly [list: string, field: string];
 
-/** What a method waits for, by what the object says of itself. */
+/** The object state that a method waits for. */
 export interface Settles {
   readonly reads: string;
   /** Everything is healthy then. "Failed" is the end as well: of what was asked, unless it stands here. */

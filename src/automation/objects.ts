@@ -144,7 +144,7 @@ function collectionOf(place: Place, declaration: Collection): Items<object> {
 function indexed(items: Items<object>): object {
   return new Proxy(items, {
     get(target, key) {
-      // Whoever awaits it asks whether it is a promise.
+      // `await` probes the object to check whether it is a promise.
       if (typeof key === "symbol" || key in target || key === "then") {
         const member: unknown = Reflect.get(target, key, target);
         return typeof member === "function" ? member.bind(target) : member;
@@ -162,7 +162,7 @@ async function named(value: unknown): Promise<unknown> {
   return place === undefined ? value : place.name();
 }
 
-/** The fields that say which object a command is about. */
+/** The fields that identify which object a command is about. */
 async function ownFields(place: Place, command: CommandName, fields: Fields): Promise<Fields> {
   const { field, roleField } = place.declaration;
   const isNamed = field !== null && !(field in fields) && field in requestNamed(command).fields;
@@ -181,7 +181,7 @@ async function send(place: Place, command: CommandName, fields: Fields): Promise
   return runRequest(place.client, command, { ...own, ...given });
 }
 
-/** @returns whether it still goes on when the time has passed; otherwise its answer, if it has one */
+/** @returns whether it is still running when the time has passed; otherwise its answer, if it has one */
 async function call(place: Place, method: Method, given: readonly unknown[]): Promise<unknown> {
   const { command, fields, settles, confirms, answers } = method;
   const values = Object.fromEntries(fields.map((field, position) => [field, given[position]]));

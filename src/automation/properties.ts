@@ -4,7 +4,7 @@ import type { PropertyBag, PropertyValue } from "../model/property-definition.ts
 /** How the properties of an object are read and written. */
 export interface Source {
   read(): Promise<PropertyBag>;
-  /** null = nobody may change them. */
+  /** null = read-only. */
   readonly write: ((changed: PropertyBag) => Promise<void>) | null;
 }
 

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import type { PageFile, Pages } from "../http/pages.ts";
 import { isSource, packageUrl } from "../platform/programs.ts";
 
-/** Where the files of the console come from: an installed Muster has them, a clone makes them when somebody looks. */
+/** The source of the console's files. A package includes them; a clone builds them on the first request. */
 
 const BUILD_LIMIT_MS = 60_000;
 

@@ -9,7 +9,7 @@ import { Secrets } from "../security/secrets.ts";
 export const SESSION_MS = 12 * 3_600_000;
 /** Enough to find the browser in. */
 export const CODE_MS = 3_600_000;
-/** Its page renews it while it is looked at. */
+/** A visible page renews its session. */
 const PASS_MS = 90_000;
 const CODE_BYTES = 24;
 const CODES_PER_CALLER_MAX = 20;
@@ -29,15 +29,15 @@ const ONCE = "muster-once-";
 const PASS = "muster-pass-";
 
 /**
- * A session is what somebody has shown, encrypted for every node of the cluster: it goes on when the cluster's address
- * moves, and ends with the token or the user that it stands for. Codes count once, at the node that gave them. A pass
- * is for a page whose node may die: it counts for a moment at every other one, once at each.
+ * A session holds a user's credentials, encrypted so that every node can read them. It survives a move of the cluster
+ * address, and expires with its token or user. A code is valid once, at the node that issued it. A pass lets a page
+ * survive the loss of its node: it is briefly valid at every other node, once at each.
  */
 export class ConsoleSessions implements Sessions {
   readonly #token: () => string;
   #derived: { readonly token: string; readonly secrets: Secrets; readonly cookieName: string } | null = null;
   readonly #codes = new Map<string, Kept>();
-  /** Passes that were used here, by when they end. */
+  /** Passes that were used here, with their expiry times. */
   readonly #used = new Map<string, number>();
 
   readonly #revocations: Revocations | undefined;
@@ -111,7 +111,7 @@ export class ConsoleSessions implements Sessions {
     return PASS + this.#seal({ ...shown, untilWallMs: Date.now() + PASS_MS, use });
   }
 
-  /** @returns a code that logs in once, as whoever has shown this */
+  /** @returns a single-use code that logs in with these credentials */
   lend(shown: Shown): { readonly code: string; readonly untilWallMs: number } {
     const code = `${ONCE}${randomBytes(CODE_BYTES).toString("base64url")}`;
     const untilWallMs = Date.now() + CODE_MS;

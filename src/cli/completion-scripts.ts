@@ -1,6 +1,6 @@
 /**
- * What shells run when somebody presses the tab key. Each passes the words so far to `muster complete`, the last one as
- * far as it is typed, and takes a line for each word that fits.
+ * Tab completion scripts. Each passes the words so far to `muster complete`, the last one as far as it is typed, and
+ * takes a line for each word that fits.
  */
 
 const BASH = `# muster completion for bash

@@ -19,7 +19,7 @@ const OWN_WORDS_TIMEOUT_MS = 500;
 export const LAST_KNOWN_EXIT_CODE = 4;
 let isLastKnown = false;
 
-/** Whether what this program has been told is the last that a node without a majority knew. */
+/** Whether the answers were the last known state of a node without quorum. */
 export function answersAreLastKnown(): boolean {
   return isLastKnown;
 }
@@ -68,11 +68,11 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
       return others;
     }
     const some = answered.find((result) => result.status === "fulfilled");
-    // Nobody can say how the cluster is: let the first say why.
+    // No node knows the current state. Let the first one report why.
     if (some === undefined) return { client: new Client(first), view: null };
     const { node, phase, reason } = some.value.view.answeredBy;
     isLastKnown = true;
-    // A command that changes something is refused, and says all this itself.
+    // A command that changes something is refused, and its error explains this.
     if (!("timeout" in options))
       talk(
         `${node} is in no active view (${reason ?? phase}), and shows its last known state. Next: muster why quorum`,
@@ -88,7 +88,7 @@ export function endpointsOf(options: ConnectOptions): readonly Endpoint[] {
 }
 
 /**
- * A client of a node that goes on when another one ends.
+ * A client of a node that keeps running when the given node stops.
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT when no other node answers
  */
@@ -128,7 +128,7 @@ function whyNot(answered: PromiseSettledResult<Probed>): string {
   return String(details["reason"] ?? message).replace(/\.$/, "");
 }
 
-/** Where else the same cluster may be asked: only when nobody said whom to ask. */
+/** Fallback endpoints of the same cluster, used only if the user did not choose one. */
 function othersThan(asked: readonly Endpoint[], { connect: address, directory, cluster }: ConnectOptions): Endpoint[] {
   const isChosen = [address, directory, cluster, process.env["MUSTER_CONNECT"]].some((choice) => choice !== undefined);
   return isChosen || !asked.some((one) => "socket" in one && one.socket.startsWith(join(ownDirectory(), "/")))
@@ -136,10 +136,7 @@ function othersThan(asked: readonly Endpoint[], { connect: address, directory, c
     : otherNodes(ownDirectory()).map(parseAddress);
 }
 
-/**
- * Why a node is not in the active view, in its own words: the others only know that it is gone. null when it does not
- * say.
- */
+/** Asks a node why it is not in the active view, which the others cannot know. Null if it gives no reason. */
 export async function askNodeItself(options: ConnectOptions, node: string): Promise<string | null> {
   const endpoint = findEndpoints(options).find(
     (candidate) => "socket" in candidate && candidate.socket.endsWith(join("/", "nodes", node, "api.sock")),

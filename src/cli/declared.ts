@@ -265,7 +265,7 @@ function subjectIn({ declaration }: NamedCommand, command: Command): string {
   return subject === null ? "" : String(valuesOf(command)[subject]);
 }
 
-/** Waits for one, says what came of it, and answers with what it is now. */
+/** Waits for a command, prints its outcome, and returns the current state of its object. */
 async function finish(
   client: ClusterClient,
   one: NamedCommand,

@@ -16,7 +16,7 @@ const ANSWER_LIMIT_MS = 60_000;
 const OUTPUT_MAX = 16 * 1_048_576;
 const ERRORS_MAX = 300;
 
-/** Answers the steps on standard input until it ends. */
+/** Answers the steps on standard input until it is closed. */
 export async function serveSteps(examiner: Examiner): Promise<void> {
   try {
     for await (const line of createInterface({ input: process.stdin }))
@@ -39,7 +39,7 @@ export async function contactOverSsh(host: string, { sshOption }: SshOptions): P
   };
   ssh.on("error", (error) => end(`ssh cannot be started (${error.message})`));
   ssh.on("close", (code) => end(`ssh exited with ${code} (${errors.trim()})`));
-  // The exit of ssh says more than its closed input.
+  // The exit status of ssh is more informative than a write error.
   ssh.stdin.on("error", () => undefined);
   ssh.stderr.on("data", (chunk: Buffer) => (errors = `${errors}${chunk.toString()}`.slice(-ERRORS_MAX)));
   ssh.stdout.on("data", (chunk: Buffer) => (bytes += chunk.length) > OUTPUT_MAX && end("it sent too much"));

@@ -10,7 +10,7 @@ const RECONNECTS_MAX = 120;
 const RECONNECT_DELAY_MS = 500;
 
 /**
- * Follows a stream, also when the node that tells it fails: another one continues.
+ * Follows a stream, also when the node that serves it fails: another one continues.
  *
  * @param open begins where the last item left off
  */

@@ -79,7 +79,7 @@ export function inTodaysOrder(words: readonly string[]): readonly string[] {
   );
 }
 
-/** Ends a command at the point where it would ask for its plan. */
+/** Aborts a command at the point where it would ask for its plan. */
 class Collected extends Error {
   readonly steps: readonly Hypothesis[];
 
@@ -99,7 +99,7 @@ class CollectingClient extends ClusterClient {
   }
 }
 
-/** Runs the command as a dry run. @returns what it would send; null if it has ended without sending anything */
+/** Runs the command as a dry run. @returns what it would send; null if it has finished without sending anything */
 async function commandsOf(
   words: readonly string[],
   { create, options }: Rehearsing,

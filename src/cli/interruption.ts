@@ -1,11 +1,11 @@
 import { constants } from "node:os";
 import { talk } from "./output.ts";
 
-/** Exit code of a command that Ctrl-C ended, as shells have it. */
+/** The conventional exit code after Ctrl-C. */
 export const INTERRUPTED = 128 + constants.signals.SIGINT;
 
 /**
- * Ctrl-C ends the command, and not what it asked for: whoever presses it is told what goes on.
+ * On Ctrl-C, exits and prints which work continues in the cluster.
  *
  * @param text whole sentences
  */
@@ -26,7 +26,7 @@ export async function tellWhenInterrupted<Value>(text: string, work: () => Promi
 export async function withInterruption<Value>(work: (signal: AbortSignal) => Promise<Value>): Promise<Value> {
   const interrupted = new AbortController();
   const interrupt = (): void => interrupted.abort();
-  // Not once: a second one, sent by whatever started this, would end the process at once.
+  // Not `once`: a second signal, forwarded by the parent, would kill the process immediately.
   process.on("SIGINT", interrupt);
   try {
     return await work(interrupted.signal);

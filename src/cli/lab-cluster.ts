@@ -16,7 +16,7 @@ const NO_VIEW: readonly (number | null)[] = [
 const CLUSTER_NAME = "lab";
 const ADDRESS_LAST = 200;
 
-/** @throws MusterError with what the command said on the host where it failed */
+/** @throws MusterError with the command's error output on the host where it failed */
 export async function formCluster(lab: Lab, profile: string): Promise<void> {
   const [first, ...others] = lab.hosts;
   // All networks of a lab are 24 bits long; hosts are numbered from below, the client is .250.

@@ -1,6 +1,6 @@
 import { data, json, talk } from "./output.ts";
 
-/** What a command about this machine would do. No cluster works it out, as there may be none yet or none any more. */
+/** The plan of a command about this machine. It is computed locally, because there may be no cluster. */
 export interface MachinePlan {
   /** For programs: what it is about, by name. */
   readonly facts: Readonly<Record<string, unknown>>;

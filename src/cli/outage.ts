@@ -1,10 +1,10 @@
 import { connect as connectTcp } from "node:net";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 
-/** What a client sees that connects anew again and again. */
+/** Measures an outage as seen by a client that reconnects repeatedly. */
 
 const EVERY_MS = 20;
-/** A client that hangs for longer would have been told by its user. */
+/** A real user would give up on a request after this time. */
 const ANSWER_LIMIT_MS = 1_000;
 
 export interface Outage {

@@ -13,8 +13,8 @@ import { nodesOf, whereIs } from "./where.ts";
 export interface Outcome {
   readonly kind: "done" | "failed" | "instead" | "pending";
   /**
-   * "web is online on n3"; of what has failed, why; of what is pending, where it stands, and until when at most. Empty
-   * = the command itself says it.
+   * The result ("web is online on n3"), the cause of a failure, or progress and deadline. Empty = use the command's own
+   * message.
    */
   readonly text: string;
 }
@@ -100,7 +100,7 @@ export function standing({ role, resources }: RoleSeen, wanted: string, nowMs: n
   return `${what}: ${slow === undefined ? reason.text : waitingFor(slow, nowMs)}`;
 }
 
-/** "it waits for 'db' to end, at most until 16:02:10": the time is the one that ends the attempt. */
+/** "it waits for 'db' to stop, at most until 16:02:10". The time is the deadline of the attempt. */
 function waitingFor(one: ResourceView, nowMs: number): string {
   const isEnding = one.state === "OfflinePending";
   const own = one.privateProperties;

@@ -6,7 +6,7 @@ import { MusterError } from "../model/errors.ts";
 import type { ErrorCode } from "../model/errors.ts";
 import { talk } from "./output.ts";
 
-/** Other machines, told over ssh what to do. */
+/** Runs commands on other machines over ssh. */
 
 export interface SshOptions {
   readonly sshOption?: readonly string[];
@@ -15,7 +15,7 @@ export interface SshOptions {
 
 export interface JoinOverSsh {
   readonly host: string;
-  /** Goes through ssh's input: nobody sees it in a list of processes. */
+  /** Sent on ssh's standard input, to keep it out of the process list. */
   readonly token: string;
   /** Of the muster command there; it reads the token from its standard input. */
   readonly words: readonly string[];
@@ -27,7 +27,7 @@ export function reaching(command: Program): Program {
   return command.option("--ssh-option <option...>", "for ssh: NAME=VALUE");
 }
 
-/** What ssh is told. It hands what comes after the machine to a shell there, as one line. */
+/** The arguments of ssh. It passes those after the host to a remote shell as one line. */
 export function sshArguments(host: string, words: readonly string[], { sshOption = [], json }: SshOptions): string[] {
   const line = ["muster", ...words, ...(json === true ? ["--json"] : [])].map(quoteWord);
   return [...sshOption.flatMap((option) => ["-o", option]), "--", host, ...line];
@@ -70,7 +70,7 @@ export function askOverSsh<Answer>(
   throw failed(host, status, `muster ${words.join(" ")}`);
 }
 
-/** What ssh ends with when it did not get there; otherwise it ends with what the command did. */
+/** The exit code of ssh when it cannot connect. Any other code is that of the remote command. */
 const NO_CONNECTION = 255;
 
 function failed(host: string, status: number | null, byHand: string): MusterError {
@@ -99,7 +99,7 @@ function spawnSsh(
     encoding: "utf8",
   });
   const { error } = done;
-  // One that ends at once has not read its input; how it ended says more.
+  // If ssh exits without reading its input, its exit status is more informative than the write error.
   if (error !== undefined && (error as NodeJS.ErrnoException).code !== "EPIPE")
     throw new MusterError("MUSTER_PROGRAM_MISSING", { program: "ssh", package: "openssh-client" }, { cause: error });
   return done;

@@ -5,7 +5,7 @@ import { invalid } from "../model/errors.ts";
 import type { ResourceTypeRecord } from "../model/objects.ts";
 import { commandsFor } from "./declared.ts";
 
-/** Resource types that no cluster knows yet: a module of whoever writes one. */
+/** Resource types from a local module that no cluster has loaded yet. */
 
 export interface OwnType {
   readonly record: ResourceTypeRecord;

@@ -49,7 +49,7 @@ function isMissing(wanted: GroupView["wantedState"], state: GroupView["state"]):
   return wanted === "Online" && state !== "Online" && state !== "PartialOnline";
 }
 
-/** The roles of the backup, once none is starting any more or the time is over. */
+/** The roles of the backup, once none is still starting or the time is over. */
 async function settledRoles(client: ClusterClient, { roles, limitMs }: RestoreRun): Promise<readonly GroupView[]> {
   const names = new Set(roles.map((name) => name.toLowerCase()));
   for (const untilMs = monotonicMs() + limitMs; ; await sleepMs(ASK_EVERY_MS)) {

@@ -78,7 +78,7 @@ export async function partOf(options: PartOptions, program: readonly string[] | 
   };
 }
 
-/** Said with --type, or by the option that goes with it. */
+/** Chosen with --type, or by the option that goes with it. */
 function kindOf(options: PartOptions, hasProgram: boolean): Kind | "program" | null {
   const kinds = Object.keys(KINDS) as Kind[];
   const type = options.type?.toLowerCase();

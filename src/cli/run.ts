@@ -99,7 +99,7 @@ function withHelp(error: MusterError, command: string): MusterError {
   return new MusterError(code, { ...details, next: `Usage: ${command} --help` }, { cause: error });
 }
 
-/** What is wrong, in our words, by commander's code for it; what it says has the names. */
+/** Our messages for Commander's error codes. Names are extracted from its message. */
 const PROBLEMS: Readonly<Record<string, (message: string) => string>> = {
   "commander.unknownOption": () => "there is no such option",
   "commander.unknownCommand": () => "there is no such command",

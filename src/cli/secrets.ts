@@ -1,7 +1,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 
-/** What is secret is not for the command line, where everybody on the machine can read it. */
+/** Reads secrets from files, because every user of the machine can see command lines. */
 
 const SECRET_BYTES_MAX = 64 * 1024;
 const STANDARD_INPUT = 0;

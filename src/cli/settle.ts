@@ -20,7 +20,7 @@ import {
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import { duration } from "./output.ts";
 
-/** A command that was sent, and what has to be known to tell what came of it. */
+/** A sent command, with the context needed to determine its outcome. */
 export interface Sent {
   readonly settled: Settled;
   /** What it is about: role, resource, node or cluster. */
@@ -31,7 +31,7 @@ export interface Sent {
   /** The places of the role before. */
   readonly before: readonly string[];
   readonly at: Done["at"];
-  /** The command that takes it back, for whoever presses Ctrl-C. */
+  /** The undo command that is printed on Ctrl-C. */
   readonly undo?: string;
 }
 
@@ -56,8 +56,8 @@ export async function placesBefore(
  * Waits until a command has come to its end.
  *
  * @param untilMs CLOCK_MONOTONIC
- * @param tell hears from time to time where it stands
- * @returns what came of it; empty when the command itself says it
+ * @param `tell` receives periodic progress messages
+ * @returns the outcome; empty to use the command's own message
  * @throws MusterError MUSTER_GROUP_FAILED and MUSTER_RESOURCE_FAILED; MUSTER_NOT_AS_ASKED with what happened instead;
  *   MUSTER_GROUP_PENDING with where it stands
  */
@@ -105,7 +105,7 @@ async function untilSettled(
       tell(sentence(text));
       tellMs = monotonicMs() + TELL_EVERY_MS;
     }
-    // It is looked at once more, for all that is to be told of it.
+    // Read the state once more, with all details for the report.
     isLate = monotonicMs() >= untilMs;
     if (!isLate) await sleepMs(ASK_EVERY_MS);
   }
@@ -125,7 +125,7 @@ class Failures {
     this.#tell = tell;
   }
 
-  /** @param isLast the command has ended, so it asks even if it has just asked */
+  /** @param isLast the command has finished, so it asks even if it has just asked */
   async report(isLast: boolean): Promise<void> {
     if (!isLast && monotonicMs() < this.#askMs) return;
     // The outcome of the command must not depend on the event log.
@@ -155,7 +155,7 @@ function nextOf({ noun, name }: Sent): string {
   return noun === "cluster" ? "muster status" : `muster why ${quoteWord(name)}`;
 }
 
-/** @param isWhole also what is only there to be told */
+/** @param isWhole also fetch details that only the report needs */
 function look(client: ClusterClient, { settled, noun, name, node, before }: Sent, isWhole: boolean): Promise<Outcome> {
   const asked: Asked = { settled, node };
   switch (noun) {
@@ -197,7 +197,7 @@ async function lookAtNode(client: ClusterClient, settled: Settled, name: string,
   return nodeOutcome(settled, node, await Promise.all(left));
 }
 
-/** Why it came otherwise: the last failure since the command, which ends with the last line of the program. */
+/** Explains an unexpected outcome with the last failure since the command, including the program's last line. */
 async function cause(client: ClusterClient, sent: Sent): Promise<string> {
   const { settled, noun, at } = sent;
   if (at === null || (noun !== "role" && noun !== "resource")) return "";

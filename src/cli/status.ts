@@ -15,7 +15,7 @@ import { data, duration, json, list, table } from "./output.ts";
 import { upgradeLines } from "./upgrade-lines.ts";
 import { stateWord, whereIs } from "./where.ts";
 
-/** A node that is down may still have something to say. */
+/** A node that is down may still report a reason. */
 type AskedNode = NodeAnswer & { readonly says: string | null };
 
 /** What a single loss would do is worked out after each change: how long that is waited for. */
@@ -50,7 +50,7 @@ export async function showStatus(options: StatusOptions): Promise<void> {
   exitAsChecked(options.check, isOnHold ? "broken" : cluster.health.level);
 }
 
-/** A moment after a change nobody knows yet what the next loss would do. */
+/** Right after a change, the risks have not been computed yet. */
 async function checkedCluster(
   client: ClusterClient,
   seen: ClusterAnswer | null,
@@ -66,7 +66,7 @@ async function checkedCluster(
   return cluster;
 }
 
-/** An update of the machine restarts no role: that is left to whoever knows when it suits. */
+/** A system update restarts no role. The administrator chooses when to do that. */
 function outdatedLines({ name, information }: AskedNode): readonly string[] {
   return (information?.outdated ?? []).map(
     ({ role, file }) =>
@@ -143,7 +143,7 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
   return [...parts, ...healthParts(health)].join("\n\n");
 }
 
-/** @param rows with one more cell: why, for the rows where that says something */
+/** @param rows with one more cell: why, for the rows where that is informative */
 function tableOfStates(heading: readonly string[], rows: readonly (readonly string[])[]): string {
   return table(rows.some((row) => row[heading.length] !== "") ? [...heading, "WHY"] : heading, rows);
 }

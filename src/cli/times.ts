@@ -32,7 +32,7 @@ export function parseTime(text: string, field: string, nowMs: number = Date.now(
 /** From 0:00 to 23:59:59. */
 const CLOCK = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
 
-/** null = it is no date; `Date.parse` takes much for one that nobody meant, and 30 February for 2 March. */
+/** null = not a date. `Date.parse` alone is too lenient: it reads 30 February as 2 March. */
 function parseDate(text: string): number | null {
   const [, day] = /^(\d{4}-\d{2}-\d{2})(?:[T ]|$)/.exec(text) ?? [];
   const ms = Date.parse(text.replace(" ", "T"));

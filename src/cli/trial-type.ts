@@ -6,7 +6,7 @@ import type { NodeTypes } from "../model/views.ts";
 import { loadOwnType, valuesFor } from "./own-type.ts";
 import type { OwnType } from "./own-type.ts";
 
-/** `try --type FILE`: whoever writes a resource type sees it fail over, and again after each change. */
+/** `try --type FILE`: the author of a resource type sees it fail over, and again after each change. */
 
 const LOOK_MS = 500;
 const RELOAD_LIMIT_MS = 70_000;
@@ -28,7 +28,7 @@ export async function reloadType(cluster: LocalCluster, file: string): Promise<v
   if (problem !== undefined) throw invalid("--type", `${file}: ${problem.problem}`);
 }
 
-/** After each change of the module the role is restarted with it. @returns how to end that */
+/** After each change of the module the role is restarted with it. @returns a function that stops watching */
 export function followType(
   cluster: LocalCluster,
   { module }: OwnType,
@@ -38,7 +38,7 @@ export function followType(
   let last = Promise.resolve();
   const reload = async (): Promise<void> => {
     try {
-      // One that is broken does not reach the nodes: the role goes on with the one before.
+      // A broken module is not copied to the nodes. The role keeps the previous version.
       await loadOwnType(module, "--type");
       await reloadType(cluster, module);
       await cluster.client().run("role restart", { group });

@@ -37,7 +37,7 @@ function refuseProblems(nodes: readonly UnitFix[]): void {
   if (problem !== undefined) throw invalid("--fix", problem);
 }
 
-/** `status --fix`: what nodes can mend by themselves. */
+/** `status --fix`: disables services that systemd would start outside the cluster. */
 export async function fix(client: ClusterClient, options: ChangeOptions): Promise<void> {
   const isDry = options.dryRun === true;
   const nodes = await fixUnits(client, isDry);

@@ -24,7 +24,7 @@ export async function withDiskId<Witness extends { readonly properties: Property
   const problem = whyUnavailable(disk);
   if (problem !== null) throw invalid("Device", problem);
   const able = disk.sightings.filter(({ drivers }) => drivers.includes("scsi")).map(({ node }) => node);
-  // If no node can use it, the service says why.
+  // If no node can use it, the service reports why.
   for (const { node } of able.length === 0 ? [] : nodes.filter((one) => !able.includes(one.node)))
     talk(`Warning: ${node} does not see this disk or has no sg_persist, and cannot use the vote of the witness.`);
   return { ...witness, properties: { ...witness.properties, Device: disk.id } };

@@ -32,8 +32,8 @@ const OTHER_AUTHORITY = [
 ];
 
 /**
- * Client of the Failover Cluster API. Errors of the cluster come back as the MusterError
- * they were; when nobody answers it is MUSTER_NOT_REACHABLE.
+ * Client of the Failover Cluster API. Errors of the cluster come back as the MusterError they were; when no node
+ * answers it is MUSTER_NOT_REACHABLE.
  */
 export class ApiClient {
   readonly endpoint: Endpoint;
@@ -76,7 +76,7 @@ export class ApiClient {
     return (await this.#call(method, path, options)) as Answer;
   }
 
-  /** Events after an id as they happen; ends when the node does. Resume by giving the last id seen. */
+  /** Events after an id as they happen; finishes when the node stops. Resume by giving the last id seen. */
   events(query: Readonly<Record<string, string | undefined>>, signal?: AbortSignal): AsyncGenerator<ClusterEvent> {
     return this.stream("/v1/events/stream", query, signal);
   }
@@ -88,7 +88,7 @@ export class ApiClient {
     signal?: AbortSignal,
   ): AsyncGenerator<Data> {
     const response = await this.#open("GET", path, { query }, signal, { accept: "text/event-stream" });
-    // The other side says something every fifteen seconds; one that lost its power says nothing for ever.
+    // The server sends a keepalive every fifteen seconds. One that lost power never closes the connection.
     response.socket.setTimeout(STREAM_SILENCE_MS, () =>
       response.destroy(
         new MusterError("MUSTER_NOT_REACHABLE", {

@@ -24,7 +24,7 @@ export interface RunOptions {
   readonly timeoutMs?: number;
 }
 
-/** More than the cluster takes to say that it had no time. */
+/** Extra time for the cluster to report its own timeout. */
 const ANSWER_MARGIN_MS = 2_000;
 const RUN_TIMEOUT_MS = 15_000;
 

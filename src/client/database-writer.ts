@@ -11,7 +11,7 @@ export interface Exchange {
   readonly response: IncomingMessage;
 }
 
-/** A node ends a request after five minutes. */
+/** A node closes a request after five minutes. */
 const RENEW_MS = 60_000;
 const WAITING_MAX = 10_000;
 
@@ -51,13 +51,13 @@ export class DatabaseWriter {
       if (this.#waiting.length >= WAITING_MAX)
         throw new MusterError("MUSTER_BUSY", { what: "The queue of this writer", limit: WAITING_MAX });
       const line = JSON.stringify({ operations });
-      // The node would end the connection while the line is still being sent, and its reason could be lost.
+      // The node would close the connection while the line is still being sent, and its reason could be lost.
       if (line.length > LINE_LENGTH_MAX) throw lineTooLong();
       if (this.#waiting.push({ line, resolve, reject }) === 1) this.#sendNext();
     });
   }
 
-  /** A writer that has nothing to do keeps no program from ending. */
+  /** An idle writer must not keep the process alive. */
   #sendNext(): void {
     const next = this.#waiting[0];
     if (next === undefined) return void this.#request?.socket?.unref();
@@ -104,7 +104,7 @@ export class DatabaseWriter {
       return void this.#request?.destroy();
     }
     if ("error" in answer) {
-      // The node may end the exchange with any other error.
+      // The node may close the exchange with any other error.
       if (answer.error.code !== "MUSTER_CONDITION_FAILED") this.#renewAtMs = 0;
       return this.#fail(MusterError.fromBody(answer.error));
     }

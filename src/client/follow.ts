@@ -7,11 +7,11 @@ const RETRY_FIRST_MS = 100;
 const RETRY_LAST_MS = 5_000;
 
 /**
- * Changes as they happen, from whichever node answers. When it ends or is lost, the next one goes on after what was
- * told last, and nothing is missing.
+ * Changes as they happen, from whichever node answers. If it stops or is lost, the stream resumes on the next node
+ * without a gap.
  *
  * @param nodes one client for each node that may be asked; one is enough for the address of the cluster
- * @param after goes on after the change with this id; absent = from now on
+ * @param after resume after the change with this id; absent = from now on
  * @throws MusterError a refusal, such as MUSTER_UNAUTHORIZED; not for a node that does not answer
  */
 export async function* followChanges(

@@ -52,7 +52,6 @@ async function pinned(endpoint: Endpoint, limitMs: number): Promise<TLSSocket | 
 
 function secure(endpoint: Endpoint): { readonly ca?: string; readonly checkServerIdentity?: () => undefined } {
   if ("socket" in endpoint || endpoint.trust === undefined || !("authority" in endpoint.trust)) return {};
-  // The authority is the cluster's own and signs nobody else: whoever it signed is the cluster, by whatever address it
-  // is reached.
+  // The cluster's authority signs only its own nodes, so the host name does not need to be checked.
   return { ca: endpoint.trust.authority, checkServerIdentity: () => undefined };
 }

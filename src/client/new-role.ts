@@ -17,7 +17,7 @@ import type { Asker } from "./queries.ts";
 
 const PORT_MAX = 65_535;
 
-/** Whoever sends commands: a program of Node, or a page. */
+/** The sender of commands: a Node program or the console. */
 interface Sender {
   command(one: Command): Promise<unknown>;
   whatIf?(steps: readonly Hypothesis[]): Promise<unknown>;
@@ -29,7 +29,7 @@ interface Sender {
  */
 export async function createRole(client: Sender, role: NewRole, signal?: AbortSignal): Promise<void> {
   const [group, ...resources] = newRole(role);
-  // A refusal shall not even create and delete the role.
+  // A refusal must not even create and delete the role.
   await client.whatIf?.([group!, ...resources].map((command) => ({ what: "command", command })));
   signal?.throwIfAborted();
   await client.command(group!);

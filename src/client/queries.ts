@@ -40,7 +40,7 @@ export type ClusterAnswer = ClusterView & {
   };
 };
 
-/** A node, with what its own service says of itself; null = it does not answer. */
+/** A node, with what its own service reports; null = it does not answer. */
 export type NodeAnswer = NodeView & { readonly information: NodeInformation | null };
 
 /** What can be asked, declared once: the API's route, the typed client and the reference follow from it. */

@@ -6,7 +6,7 @@ import type { NewRole, RolePart } from "../model/new-role.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { GroupType } from "../model/states.ts";
 
-/** What the administrator has said of the role. */
+/** The role settings that the administrator specified. */
 type Given = Pick<NewRole, "name" | "address" | "disks" | "volumes">;
 
 /** What a template adds to it. */

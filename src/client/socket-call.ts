@@ -17,10 +17,10 @@ export interface SocketAnswer {
 const HEAD_END = "\r\n\r\n";
 
 /**
- * HTTP 1.0, where an answer ends with its connection. Node's own client would do the same, but to load it takes as much
- * processor time as to start Node, and a command asks two or three questions.
+ * Sends an HTTP/1.0 request and reads until the connection closes. Loading Node's own client costs as much CPU time as
+ * starting Node, and a command makes only two or three requests.
  *
- * @throws Error of the connection; named TimeoutError when the answer is not there in time; null when it is too long
+ * @throws Error of the connection; named TimeoutError when the answer is late; null when it is too long
  */
 export function callSocket(socketPath: string, call: SocketCall): Promise<SocketAnswer | null> {
   const { method, target, body, limitMs, bytesMax } = call;

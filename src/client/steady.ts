@@ -1,6 +1,6 @@
 import type { ResourceView } from "../model/views.ts";
 
-/** A program that nothing asks is online as soon as it runs: one that cannot work ends within this time. */
+/** A program without a health check is online as soon as it runs. A broken one exits within this time. */
 export const STEADY_MS = 2_000;
 
 /** One that has passed a health check may have answered once and exited, as a daemon does that forks. */

@@ -150,7 +150,7 @@ async function firstOf<Answer>(
 }
 
 /**
- * Runs the host in this process until it is told to end.
+ * Runs the host in this process until it is asked to stop.
  *
  * @throws MusterError MUSTER_NLB_NO_HOST, MUSTER_SERVICE_RUNS
  */
@@ -165,8 +165,8 @@ export async function runHost(directory: string): Promise<void> {
 }
 
 /**
- * Starts it and waits until it answers; the host itself starts as its parameters say. @throws MusterError with the last
- * line of its log
+ * Starts it and waits until it answers; the host itself starts in its configured initial state. @throws MusterError
+ * with the last line of its log
  */
 export function startHost(directory: string): Promise<void> {
   balancedHost(directory);
@@ -184,13 +184,13 @@ export function isHostRunning(directory: string): Promise<boolean> {
 }
 
 /**
- * Stops it and forgets what made this machine a host, with what a host that ended without a word left in the kernel.
+ * Stops the host and deletes its membership, including anything that a crash left in the kernel. Reports failed
+ * removals through `say`.
  *
- * @param say told of what could not be taken away
- * @returns false when it did not run
+ * @returns false if it was not running
  */
 export async function removeHost(directory: string, say: (line: string) => void): Promise<boolean> {
-  // One that does not run cannot tell the others: they go on to miss it until it is removed there as well.
+  // A stopped host cannot notify the others. They list it as missing until it is removed there too.
   await new ApiClient({ socket: hostPaths.socket(directory) })
     .send("POST", "/v1/nlb/leaving", { timeoutMs: LEAVING_LIMIT_MS })
     .catch(() => undefined);

@@ -92,7 +92,7 @@ export interface MembershipFiles {
 export function writeMembership(directory: string, configuration: ClusterConfiguration, files: MembershipFiles): void {
   const node = configuration.host!.node;
   try {
-    // What an interrupted farewell left: an old copy of a database would have a say in the new cluster.
+    // Remove leftovers of an interrupted reset: an old database copy would affect the new cluster.
     forgetMembership(directory, node);
     mkdirSync(clusterPaths.node(directory, node), { recursive: true, mode: 0o700 });
     mkdirSync(clusterPaths.resourceTypes(directory), { recursive: true, mode: 0o700 });

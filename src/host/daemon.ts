@@ -28,7 +28,7 @@ export interface DaemonPlan {
 
 const SYSTEMD_DIRECTORY = "/run/systemd/system";
 const START_LIMIT_MS = 60_000;
-/** What systemd has just started takes a moment to say that it is there. */
+/** A service that systemd has just started needs a moment to announce itself. */
 const START_GRACE_MS = 10_000;
 const LOOK_MS = 100;
 
@@ -82,7 +82,7 @@ export class Daemon {
       if (Date.now() > startedMs + START_LIMIT_MS)
         throw new MusterError("MUSTER_TIMEOUT", { timeoutMs: START_LIMIT_MS });
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-      // Of a process of its own it is known whether it has ended, however long a busy machine takes to load it.
+      // For a child process, exit is detected directly, however slowly a busy machine loads it.
       const hasEnded =
         child === null
           ? !(await this.isRunning()) && Date.now() > startedMs + START_GRACE_MS
@@ -152,7 +152,7 @@ export class Daemon {
 
   /** @throws MusterError MUSTER_INTERNAL with systemd's words */
   #systemctl(verb: "start" | "stop"): void {
-    // To stop takes as long as roles need to leave; how long that may be is for the caller to say.
+    // Stopping takes as long as the roles need to move, so the caller sets the limit.
     const { status, stderr } = spawnSync(
       "systemctl",
       [verb, ...(verb === "stop" ? ["--no-block"] : []), this.#plan.unit],

@@ -13,9 +13,9 @@ export interface ConnectOptions {
 }
 
 /**
- * Where the cluster may be asked that somebody means; empty = there is none on this machine.
+ * The endpoints of the selected cluster; empty = there is none on this machine.
  *
- * @throws MusterError for an address that is none, and when several clusters could be meant
+ * @throws MusterError for an invalid address, and when several clusters could be meant
  */
 export function findEndpoints(options: ConnectOptions): Endpoint[] {
   const address = options.connect ?? process.env["MUSTER_CONNECT"];
@@ -37,7 +37,7 @@ export function findEndpoints(options: ConnectOptions): Endpoint[] {
       problem: `several clusters run here (${running.map((cluster) => cluster.name).join(", ")})`,
     });
   if (running.length === 1) return socketsIn(running[0]!.directory);
-  // Only root may read what a node keeps; everybody may ask it.
+  // Only root can read a node's files, but any user can connect to it.
   if (process.getuid?.() !== 0 && existsSync(PUBLIC_SOCKET)) return [{ socket: PUBLIC_SOCKET }];
   const own = socketsIn(ownDirectory());
   // The others answer for the whole cluster while the service of this machine does not run.

@@ -4,10 +4,10 @@ import type { OwnCopy } from "../service/directory/own-copy.ts";
 import { askOthers } from "./known-addresses.ts";
 import type { OwnConfiguration } from "./known-addresses.ts";
 
-/** With which data a forced start would go on, and what is known of newer data. */
+/** With which data a forced start would continue, and what is known of newer data. */
 export interface DataAtHand {
   readonly own: OwnCopy | null;
-  /** Other nodes whose services answer, although they are said to be down. */
+  /** Other nodes whose services answer, although they are assumed to be down. */
   readonly answering: readonly { readonly node: string; readonly isNewer: boolean }[];
 }
 

@@ -3,13 +3,13 @@ import type { Datagram } from "../platform/datagram.ts";
 import type { ServiceStatus } from "../service/facade.ts";
 
 /**
- * Tells systemd how the Cluster Service is (the protocol of sd_notify): that it answers, in which phase its node is,
- * that its main loop turns, and that it stops. Without systemd nothing is told. Nothing here ever fails the service.
+ * Reports readiness, phase, watchdog pings and shutdown of the Cluster Service to systemd (sd_notify). Does nothing
+ * without systemd, and never fails the service.
  */
 
 /**
- * While roles leave, systemd is asked for so much more time again and again: a drain may take as long as
- * ShutdownTimeoutInMinutes says.
+ * During a drain, systemd's timeout is repeatedly extended by this much. A drain may take up to
+ * ShutdownTimeoutInMinutes.
  */
 const EXTENSION_MS = 60_000;
 const EXTENSION_EVERY_MS = 10_000;
@@ -23,7 +23,7 @@ export interface SupervisorAddress {
 }
 
 /**
- * Who supervises this process, and takes what says so out of the environment: the roles must not speak for it.
+ * Detects the supervisor and removes its variables from the environment, so that roles cannot notify it.
  *
  * @param environment of this process; changed
  * @returns null when this process is not supervised
@@ -73,7 +73,7 @@ function observerOf(teller: Teller): NodeObserver {
   };
 }
 
-/** Says things to systemd. */
+/** Sends notifications to systemd. */
 export interface Teller {
   ready(status: string): void;
   say(status: string): void;

@@ -107,7 +107,7 @@ export async function startService(directory: string, how: StartHow): Promise<vo
   }
 }
 
-/** Stops it: its roles leave first, as DrainOnShutdown says. @returns false when it did not run */
+/** Stops it: its roles leave first, according to DrainOnShutdown. @returns false when it did not run */
 export function stopService(directory: string, limitMs: number): Promise<boolean> {
   return daemonOf(directory).stop(limitMs);
 }

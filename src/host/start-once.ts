@@ -29,9 +29,9 @@ export function writeStartOnce(directory: string, mode: OnceMode, wallTimeMs = D
 /**
  * How this start is to happen. A forced start is forgotten before it begins. That the node may only join is kept until
  * {@link keepUntilInView} lets it go: systemd restarts a service that fails, and a node that may only join does so in
- * every life (docs/safety.md, rule 13).
+ * every incarnation (docs/safety.md, rule 13).
  *
- * @param log told of a file that does not count
+ * @param log receives the reason when a file is ignored
  * @returns undefined = as always
  */
 export function takeStartOnce(
@@ -69,7 +69,7 @@ export function forgetStartOnce(directory: string): void {
   try {
     rmSync(clusterPaths.startOnce(directory), { recursive: true, force: true });
   } catch {
-    // Read-only, say.
+    // For example, a read-only file system.
   }
 }
 

@@ -8,7 +8,7 @@ const WAITING_BYTES_MAX = 1024 * 1024;
 const CHECK_MS = 2_000;
 const allowed = new WeakMap<ServerResponse, () => boolean>();
 
-/** @param isAllowed asked now and then while a stream goes on; false = it ends */
+/** @param isAllowed checked periodically; false closes the stream */
 export function allowWhile(response: ServerResponse, isAllowed: () => boolean): void {
   allowed.set(response, isAllowed);
 }
@@ -29,7 +29,7 @@ export function eventText(id: string, event: string, data: unknown): string {
   return `id: ${id}\nevent: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
 }
 
-/** Begins a stream; `follow` starts whatever feeds it and returns how to end that when the reader has gone. */
+/** Opens a stream. `follow` starts its source and returns the cleanup to run when the reader disconnects. */
 export function openEventStream(response: ServerResponse, follow: (stream: EventStream) => () => void): void {
   response.writeHead(200, {
     "content-type": "text/event-stream",

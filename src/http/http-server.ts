@@ -71,9 +71,9 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** What a caller must be allowed to; default Read for GET, Full for all else. */
     readonly needs?: Access;
-    /** For tools that know passwords only: the token is the password, and the name is not looked at. */
+    /** For tools that know passwords only: the token is the password, and the name is ignored. */
     readonly takesPassword?: boolean;
-    /** What a browser needs before anybody can log in with it: the same for all, and nothing of the cluster. */
+    /** Public files that a browser needs before login. They contain no cluster data. */
     readonly isForAll?: true;
   }
   interface FastifyRequest {
@@ -108,16 +108,16 @@ interface Behind {
 export interface HttpServerOptions {
   /** What a caller over TCP must show, as it is now; a Unix socket is protected by its file's mode. */
   readonly token: () => string;
-  /** Others who may ask; null = these are nobody's. */
+  /** Identifies other callers; null = the credentials match no user. */
   readonly callerOf?: (shown: Shown) => Caller | null;
   readonly sessions?: Sessions;
   /** An address keeps sending wrong tokens. */
   readonly onWrongTokens?: (address: string) => void;
-  /** A machine that wants to join has a token of another kind; it is checked there, and what is said is encrypted. */
+  /** A machine that wants to join has a token of another kind; it is checked there, and the exchange is encrypted. */
   readonly isOpen: (url: string) => boolean;
   /** Schemas with a name, which routes refer to. */
   readonly components: readonly TSchema[];
-  /** Says more about an error than whoever found it could know. */
+  /** Adds context to an error that the code which threw it did not have. */
   readonly explain?: (error: MusterError) => MusterError;
   readonly title: string;
   readonly description: string;
@@ -190,8 +190,8 @@ function offerDescription(server: ApiServer, { title, description, ...options }:
 }
 
 /**
- * Connections that came through a Unix socket. What a connection says of itself proves nothing: one that was just reset
- * has no address either.
+ * Connections that came through a Unix socket. A missing remote address proves nothing: one that was just reset has no
+ * address either.
  */
 const local = new WeakSet<Socket>();
 
@@ -202,10 +202,10 @@ export function createLocalServer(api: ApiServer): Server {
   return createServer(api.routing).on("connection", (socket: Socket) => local.add(socket));
 }
 
-/** Who connected through the socket for everybody. */
+/** Callers that connected through the public socket. */
 const logins = new WeakMap<Socket, Promise<string | null>>();
 
-/** The server for a Unix socket that everybody may open: who it is, the kernel says. */
+/** The server for a Unix socket that any user may open. The kernel identifies the caller. */
 export function createPublicServer(api: ApiServer, loginOf: (socket: Socket) => Promise<string | null>): Server {
   const server = createServer(api.routing);
   server.maxConnections = PUBLIC_CONNECTIONS_MAX;
@@ -215,8 +215,8 @@ export function createPublicServer(api: ApiServer, loginOf: (socket: Socket) => 
 const asking = new AsyncLocalStorage<Behind>();
 
 /**
- * Sends a request to this server itself, from whoever sent another one: the same check decides, and the same record is
- * kept, as if that one had asked directly.
+ * Sends an internal request on behalf of another request's caller, with the same authorization and auditing as a direct
+ * one.
  */
 export async function askFor(
   server: ApiServer,
@@ -270,7 +270,7 @@ async function authorize(request: FastifyRequest, options: HttpServerOptions, at
   if (shown.token !== "" && isSame(shown.token, token())) return markAuthenticated(from.socket);
   request.caller = callerOf?.(shown) ?? null;
   if (request.caller === null) {
-    // A session that has ended was right once: nobody tries tokens with it.
+    // An expired session was once valid, so it does not count as token guessing.
     if (shown.token !== "" && session === null) attempts.failed(address, performance.now());
     throw new MusterError("MUSTER_UNAUTHORIZED");
   }
@@ -312,7 +312,7 @@ function sessionOf(request: FastifyRequest, { sessions }: HttpServerOptions): Sh
   throw new MusterError("MUSTER_OTHER_SITE", { site: "a page that is not the console" });
 }
 
-/** A browser lends cookies and certificates to whoever makes it ask, and says who that was. */
+/** Browsers attach cookies and certificates to cross-site requests too, but identify the origin. */
 function refuseOtherSites(request: FastifyRequest): void {
   const from = request.headers["sec-fetch-site"];
   if (isRead(request) || from === undefined || from === "same-origin" || from === "none") return;

@@ -6,8 +6,8 @@ import { toMusterError } from "./http-server.ts";
 
 /**
  * One request that carries many: each line of its body is answered by a line of JSON, one after the other. An error is
- * a line like the body of any other error, and the exchange goes on. It ends with a line that is too long, and when the
- * caller has lost its rights. Nothing more is read while lines or answers wait.
+ * a line like the body of any other error, and the exchange continues. It closes after a line that is too long, and
+ * when the caller has lost its rights. Nothing more is read while lines or answers wait.
  */
 export function exchangeLines(
   request: IncomingMessage,

@@ -9,7 +9,7 @@ export interface PageFile {
 }
 
 export interface Pages {
-  /** The document. @throws Error in a sentence for whoever looks */
+  /** The document. @throws Error with a message for the user */
   document(): Promise<PageFile>;
   /** A file that the document names; null = there is none. */
   asset(name: string): Promise<PageFile | null>;
@@ -71,7 +71,7 @@ export function pageRoutes(server: ApiServer, pages: Pages): void {
     return reply.type(TYPES["js"]!).send(found.body);
   });
   server.get("/*", { config, schema: { hide: true } }, async (request, reply) => {
-    // Programs that have mistyped an address are told so.
+    // API clients get an error for an unknown path.
     if (request.headers.accept?.includes("text/html") !== true || request.url.startsWith("/v1/"))
       return reply.callNotFound();
     void reply.headers({ ...HEADERS, "cache-control": "no-cache" });

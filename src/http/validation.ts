@@ -25,7 +25,7 @@ export function checkPart<Part>(request: FastifyRequest, schema: Record<string, 
   return part as Part;
 }
 
-/** Wrong types and unknown fields are errors with a name, not silently mended. */
+/** Wrong types and unknown fields are errors with a name, not silently corrected. */
 function createAjv(named: Readonly<Record<string, AnySchema>>): Ajv {
   return new Ajv({
     schemas: Object.values(named),

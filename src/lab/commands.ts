@@ -87,7 +87,7 @@ function killGroup(processId: number): void {
   sendSignal(processId, "SIGKILL");
 }
 
-/** Runs a program of this machine, outside of every host. @throws LabError when it does not end with 0 */
+/** Runs a program of this machine, outside of every host. @throws LabError when it does not exit with 0 */
 export async function command(argv: readonly string[], input?: string): Promise<string> {
   const env = { ...process.env, PATH: `${SYSTEM_PATH}:${process.env["PATH"] ?? ""}`, LC_ALL: "C" };
   const child = spawn(argv[0]!, argv.slice(1), { detached: true, stdio: "pipe", env });

@@ -37,7 +37,7 @@ export function dropsOf(hosts: readonly HostPlan[], name: string, options: CutOp
 }
 
 /**
- * True when healing ends this drop: with a host alone, every drop that names it; with `from` or a direction, only
+ * True when healing removes this drop: with a host alone, every drop that names it; with `from` or a direction, only
  * those that a cut with the same words makes.
  */
 export function isHealed(drop: Drop, name: string | null, options: CutOptions): boolean {

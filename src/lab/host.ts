@@ -32,7 +32,7 @@ export interface SpawnOptions {
   readonly stdio?: StdioOptions;
   readonly environment?: Readonly<Record<string, string>>;
   readonly workingDirectory?: string;
-  /** In a session of its own, as in Node; it ends with the host all the same. */
+  /** In a session of its own, as in Node; it is killed with the host all the same. */
   readonly detached?: boolean;
 }
 
@@ -96,7 +96,7 @@ export class LabHost {
   }
 
   /**
-   * Runs a program in the host to its end. A program that is not there ends with code 127.
+   * Runs a program in the host until it exits. A program that is not there exits with code 127.
    *
    * @throws MusterError MUSTER_TIMEOUT, MUSTER_LIMIT (more than 16 MiB of output); LabError when the host is off
    */
@@ -114,8 +114,8 @@ export class LabHost {
   }
 
   /**
-   * Starts a program in the host. The child is the program itself, not something that waits for it: its number,
-   * signals and exit are real. On a paused host it is stopped at once. It ends with the host at the latest.
+   * Starts a program in the host. The child is the program itself, not something that waits for it: its number, signals
+   * and exit are real. On a paused host it is stopped at once. It is killed with the host at the latest.
    *
    * @throws LabError when the host is off
    */
@@ -164,7 +164,7 @@ export class LabHost {
       // it is a shell in a shell.
       SHLVL: "1",
       TERM: process.env["TERM"] ?? "dumb",
-      // Whoever runs what was built outside runs it inside, too (bin/muster.js).
+      // If the built code runs outside the host, run it inside too (bin/muster.js).
       ...(process.env["MUSTER_BUILT"] === undefined ? {} : { MUSTER_BUILT: process.env["MUSTER_BUILT"] }),
       ...environment,
       [LAB_VARIABLE]: this.record.id,

@@ -118,7 +118,7 @@ export class Lab {
   }
 
   /**
-   * Makes a lab with all hosts switched on. It stays until `down`, also when this process ends.
+   * Makes a lab with all hosts switched on. It stays until `down`, also when this process exits.
    *
    * @throws LabError when the name is taken, when this is not root, when a program is missing; nothing is left then
    */
@@ -234,8 +234,8 @@ export class Lab {
   }
 
   /**
-   * Ends cuts. Without a name all of them, and delays, loss, unplugged cables and disk faults; with a host
-   * alone, everything that isolates it; with `from` or `direction`, only the cuts that were made with those options.
+   * Removes cuts. Without a name all of them, and delays, loss, unplugged cables and disk faults; with a host alone,
+   * everything that isolates it; with `from` or `direction`, only the cuts that were made with those options.
    */
   async heal(name?: string, options: CutOptions = {}): Promise<void> {
     if (name !== undefined) findHost(this.#record.hosts, name);
@@ -367,10 +367,9 @@ export class Lab {
   }
 
   /**
-   * Ends everything of the lab and leaves nothing, whatever state it is in and whichever process made it. May be
-   * repeated.
+   * Deletes the lab and leaves nothing, whatever state it is in and whichever process made it. May be repeated.
    *
-   * @throws MusterError MUSTER_TIMEOUT when a process does not end
+   * @throws MusterError MUSTER_TIMEOUT when a process does not exit
    */
   async down(): Promise<void> {
     const known = [
@@ -381,8 +380,7 @@ export class Lab {
       .filter((identity) => identity !== null);
     for (const identity of known) sendSignal(identity.processId, "SIGKILL");
     await until(() => known.every((identity) => !isAlive(identity)), DOWN_LIMIT_MS);
-    // What waits for those ends by itself and takes them off the process table; only of a half-made lab more may be
-    // here.
+    // Their parents reap them and exit. Only a partly created lab can have more processes here.
     await until(() => processesOfLab(this.#record.id).length === 0, GRACE_MS).catch(() => {});
     await until(() => {
       const left = processesOfLab(this.#record.id);

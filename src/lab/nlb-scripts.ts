@@ -1,6 +1,6 @@
 /** Programs of a lab for load balancing, as text: they run where only Node is certain to be. */
 
-/** A web server that says on which host it runs, for IPv4 and IPv6. Words: the name, the port. */
+/** A web server that reports on which host it runs, for IPv4 and IPv6. Arguments: the name, the port. */
 export const WEB_SCRIPT = `
 const { createServer } = require("node:http");
 const [name, port] = process.argv.slice(1);

@@ -21,7 +21,7 @@ export function identify(processId: number): ProcessIdentity | null {
   return startTicks === null ? null : { processId, startTicks, bootId: bootId() };
 }
 
-/** False for a zombie, too: all it had is gone already, only its parent has not asked how it ended. */
+/** Also false for a zombie, which has released everything and only waits to be reaped. */
 export function isAlive(identity: ProcessIdentity): boolean {
   const now = identify(identity.processId);
   const state = processState(identity.processId);

@@ -146,7 +146,7 @@ export function removeRecord(name: string): void {
   }
 }
 
-/** @returns null when none is recorded or it has ended */
+/** @returns null when none is recorded or it has exited */
 export function readProcess(path: string): ProcessIdentity | null {
   const identity = readJson<ProcessIdentity>(path);
   return identity !== null && isAlive(identity) ? identity : null;

@@ -1,13 +1,13 @@
 import { OWN_ROOT_MARK } from "../platform/lab-host.ts";
 
 /**
- * The shell scripts that become the processes of a lab. Each sets up its namespaces, says "ready" and its number
- * on descriptor 3, and then sleeps for ever. Their parameters are environment variables, so that nothing is quoted.
+ * The shell scripts that become the processes of a lab. Each sets up its namespaces, writes "ready" and its number on
+ * descriptor 3, and then sleeps for ever. Their parameters are environment variables, so that nothing is quoted.
  */
 
 /**
  * The switch: keeps the network namespace of the bridges, and a mount namespace in which what is not on the machine's
- * disks is mounted, so that the machine never sees a mount of a lab and all of them end with their processes.
+ * disks is mounted, so that the machine never sees a mount of a lab and all of them disappear with their processes.
  *
  * SCRATCH: a directory for a tmpfs; STATE_BYTES: size of each host's state, or empty; STATE_DIRECTORIES: one a line;
  * LINKS: commands of ip; FILTER: commands of nft.
@@ -69,7 +69,7 @@ fi
 `;
 
 /**
- * Runs its parameters, which start a host, and stays outside of it. reboot(2) in a process namespace ends the first
+ * Runs its parameters, which start a host, and stays outside of it. reboot(2) in a process namespace kills the first
  * process with SIGHUP, and a power-off with SIGINT. NODE runs the program REBOOT.
  */
 export const SUPERVISOR_SCRIPT = `

@@ -18,7 +18,7 @@ import { SYSTEMD_BOOT_SCRIPT, SYSTEMD_SCRIPT, groupOf } from "./systemd.ts";
 
 const START_LIMIT_MS = 30_000;
 
-/** @throws LabError with what the first program that failed has said */
+/** @throws LabError with the output of the first program that failed */
 export function startSwitch(record: LabRecord): Promise<ProcessIdentity> {
   const links = record.networks.flatMap(({ name }) => [
     // Snooping would hold back multicast until a host has asked for it, and no host here asks.
@@ -56,7 +56,7 @@ export function startSwitch(record: LabRecord): Promise<ProcessIdentity> {
   );
 }
 
-/** @throws LabError with what the first program that failed has said; nothing of the host is left running then */
+/** @throws LabError with the output of the first program that failed; nothing of the host is left running then */
 export function startHost(record: LabRecord, host: HostPlan, switchProcessId: number): Promise<ProcessIdentity> {
   const cables = readCables(record.name, host.name);
   const ports = host.addresses.flatMap(({ network, device, port, mac }) => [

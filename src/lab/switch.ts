@@ -56,7 +56,7 @@ export class Switch {
     await this.run(["ip", "link", "set", port, plugged ? "up" : "down"]);
   }
 
-  /** Takes the cables of hosts out at once and for good: nothing that a host says while it dies gets out. */
+  /** Takes the cables of hosts out at once and for good: nothing that a host sends while it dies gets out. */
   async removePorts(ports: readonly string[]): Promise<void> {
     const present = async (): Promise<readonly string[]> => {
       const links = JSON.parse(await this.run(["ip", "-json", "link", "show"])) as { readonly ifname: string }[];

@@ -73,7 +73,7 @@ exec 3>&- </dev/null >/dev/null 2>&1
 exec env -i PATH="$PATH" MUSTER_LAB="$MUSTER_LAB" container=muster-lab /lib/systemd/systemd --unit=multi-user.target
 `;
 
-/** A command that ends when such a host has been started. */
+/** A command that exits once such a host has booted. */
 export const UNTIL_BOOTED = "until systemctl --quiet is-active multi-user.target 2>/dev/null; do sleep 0.1; done";
 
 /** @returns why hosts cannot run systemd on this machine, and what to do; null = they can */
@@ -97,7 +97,7 @@ export function groupOf(lab: string, host: string): string {
   return `muster-lab-${lab}-${host}`;
 }
 
-/** Takes away the groups that the host made, when all its processes have ended. */
+/** Removes the control groups of a host after all its processes have exited. */
 export async function removeGroups(lab: string, host: string): Promise<void> {
   const mounted = groupsRoot();
   if (mounted === undefined) return;

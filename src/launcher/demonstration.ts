@@ -1,8 +1,8 @@
 import { createServer } from "node:http";
 
 /**
- * The role of the demonstration: a web server that says where it runs, since when and how
- * often it was asked. Started by a resource monitor, which sets the MUSTER_ variables.
+ * The role of the demonstration: a web server that reports where it runs, since when and how often it was asked.
+ * Started by a resource monitor, which sets the MUSTER_ variables.
  */
 const host = process.env["MUSTER_ADDRESS"] ?? "127.0.0.1";
 const port = Number(process.env["PORT"] ?? 8080);

@@ -24,12 +24,12 @@ import {
 export interface LocalClusterOptions {
   readonly name: string;
   readonly nodes: number;
-  /** Kept when the cluster ends; null = a temporary one that goes with it. */
+  /** Kept when the cluster stops; null = a temporary one that goes with it. */
   readonly directory: string | null;
   readonly workingDirectory: string;
   /** A module with a resource type that all nodes get; it stays where it is. Default: none. */
   readonly resourceType?: string;
-  /** A node whose process ends is started again after this time; null = never. */
+  /** A node whose process exits is started again after this time; null = never. */
   readonly restartDelayMs: number | null;
   readonly onNotice: (text: string) => void;
 }
@@ -143,7 +143,7 @@ export class LocalCluster {
     // What was built starts quickly without the cache, which would stay in memory.
     const preloads = isSource ? ["--import", packageUrl("bin/compile-cache.js").href] : [];
     const log = openSync(clusterPaths.serviceLog(this.directory, node.name), "a", 0o600);
-    // A session of its own: Ctrl-C reaches this process, which ends the nodes in order.
+    // A session of its own: Ctrl-C reaches this process, which stops the nodes in order.
     const child = fork(main, [JSON.stringify(options)], {
       detached: true,
       execArgv: [...LEAN_NODE_OPTIONS, ...preloads],
@@ -204,7 +204,7 @@ export class LocalCluster {
     }
   }
 
-  /** Ends every node with its roles; a temporary directory goes too. */
+  /** Stops every node with its roles, and deletes a temporary directory. */
   async stop(): Promise<void> {
     if (this.#stopping) return;
     this.#stopping = true;

@@ -49,7 +49,7 @@ export function runtimeRoot(): string {
   return root;
 }
 
-/** The last cluster that ends takes the directory with it. */
+/** The last cluster to stop removes the directory. */
 export function forgetRuntimeRootIfEmpty(): void {
   try {
     rmdirSync(runtimeRootPath());

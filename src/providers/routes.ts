@@ -23,7 +23,7 @@ export interface ToolOptions {
 
 /**
  * The listeners for management tools: CIM-XML at /cimom, WS-Management at /wsman. They ask the API of the same server,
- * as whoever sent the request, so that there is one check of rights and one record of changes.
+ * on behalf of the caller, so that there is one check of rights and one record of changes.
  */
 export async function toolRoutes(server: ApiServer, options: ToolOptions): Promise<void> {
   const providerFor = providers(server, options);
@@ -34,16 +34,16 @@ export async function toolRoutes(server: ApiServer, options: ToolOptions): Promi
       textOf(body),
     );
     scope.addHook("onRequest", async ({ headers }) => {
-      // Tools say all kinds of things of what they send, or nothing.
+      // Tools send all kinds of content types, or none.
       headers["content-type"] = "application/xml";
-      // Whoever has typed a password in a browser must not lend it to other pages.
+      // Other sites must not be able to use a password that the browser has cached.
       if (headers.origin !== undefined)
         throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "Origin", problem: "pages cannot ask here" });
     });
     scope.addHook("onSend", async (_request, reply) => {
       if (reply.statusCode === 401) void reply.header("www-authenticate", 'Basic realm="Muster"');
     });
-    // Everybody who is known may ask. What is asked for is checked where it is carried out.
+    // Any authenticated user may send a request. Each operation is authorized where it runs.
     const config = { needs: "Read", takesPassword: true } as const;
     scope.post("/cimom", { config, schema: { hide: true } }, async (request, reply) => {
       const { answerCimXml } = await import("./cim-xml/answer.ts");

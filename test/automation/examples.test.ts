@@ -60,7 +60,7 @@ for (let at = 0; at < blocks.length; at += 3)
     test(`${title} in ${language}`, async () => {
       const { api, url, facade } = await openOffice();
       const stopServers = text.includes("FileServers") ? await addServers(facade) : null;
-      // Who waits for changes shall see some.
+      // Produce changes for the examples that wait for them.
       const changing = setInterval(() => {
         if (!text.includes("Changes(")) return;
         const { state } = describeGroup(facade.state(), "web");

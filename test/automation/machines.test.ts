@@ -9,7 +9,7 @@ import { describeMachines } from "../../src/core/index.ts";
 import type { MachineOrder } from "../../src/model/machine-requests.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
-/** The same steps with a virtual machine in both languages. The nodes' part is played; test/machines has QEMU. */
+/** The same steps with a virtual machine in both languages. The nodes' part is simulated; test/machines has QEMU. */
 
 const GIB = 1024 ** 3;
 

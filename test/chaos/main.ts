@@ -12,7 +12,7 @@ import { EXCHANGED_MS, Waiting } from "../lab/support/waiting.ts";
 import { Random } from "../simulation/random.ts";
 
 /**
- * Random faults on a running lab, while a client asks its role, a role without an address says when it runs, and
+ * Random faults on a running lab, while a client asks its role, a role without an address records when it runs, and
  * clients of the database read and write: `npm run chaos -- --minutes 10 --seed 1`. The seed repeats what is done, not
  * how the machine takes it. Everything that was seen is checked; a failure prints the seed, the faults and how the
  * hosts were.
@@ -107,7 +107,7 @@ async function siteOff(scene: Scene): Promise<() => Promise<void>> {
 }
 
 const random = new Random(seed);
-/** The clients of the database have their own: when they ask depends on the machine, and the faults shall not. */
+/** The clients of the database have their own: when they ask depends on the machine, and the faults must not. */
 const randomOfClients = new Random(seed + 1);
 const startedMs = nowMs();
 const EVIDENCE = join(tmpdir(), `muster-chaos-${seed}-${Date.now()}`);
@@ -123,7 +123,7 @@ function tell(text: string): void {
 /** The round before waited until all was healthy. */
 let isWhole = true;
 
-/** One or two faults, held for a while, and mended; sometimes while clients wait for an answer. */
+/** One or two faults, held for a while, and repaired; sometimes while clients wait for an answer. */
 async function round(scene: Scene): Promise<void> {
   const waiting = isWhole && random.chance(WITH_WAITING) ? await Waiting.begin(scene, WAITING) : null;
   try {

@@ -8,10 +8,7 @@ import { commonProperties } from "../../src/model/properties.ts";
 import type { PropertyOwner } from "../../src/model/properties.ts";
 import { EVENTS, FEATURES, FEATURE_WORDS, NLB_EVENTS, PROPERTIES } from "./facts.ts";
 
-/**
- * docs/windows-compatibility.md says what works; this keeps it from saying more, or less, than the code and its tests
- * do.
- */
+/** Checks that docs/windows-compatibility.md claims exactly what the code and its tests do. */
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const page = readFileSync(join(root, "docs/windows-compatibility.md"), "utf8");

@@ -30,7 +30,7 @@ before(async () => {
     }),
     openBrowser(),
   ]);
-  // Nobody has to type a token on the machine itself.
+  // No token is needed on the machine itself.
   const [link] = /http:\S+#muster-once-\S+/.exec(cluster.output) ?? [""];
   root = await Visitor.open(browser, link);
   await root.reads("Everything is healthy");
@@ -46,7 +46,7 @@ test("every page can be read and used by everybody, dark and light", async () =>
   let count = 0;
   await onAllPages(root, ["/roles/web"], async () => {
     await root.page.emulateMedia({ colorScheme: count++ % 2 === 0 ? "light" : "dark" });
-    // The errands look at most of them again, with something in them.
+    // The errands visit most of them again, with something in them.
     if (!IS_SAMPLE || count % 5 === 1) await root.accessible();
   });
   assert.ok(count > 30, `${count} pages`);

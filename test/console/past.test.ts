@@ -24,7 +24,7 @@ before(async () => {
   ]);
   const { ownerNode } = await cluster.group("web");
   const { information } = await cluster.node(ownerNode!);
-  // Whoever looks is on a node that lives on.
+  // The browser is connected to a surviving node.
   const other = cluster.nodeNames.find((name) => name !== ownerNode)!;
   const { url } = (await cluster.client(other).send("POST", "/v1/session/link")) as { readonly url: string };
   kill(information!.processId, "SIGKILL");

@@ -18,7 +18,7 @@ before(async () => {
 });
 after(() => sandbox.dispose());
 
-/** @returns what the last line says: "changed=1", and so on */
+/** @returns the last line: "changed=1", and so on */
 async function play(...more: readonly string[]): Promise<string> {
   const playbook = sandbox.path("playbook.yml");
   writeFileSync(

@@ -51,7 +51,7 @@ const COMMANDS: readonly (readonly [exitCode: number, code: string, field: strin
     [2, "MUSTER_PROPERTY_RANGE", "RestartThreshold", ["resource", "set", "sleep program", "RestartThreshold=-1"]],
     [2, "MUSTER_READ_ONLY_PROPERTY", "PersistentState", ["resource", "set", "sleep program", "PersistentState=1"]],
     [2, "MUSTER_INVALID_ARGUMENT", null, ["resource", "set", "sleep program", "no-equals-sign"]],
-    // what only the type itself can tell
+    // Errors that only the resource type can detect.
     [
       2,
       "MUSTER_ADDRESS_UNSUPPORTED",
@@ -83,7 +83,7 @@ const COMMANDS: readonly (readonly [exitCode: number, code: string, field: strin
     [113, "MUSTER_NODE_NOT_PAUSED", null, ["node", "resume", "n1"]],
   ];
 
-/** The same doors without our own client. */
+/** The same endpoints without our own client. */
 const REQUESTS: readonly (readonly [
   status: number,
   code: string,
@@ -288,7 +288,7 @@ test("users' resource types: broken modules are named and do not disturb; a good
   const other = ["n1", "n2", "n3"].find((name) => name !== owner)!;
   await launcher.json("group", "move", "beat", other);
   await until("the new owner writes", () => readFileSync(file, "utf8").startsWith(`${other} `));
-  // Its owner's monitor dies: the type's work goes on elsewhere or anew.
+  // Its owner's monitor dies: the resource restarts or fails over.
   const { information } = await launcher.node(other);
   process.kill(information!.monitorProcessIds[0]!, "SIGKILL");
   await until("every node names the modules that it cannot load, and nothing else is wrong", async () => {
@@ -305,7 +305,7 @@ test("users' resource types: broken modules are named and do not disturb; a good
   assert.equal(thrown.exitCode, 1);
   assert.match(thrown.error().message, /this cannot be/);
 
-  // Mended where it stands, and a new one beside it: no service is restarted.
+  // Fix the module in place and add another: no service is restarted.
   writeFileSync(join(types, "throws.mjs"), "export default { name: 'Throws', description: 'Calm.', online() {} };\n");
   writeFileSync(join(types, "late.mjs"), "export default { name: 'Late', online() {} };\n");
   const reloaded = await launcher.muster("type", "reload", "--json");

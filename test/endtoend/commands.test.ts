@@ -290,7 +290,7 @@ test("--connect: a socket, a URL with the token, a wrong one, none, and nonsense
     socket: string;
   };
   const token = readFileSync(`${launcher.directory}/token`, "utf8");
-  // Elsewhere, where nobody knows the cluster.
+  // From an environment that does not know the cluster.
   const elsewhere = { XDG_RUNTIME_DIR: sandbox.path("home") };
   const ask = (connect: string, more: Readonly<Record<string, string>> = {}): Promise<CommandResult> =>
     sandbox.muster(["node", "list", "--json", "--connect", connect], { environment: { ...elsewhere, ...more } });
@@ -336,7 +336,7 @@ test("Ctrl-C while a role is created says what goes on, and how to take it back"
     return groups.some(({ name, state }) => name === "slow" && state === "Pending");
   };
   await until("the role to be starting", isStarting);
-  // Between the answer of the cluster and the first look at the role.
+  // Between the answer of the cluster and the first read of the role.
   await sleep(500);
   child.kill("SIGINT");
   assert.equal(await exited, 130, said);
@@ -373,7 +373,7 @@ test("a node that hangs holds up no command; events -f continues when nodes die;
   kill(information!.processId, "SIGCONT");
   await launcher.healthy();
 
-  // One after the other, until it was the one that tells.
+  // Take each node in turn, to include the one that serves the stream.
   for (const name of ["n1", "n2", "n3"]) {
     if (talk !== "") break;
     kill((await launcher.node(name)).information!.processId, "SIGKILL");

@@ -97,7 +97,7 @@ test("kill -9 of the whole cluster in a stream of updates: every acknowledged on
         try {
           await (kept?.write([set(key, value)]) ?? put(launcher, node, [set(key, value), set("round", String(round))]));
         } catch {
-          // Not acknowledged: it may be there or not, so nothing is known of the key any more.
+          // Not acknowledged: it may be there or not, so the key's value is now unknown.
           acknowledged.delete(key);
           return;
         }
@@ -159,7 +159,7 @@ async function agreeOnWrites(launcher: Launcher): Promise<void> {
   assert.equal(ifEqual.exitCode, 113);
   assert.equal(ifEqual.error().code, "MUSTER_CONDITION_FAILED");
 
-  // Whoever reads consistently sees what was acknowledged before, at whichever node.
+  // A consistent read sees what was acknowledged before, at whichever node.
   for (let number = 0; number < 30; number++) {
     await put(launcher, launcher.nodeNames[number % 3]!, [set("number", String(number))]);
     const found = await read(launcher, launcher.nodeNames[(number + 1) % 3]!, "number");
@@ -177,7 +177,7 @@ async function agreeOnWrites(launcher: Launcher): Promise<void> {
   await until("all copies are equal", async () => new Set(await tag()).size === 1);
 }
 
-/** The node that tells is killed; the next one goes on after the last id. */
+/** Kill the node that serves the stream. The next one resumes after the last id. */
 async function followEvents(launcher: Launcher, context: TestContext): Promise<void> {
   const collected: ClusterEvent[] = [];
   const first = (await launcher.get<ClusterEvent[]>("/v1/events")).at(-1)!.id;
@@ -230,7 +230,7 @@ async function followEvents(launcher: Launcher, context: TestContext): Promise<v
 const viewOf = (id: string): number => Number(id.split(".")[0]);
 const placeOf = (id: string): number => Number(id.split(".")[1]);
 
-/** What it cannot see is unknown, by whatever command, and says so to scripts as well. */
+/** Every command reports what the node cannot see as unknown, also to scripts. */
 async function showsWhatItKnows(connect: string): Promise<void> {
   const ask = async <Value>(...words: readonly string[]): Promise<Value> => {
     const answer = await sandbox.muster([...words, "--connect", connect, "--json"]);

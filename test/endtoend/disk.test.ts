@@ -39,7 +39,7 @@ function damage(path: string): void {
   closeSync(descriptor);
 }
 
-/** Appends until the disk has no room. */
+/** Appends until the disk is full. */
 function fillDisk(path: string, blockBytes: number): void {
   const descriptor = openSync(path, "a");
   const block = Buffer.alloc(blockBytes, "\n");
@@ -164,7 +164,7 @@ test(
     await fill(launcher, 5);
     const { processId } = (await launcher.node("n2")).information!;
     fillDisk(join(inside, "filler"), 4096);
-    // Not even its log has room.
+    // Not even its log has space.
     fillDisk(join(inside, "service.log"), 1);
 
     let keys = 0;
@@ -174,7 +174,7 @@ test(
       return (await launcher.get<NodeView[]>("/v1/nodes")).find((node) => node.name === "n2")?.state === "Down";
     });
     assert.ok(keys > 0);
-    // Asked itself, it says why; for the others it is down. Its service lives.
+    // The node's service still runs and reports the reason. The others see it as down.
     const status = await until("it says why", async () => {
       const result = await sandbox.muster(["status", "--connect", `unix:${inside}/api.sock`]);
       return /database\.sqlite .*full/.test(result.stdout + result.stderr) ? result : null;

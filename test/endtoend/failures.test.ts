@@ -163,8 +163,7 @@ test("kill -9 of the node that orders the log, while it owns the role", async ()
 });
 
 /**
- * Stops processes, waits until the role runs elsewhere or anew, lets them go on, and proves that nothing bad comes of
- * it.
+ * Freezes processes, waits until the role has restarted or failed over, resumes them, and checks that they do no harm.
  */
 async function stopAndContinue(
   hit: Omit<Victims, "role">,

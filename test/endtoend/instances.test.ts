@@ -26,7 +26,7 @@ interface Answer {
   readonly primary: string;
 }
 
-/** What the server there says; null = there is none. */
+/** The response of the server; null = there is none. */
 async function ask(port: number): Promise<Answer | null> {
   try {
     const answer = await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(1_000) });

@@ -13,7 +13,7 @@ import { until } from "./support/until.ts";
 const sandbox = new Sandbox("127.0.23.1");
 after(() => sandbox.dispose());
 
-/** Ends its process when a file says so. */
+/** Exits when a control file requests it. */
 const BRITTLE = (path: string): string => `
 import { existsSync, rmSync } from "node:fs";
 export default {

@@ -8,7 +8,8 @@ import { ROOT, Sandbox } from "./support/sandbox.ts";
 import { sleep, until } from "./support/until.ts";
 
 /**
- * What only the machine and a resource type can say: which networks there are, and that a role must not be moved now.
+ * What only the machine and a resource type can report: which networks there are, and that a role must not be moved
+ * now.
  */
 
 const ADDRESS = "127.0.19.1";

@@ -11,9 +11,7 @@ import { isAlive, kill } from "./support/processes.ts";
 import { Sandbox } from "./support/sandbox.ts";
 import { until } from "./support/until.ts";
 
-/**
- * What the properties say follows from a failure: a restart, another node, in the end Failed with what to do about it.
- */
+/** Failure policy: a restart, then another node, and finally Failed with advice. */
 
 const ADDRESS = "127.0.13.1";
 const URL = `http://${ADDRESS}:18131/`;

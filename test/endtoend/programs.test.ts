@@ -101,7 +101,7 @@ test("five nodes: a Node server with words that need quotes, an environment and 
   });
   assert.ok(!followed.includes("started with"), "-n 0 shows only what is new");
 
-  // Every node can host it, and the log goes on.
+  // Every node can host it, and the log continues.
   const before = new Set<string>();
   for (const { name } of await launcher.get<NodeAnswer[]>("/v1/nodes")) {
     const moved = await launcher.muster("group", "move", "server", name);
@@ -225,7 +225,7 @@ test("a missing program and wrong command lines: a named error, an exit code, no
     await sandbox.assertNothingLeft();
   }
 
-  // A program that ends at once: the reason has its exit code and its last line.
+  // A program that exits at once: the reason has its exit code and its last line.
   const broken = await sandbox.muster([
     "try",
     "--nodes",

@@ -8,7 +8,7 @@ import { commandLine, isAlive, kill } from "./support/processes.ts";
 import { ROOT, Sandbox } from "./support/sandbox.ts";
 import { until } from "./support/until.ts";
 
-/** The main job: one command forms a cluster that serves; Ctrl-C, or the death of the launcher, ends all of it. */
+/** The main job: one command forms a cluster that serves; Ctrl-C, or the death of the launcher, stops all of it. */
 
 const ADDRESS = "127.0.10.1";
 const PORT = 18_101;
@@ -57,7 +57,7 @@ test("npm start forms three nodes and serves; Ctrl-C stops everything", async ()
   assert.equal(answer.node, group.ownerNode);
   assert.equal((await launcher.resource("web program")).processId, answer.processId);
 
-  // What is printed is enough to go on.
+  // The output shows the next steps.
   assert.ok(launcher.output.includes(`It answers at   http://${ADDRESS}:${PORT}/`), launcher.output);
   assert.ok(launcher.output.includes(`unix:${launcher.directory}/nodes/n1/api.sock`), launcher.output);
   const owner = nodes.find((node) => node.name === answer.node)!;
@@ -73,7 +73,7 @@ test("npm start forms three nodes and serves; Ctrl-C stops everything", async ()
   }
   assert.ok(!/warning|error/i.test(launcher.output), launcher.output);
 
-  // The commands find it without being told where it is.
+  // Commands find the cluster without any option.
   const status = await sandbox.muster(["status", "--check"]);
   assert.equal(status.exitCode, 0, status.stdout);
 

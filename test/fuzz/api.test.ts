@@ -62,7 +62,7 @@ test(`${RUNS} requests to all routes`, async () => {
     .flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => ({ path, method: method.toUpperCase() as "GET" })),
     )
-    // Streams do not end.
+    // Streams never finish.
     .filter(({ path }) => !path.endsWith("/stream") && !path.endsWith("/changes") && !path.endsWith("/log"));
   assert.ok(all.length > 40, `${all.length} routes`);
   await api.inject({

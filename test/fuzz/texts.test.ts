@@ -16,7 +16,7 @@ import * as fc from "../support/fast-check.ts";
 /** Whatever people type or write in files: it is read, or refused with a sentence, soon. */
 
 const options = { numRuns: Number(process.env["FUZZ_RUNS"] ?? 2_000), seed: Number(process.env["SEED"] ?? 31) };
-/** A parser that looks at a text again and again takes minutes. */
+/** A parser that rescans its input takes minutes. */
 const LIMIT_MS = 2_000;
 
 const DOCUMENT = `name: office

@@ -10,8 +10,8 @@ import type { Moment } from "./support/moments.ts";
 import { Scene, sleep } from "./support/scene.ts";
 
 /**
- * What administrators see in bad moments, on every node, word by word. `UPDATE_GOLDEN=1` writes the texts anew: read
- * them as somebody would who was woken by them. The table of the troubleshooting page is made from them.
+ * What administrators see in bad moments, on every node, word by word. `UPDATE_GOLDEN=1` regenerates the texts: review
+ * them as an on-call administrator would read them. The table of the troubleshooting page is made from them.
  */
 
 const goldenOf = ({ name }: Moment): string => fileURLToPath(new URL(`./moments/${name}.txt`, import.meta.url));
@@ -25,7 +25,7 @@ const PATIENCE_MS = 90_000;
 const isWriting = process.env["UPDATE_GOLDEN"] !== undefined;
 const only = process.env["MOMENTS"]?.split(",");
 const chosen = only === undefined ? MOMENTS : MOMENTS.filter(({ name }) => only.includes(name));
-/** Clusters that mostly wait play side by side. A run that plays some moments has one. */
+/** Clusters that mostly wait run side by side. A run that covers some moments has one. */
 const CLUSTERS = IS_SAMPLE ? 1 : Math.min(2, Math.ceil(chosen.length / 4));
 
 async function play(scene: Scene, moment: Moment): Promise<void> {
@@ -50,7 +50,7 @@ async function play(scene: Scene, moment: Moment): Promise<void> {
   }
 }
 
-/** Until any node says something else than now, but not for long: not all that is seen follows from it. */
+/** Waits briefly until the output of any node changes. Not every fault changes it. */
 async function untilChanged({ cluster, names }: Scene): Promise<void> {
   const said = async (): Promise<string> => {
     const views = await Promise.all(names.map((name) => cluster.view(name)));
@@ -62,7 +62,7 @@ async function untilChanged({ cluster, names }: Scene): Promise<void> {
   while (Date.now() < endMs && (await said()) === before);
 }
 
-/** Makes all well first. */
+/** Restores a healthy cluster first. */
 async function playAll(context: TestContext, scene: Scene, moments: Moment[]): Promise<void> {
   const { cluster } = scene;
   // Where roles go, and who gives up its vote, is the same each time.
@@ -71,7 +71,7 @@ async function playAll(context: TestContext, scene: Scene, moments: Moment[]): P
     const { name } = moment;
     const fromMs = nowMs();
     await scene.untilWhole();
-    // A node that was evicted is in no list any more.
+    // A node that was evicted is no longer listed.
     for (const role of ["web", "batch"])
       await cluster.api("n1").send("PATCH", `/v1/groups/${role}`, { body: { preferredOwners: ["n1", "n2", "n3"] } });
     await scene.moveTo("n1");
@@ -90,7 +90,7 @@ describe("bad moments", { concurrency: CLUSTERS }, () => {
   let isMade = Promise.resolve();
   for (let number = 0; number < CLUSTERS; number++)
     test(`what is seen on every node, cluster ${number + 1}`, async (context) => {
-      // Whoever is free takes the next one, the longest first.
+      // Each free cluster takes the next one, the longest first.
       waiting ??= (only === undefined ? sampleOf(chosen) : chosen).toSorted(
         (left, right) => (right.restMs ?? REST_MS) - (left.restMs ?? REST_MS),
       );

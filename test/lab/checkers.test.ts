@@ -88,7 +88,7 @@ describe("what a role without an address may say of itself", () => {
 
   it("is not two at a time, and not an earlier generation later", () => {
     assert.match(checkHeartbeats([...beats("n1", 1, 0, 20, 60), ...beats("n2", 2, 50, 70)])[0]!, /10\.0 ms/);
-    // It stood still while another began, and went on.
+    // One copy was frozen while another started, and then resumed.
     assert.match(
       checkHeartbeats([...beats("n1", 1, 0, 20, 5_000), ...beats("n2", 2, 50, 70), ...beats("n3", 3, 90, 100)])[0]!,
       /n1/,

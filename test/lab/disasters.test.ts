@@ -12,7 +12,7 @@ import type { Fault } from "./support/scene.ts";
 const STATE_BYTES = 48 * 1024 * 1024;
 const LOAD_MS = 2_000;
 
-/** Until a node says that it waits for others. */
+/** Until a node reports that it waits for others. */
 function untilWaiting(scene: Scene, name: string): Promise<void> {
   return scene.cluster.until(`${name} waits`, async () => (await scene.cluster.view(name))?.state === "Waiting");
 }

@@ -33,7 +33,7 @@ describe("machines form a cluster", () => {
       const all = await cluster.json<readonly Failover[]>(watcher, "history", "failovers", "--role", "web");
       const took = FAILOVER_STEPS.map((what) => [what, stepMs(all.at(-1)!, what)] as const);
       const known = took.filter(([, ms]) => ms !== null && ms > 0).map(([what]) => what);
-      // Nobody can say of a machine without power that its program has ended.
+      // No node can confirm that the program on a powered-off machine has stopped.
       assert.deepEqual(known, ["silence", "view", "lease", "start"], JSON.stringify(all));
       await lab.powerOn(ownerNode!);
       await cluster.muster(ownerNode!, "node", "start");

@@ -33,7 +33,7 @@ const then =
     };
   };
 
-/** Whoever the role has gone to meanwhile, or anybody else. */
+/** The role's new owner, or any other node. */
 const onTaker =
   (fault: Fault): Fault =>
   async (scene, name) => {
@@ -122,7 +122,7 @@ const DOUBLE: readonly Scenario[] = [
     expect: "either",
   },
   { name: "the service is killed on all nodes at once", on: "owner", fault: allRestarted, expect: "either" },
-  // Those that stay may be those whom no client reaches, and nobody in the cluster can know.
+  // The surviving nodes may be unreachable for clients, and the cluster cannot detect that.
   {
     name: "one network fails for one half, the other one for the other half",
     on: "owner",
@@ -184,7 +184,7 @@ const PARTIAL: readonly Scenario[] = [
   },
 ];
 
-/** Of two that are left, one has the vote: it goes on alone. */
+/** Of two that are left, one has the vote: it continues alone. */
 async function withoutVote(scene: Scene, left: readonly string[]): Promise<string> {
   const votes = (await scene.through((api) => api.get<QuorumView>("/v1/quorum"))).nodes;
   return left.find((name) => votes.find(({ node }) => node === name)!.vote === 0)!;

@@ -16,7 +16,7 @@ const LOGS = ["/var/lib/muster/nodes/*/service.log", "/var/lib/muster/corosync/c
 const OWN = "10.77.0.100";
 const MUSTER = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));
 
-/** What `status` says beside the answer, which is another node's when this one is in no view. */
+/** What `status` prints beside the answer, which is another node's when this one is in no view. */
 async function talkOf(cluster: LabCluster, host: string): Promise<string> {
   return (await cluster.try(host, "status")).stderr;
 }
@@ -140,7 +140,7 @@ describe("machines form a cluster", () => {
       const { epoch } = (await cluster.view("n1"))!;
       await cluster.muster("n3", "node", "start");
       await cluster.untilUp("n1", 4);
-      // A busy machine loses tokens of its own: how many views it took is told, not judged.
+      // A busy machine loses tokens of its own: how many views it took is logged, not asserted.
       context.diagnostic(`${(await cluster.view("n1"))!.epoch - epoch} views until all were together`);
     });
   });

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { nowMs } from "./support/clock.ts";
 import { Scene, sleep } from "./support/scene.ts";
 
-/** The client plays the gateway of its network. */
+/** The client acts as the gateway of its network. */
 const GATEWAY = "10.77.0.250";
 /** Longer than it takes to find out that nothing answers, and for a role to leave after that. */
 const WATCH_MS = 12_000;

@@ -20,13 +20,13 @@ const BUSY_MS = 1_000;
 /** After the last step of a change. */
 const WATCH_MS = 3_000;
 
-/** What corosync says that its token is, by its own tool. */
+/** The token timeout as reported by corosync's own tool. */
 async function corosyncToken(scene: Scene, name: string): Promise<number> {
   const { stdout } = await scene.lab.host(name).run(["corosync-cmapctl", "-g", RUNTIME_TOKEN]);
   return Number(/= (\d+)/.exec(stdout)?.[1] ?? Number.NaN);
 }
 
-/** Until every node and its corosync act by this token, and then until nobody waits by the former one. */
+/** Until every node and its corosync act by this token, and then until no node waits by the former one. */
 async function untilFollowed(scene: Scene, tokenMs: number): Promise<void> {
   let seen: unknown;
   const tell = (): string => JSON.stringify(seen);

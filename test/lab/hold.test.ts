@@ -6,7 +6,7 @@ import { nowMs } from "./support/clock.ts";
 import * as faults from "./support/faults.ts";
 import { Scene, sleep } from "./support/scene.ts";
 
-/** The cluster is on hold while somebody works on the network: what runs goes on, whatever becomes of the nodes. */
+/** A hold during network maintenance: roles keep running, whatever happens to the nodes. */
 
 /** Far longer than a lease, a permit and a failover take. */
 const WORK_MS = 9_000;

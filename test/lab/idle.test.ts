@@ -5,7 +5,7 @@ import { activityOf } from "./support/activity.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";
 
-/** After a start some things are looked at more often. */
+/** After a start some things are checked more often. */
 const SETTLE_MS = 15_000;
 const SECONDS = 15;
 /** corosync alone: 35 and 113. With ticks in its group: 200 and 690. Now: 46 and 160. */

@@ -40,7 +40,7 @@ async function assertCutOff(from: LabHost, to: string): Promise<void> {
     assert.equal(await ping(from, to), false, `${from.name} must not reach ${to}`);
 }
 
-/** Everything a lab could leave on the machine, as far as it can be told from what others do there. */
+/** Everything a lab could leave on the machine, as far as it can be distinguished from what others do there. */
 function traces(name: string, id: string): readonly string[] {
   const mounts = readFileSync("/proc/self/mountinfo", "utf8")
     .split("\n")
@@ -63,7 +63,7 @@ function idOf(name: string): string {
   return (JSON.parse(readFileSync(labPaths.record(name), "utf8")) as { readonly id: string }).id;
 }
 
-/** Another process that makes a lab and does not end. */
+/** Another process that makes a lab and does not exit. */
 function creator(name: string): ChildProcess {
   const script =
     `const { Lab } = await import(${JSON.stringify(LAB_MODULE)}); await Lab.up({ name: ${JSON.stringify(name)}, ` +
@@ -223,7 +223,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
       const [n1, n2] = lab.hosts as readonly [LabHost, LabHost];
       await reaches(n1, "10.77.0.2");
       await reaches(n2, "10.77.0.1");
-      // Finding the neighbour needs both ways; here only what is sent afterwards is looked at.
+      // Finding the neighbour needs both ways; here only what is sent afterwards is checked.
       for (const [host, other] of [
         [n1, n2],
         [n2, n1],
@@ -408,7 +408,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
   it("notices a host that resets itself, and does not let it reset the machine", async () => {
     await withLab({ hosts: 2 }, async (lab) => {
       const n1 = lab.host("n1");
-      // Not tried but looked at: if it were not the host's own file, the machine would be gone.
+      // Only inspect it: if it were not the host's own file, the machine would be gone.
       const masked = "[ ! -e /proc/sysrq-trigger ] || grep -q ' /proc/sysrq-trigger ' /proc/self/mountinfo";
       assert.equal((await n1.run(["sh", "-c", masked])).code, 0);
       // The kernel kills the first process of the caller's namespace, as long as that is not the machine's.

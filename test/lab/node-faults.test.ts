@@ -30,7 +30,7 @@ const SCENARIOS: readonly Scenario[] = [
     expect: "stays",
     watchMs: 4_000,
   },
-  // What the program of a role was is not known any more when its monitor is gone: it is started again where it was.
+  // The state of a program is lost with its monitor, so it restarts on the same node.
   {
     name: "the monitor of the owner is killed",
     isSampled: true,

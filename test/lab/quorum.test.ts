@@ -10,8 +10,8 @@ import { Witnesses } from "./support/witnesses.ts";
 import type { Kind } from "./support/witnesses.ts";
 
 /**
- * Who goes on: two, three and five nodes, with each witness. One cluster that grows, because making one costs more than
- * breaking it.
+ * Which nodes keep quorum: two, three and five nodes, with each witness. One cluster that grows, because making one
+ * costs more than breaking it.
  */
 
 const KINDS: readonly Kind[] = ["none", "fileShare", "daemon", "cloud"];
@@ -56,7 +56,8 @@ async function twoNodes(context: TestContext, scene: Scene, witnesses: Witnesses
       fault: faults.partitioned(([owner = "", other = ""]) => [[owner], [other]]),
       expect: "either",
     });
-    // The directory is no network: who is cut off from everybody may be the first to write there, and go on for nobody.
+    // The directory is reachable without the network, so an isolated node may claim it first and keep quorum with no
+    // clients.
     if (kind !== "none")
       await play(context, scene, `two nodes, ${kind}: the owner is cut off from everybody`, {
         fault: faults.cutOff,
@@ -75,7 +76,7 @@ async function twoNodes(context: TestContext, scene: Scene, witnesses: Witnesses
   );
 }
 
-/** The share and a node together are one fault too many: nobody goes on until one of them is back. */
+/** The share and a node together are one fault too many: there is no quorum until one of them is back. */
 async function shareLost(context: TestContext, scene: Scene, { sharePath }: Witnesses): Promise<void> {
   const away = `${sharePath}-away`;
   await scene.scenario(context, {

@@ -287,7 +287,7 @@ async function wrongNetmask(context: TestContext, { cluster }: Refusals): Promis
   await cluster.untilOnline("n1", "masked");
 }
 
-/** A cluster without its witness goes on; what is wrong with it is told. */
+/** The cluster keeps running without its witness, and reports the problem. */
 async function witnesses(context: TestContext, { cluster }: Refusals): Promise<void> {
   for (const [what, kind, ...properties] of [
     [

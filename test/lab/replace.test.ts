@@ -51,7 +51,7 @@ test("a spare machine replaces a lost node, and the old machine does no harm whe
     assert.partialDeepStrictEqual(await cluster.json("n1", ...replace, "--dry-run"), { dryRun: true, node: "n3" });
     assert.deepEqual((await cluster.nodes("n1"))[2]!.addresses, addressesOf("n3"), "nothing has changed so far");
 
-    // The first attempt ends after the old machine was removed.
+    // The first attempt stops after the old machine was removed.
     assert.match((await cluster.try("n1", ...replace, "--network", "192.0.2.9")).stderr, /192\.0\.2\.9/);
     assert.deepEqual((await cluster.nodes("n1"))[2]!.addresses, []);
     const fromMs = nowMs();

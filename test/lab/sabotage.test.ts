@@ -13,9 +13,9 @@ import { withLab } from "./support/with-lab.ts";
 
 /**
  * Holds "healthy" against what really happens. Each round sabotages a standby behind the cluster's back. If `status`
- * still says healthy 70 s later, a node is powered off, and a client outside must reach every role again.
+ * still reports healthy 70 s later, a node is powered off, and a client outside must reach every role again.
  *
- * Twenty rounds, two in CI. `SEED=n` draws others, `SABOTAGE=name` plays one kind once.
+ * Twenty rounds, two in CI. `SEED=n` draws others, `SABOTAGE=name` runs one kind once.
  */
 
 const ROUNDS = IS_SAMPLE ? 2 : 20;
@@ -171,7 +171,7 @@ test("whenever status says healthy after a sabotage, every role survives the los
       t.diagnostic(`round ${round + 1}, ${name} on ${standby}: ${said ?? "healthy"}`);
       if (said === null) await survivesLoss(cluster, owner);
       await sh(cluster.host(standby), repair);
-      // A cluster that complains for ever would pass. After the repair it must say healthy, and be right.
+      // A cluster that complains for ever would pass. After the repair it must report healthy, and be right.
       if (said !== null && (only !== undefined || round % 2 === 0)) continue;
       if (said !== null) await untilHealthy(cluster).then(() => survivesLoss(cluster, owner));
       [owner, standby] = [standby, owner];

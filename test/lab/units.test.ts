@@ -38,7 +38,7 @@ describe("services of systemd as roles", () => {
           return state === "Online" && generation >= moved.generation && copies.now().length === 1;
         });
 
-        // systemd ends what is left of the Cluster Service, the guard of its monitor, too.
+        // systemd kills what is left of the Cluster Service, the guard of its monitor, too.
         const owner = (await cluster.untilOnline("n1", "web")).ownerNode!;
         const watcher = lab.hosts.find(({ name }) => name !== owner)!.name;
         lab.host(owner).kill("service run", "SIGKILL");

@@ -11,7 +11,7 @@ test("users are known by login, token and certificate, and may do no more than t
   await withLab({ hosts: 1 }, async (lab) => {
     const cluster = await LabCluster.create(lab);
     const host = lab.host("n1");
-    /** The HTTP status of what curl asks, and what it was told. */
+    /** The HTTP status and body of a curl request. */
     const curl = async (as: readonly string[], ...words: readonly string[]): Promise<string> => {
       const { stdout, stderr } = await host.run([...as, "curl", "-sS", "-w", "\n%{http_code}", ...words]);
       return `${stdout}${stderr}`;
@@ -43,7 +43,7 @@ test("users are known by login, token and certificate, and may do no more than t
     assert.match(await curl([], ...shown, roles), /200$/);
     assert.match(await curl([], ...shown, "-X", "DELETE", `${roles}/web`), /403$/);
 
-    // A certificate that browsers trust is shown at once, and `muster` goes on without it.
+    // A certificate that browsers trust is shown at once, and `muster` keeps working without it.
     const files = ["/tmp/public.pem", "/tmp/public.key"] as const;
     const names = ["-subj", "/CN=n1", "-addext", "subjectAltName=IP:10.77.0.1", "-days", "2"];
     await host.run([

@@ -209,7 +209,7 @@ const SCENARIOS: readonly Scenario[] = [
   { name: "what a node lacks is named before anything is created", isSampled: true, play: missingParts },
 ];
 
-/** `SCENARIO=UEFI node --test …` plays only those whose names match. */
+/** `SCENARIO=UEFI node --test …` runs only those whose names match. */
 const chosen = new RegExp(IS_SAMPLE ? "" : (process.env["SCENARIO"] ?? ""));
 
 test("virtual machines", (t) =>

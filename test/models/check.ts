@@ -17,10 +17,10 @@ import type { Run } from "./runs.ts";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const MEMORY_MB = 3_000;
-/** The deepest run reaches less than 300; a search that needs more says that it was cut short. */
+/** The deepest run reaches less than 300; a search that needs more reports that it was cut short. */
 const DEPTH = 100_000;
 const TIME_LIMIT_MS = 400_000;
-/** All that pan says when it did not see everything. */
+/** The messages with which pan reports an incomplete search. */
 const CUT_SHORT = [
   "max search depth too small",
   "out of memory",

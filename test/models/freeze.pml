@@ -3,7 +3,7 @@
  *
  * The program never runs while its successor does.
  *
- * Bounds: one program, up to END steps of time, and any number of cuts in them.
+ * Bounds: one program, up to `END` steps of time, and any number of cuts in them.
  *
  * Abstracted:
  * - Clocks tick together (the quotient of rates is arithmetic, with unit tests). An echo and its evidence are one step (lease.pml).

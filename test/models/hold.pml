@@ -10,7 +10,7 @@
  * Abstracted:
  * - The lease is one bit: it can elapse while the node is not heard, and the others know for sure only afterwards
  *   (lease.pml). The log is what is committed, and the node learns it in order, later or never (log.pml).
- * - A hold with a length ends on the node by its clock, and for the others later: arithmetic with unit tests.
+ * - A hold with a length expires on the node by its clock, and for the others later: arithmetic with unit tests.
  * - That an administrator declares the node off is believed; it is in no run.
  *
  * Each BUG_ leaves one sentence out; the checker must find each.
@@ -29,7 +29,7 @@ bool hears = 1;
 bool runs = 1;
 bool hasLease = 1;
 bool actsByHold = 0;
-/* What it has said last, and the others may hear at any later time: the RELEASE that it follows; 0 = nothing. */
+/* What it has sent last, and the others may hear at any later time: the RELEASE that it follows; 0 = nothing. */
 byte says = 0;
 
 /* The others. */
@@ -37,7 +37,7 @@ bool isElapsed = 0;
 /* Durable: where the role is, and that the node may not have heard of the end of a hold. */
 bool isRecorded = 0;
 bool isUnheard = 0;
-/* Lost when all of them start anew. */
+/* Lost when all of them restart. */
 bool isOwnerKnown = 1;
 bool isAccounted = 0;
 

@@ -2,12 +2,12 @@
  * The lease (docs/safety.md, chapters "The lease" and "Models"; the names of the steps are theirs).
  *
  * Node 0 holds a role through its gate. Nodes 1 and 2 echo its ticks, form views with or without
- * it, and take the role when the takeover wait of a view without it has elapsed. Nobody's steps have any
+ * it, and take the role when the takeover wait of a view without it has elapsed. No node's steps have any
  * order but their own, and time passes between any two: every pause of every thread is covered.
  *
  * Bounds: 3 nodes, ticks 1 to TICKS in SLOTS slots, epochs 1 to EPOCHS (1 is active at the start), one
  * WEIGHTS, to the votes of VOTERS, RESTARTS new incarnations of nodes 1 and 2, L = LENGTH steps of time. With TOKEN the
- * WEIGHTS changes no votes but the token: L = OLD under W 1, NEW under W 2, which tells OLD as the former one. (The W
+ * WEIGHTS changes no votes but the token: L = OLD under W 1, NEW under W 2, which names OLD as the former one. (The W
  * that forgets it is in the simulation.) Then an append is acknowledged in a step of its own, and lost with the incarnation before.
  *
  * With WITNESS, a witness has one vote under W 1, and a set with half of the node votes may claim it. WITNESS is the
@@ -24,7 +24,7 @@
  *   promise only takes steps away. log.pml has them apart. An entry is acknowledged when it is appended: an
  *   acknowledgement that comes later, or never, only means that others learn less, later.
  * - wait[e] is that of the first quorum of ACCEPTs: more of them could only make it longer.
- * - A taker's own lease is not looked at: it serves as soon as its takeover waits allow, which is earlier
+ * - A taker's own lease is not checked: it serves as soon as its takeover waits allow, which is earlier
  *   than it could.
  * - A claim is judged and written in the step of its formation. log.pml has the races for the witness.
  *
@@ -51,7 +51,7 @@
 #ifndef NEW
 #define NEW LENGTH
 #endif
-/* Who has the votes under W 2, as a set: node 1 alone, unless said otherwise. */
+/* Who has the votes under W 2, as a set: node 1 alone, unless specified otherwise. */
 #ifndef VOTERS
 #define VOTERS 2
 #endif
@@ -133,7 +133,7 @@
 #else
 #define leaseOf(w, committed) ((w) == 1 -> OLD : ((committed) -> NEW : SHORTEST))
 #endif
-/* H: W 2 tells both tokens, and the longer one counts. By the base alone: the code counts what was in force before, too. */
+/* H: W 2 names both tokens, and the longer one counts. By the base alone: the code counts what was in force before, too. */
 #ifdef BUG_SHORTER_H_WHEN_APPENDED
 #define waitOf(w, committed) ((w) == 1 -> OLD : NEW)
 #else
@@ -165,7 +165,7 @@ byte workerEpoch[3] = 1, workerWeights[3] = 1;
 bit workerKnowsCommitted;
 byte doing[3];
 byte echoing[3];                /* the tick that is being echoed */
-byte echoed[3];                 /* the newest that was; terms change between ticks, so it tells them too */
+byte echoed[3];                 /* the newest that was; terms change between ticks, so it identifies them too */
 
 /* Node 0's worker and its gate. */
 byte slot[SLOTS];                  /* what is left of L */
@@ -423,7 +423,7 @@ end:
        knowsCommitted[i] = (weights[i] == 2)
      }
 #ifdef WITNESS
-  /* The view is confirmed: a quorum has begun it, so no claim before it gives evidence any more. */
+  /* The view is confirmed: a quorum has begun it, so no claim before it still gives evidence. */
   :: d_step {
        follows(i) && confirmed[i] < epoch[i] &&
        (quorum(begun[epoch[i]], weights[i], knowsCommitted[i]) || onClaim(begun[epoch[i]], weights[i], knowsCommitted[i], epoch[i])) ->
@@ -510,7 +510,7 @@ inline judge() {
 }
 #endif
 
-/* PROPOSE and STATE of any set that may go on, at any time. A promise of those who may not would only take steps away. */
+/* PROPOSE and STATE of any set that may continue, at any time. A promise of those who may not would only take steps away. */
 proctype proposer() {
   byte set, best, newest;
   bit committed;

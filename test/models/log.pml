@@ -86,7 +86,7 @@ byte wiped, admitted;
 byte newest;                    /* the newest that was proposed */
 byte members[EPOCHS + 1], stated[EPOCHS + 1], accepters[EPOCHS + 1];
 byte bestAccepted[EPOCHS + 1], base[EPOCHS + 1];
-byte holders[EPOCHS + 1];       /* claims that somebody of the set stood behind and accepted */
+byte holders[EPOCHS + 1];       /* claims that a node of the set stood behind and accepted */
 byte goneAt[EPOCHS + 1];         /* stores wiped before its INSTALL, which names the others */
 bit bestKnows[EPOCHS + 1], decided[EPOCHS + 1], isActive[EPOCHS + 1];
 byte ordered[EPOCHS + 1];       /* the orderer's log */
@@ -103,7 +103,7 @@ byte wipes;
 
 #define isClaimed(e) (claim[e] != 0)
 #define isHighestClaim(e) ((EPOCHS < 2 || (e) >= 2 || !isClaimed(2)) && (EPOCHS < 3 || (e) >= 3 || !isClaimed(3)))
-/* The chain: somebody behind the claim accepted it, or the best log is of later; or the claim came to nothing, and the one before it is judged. */
+/* The chain: a node behind the claim accepted it, or the best log is of later; or the claim came to nothing, and the one before it is judged. */
 #define isPassed(c, e) (bestAccepted[e] > (c) || has(holders[e], c))
 #define cameToNothing(c, e) ((claim[c] & members[e]) != 0)
 #define judgeFirst(e) (!isClaimed(1) || isPassed(1, e) || cameToNothing(1, e))
@@ -121,7 +121,7 @@ byte wipes;
 #define isIn(i, e) (has(members[e], i) && firstEpoch[i] <= (e))
 #define isAt(i, e) (isIn(i, e) && promised[i] == (e) && accepted[i] == (e))
 #define orderer(e) (has(accepters[e], 0) -> 0 : (has(accepters[e], 1) -> 1 : 2))
-/* Its own copy may lag here: it writes its disk like everybody. */
+/* Its own copy may lag here: it writes its disk like every node. */
 #define orders(e) (isActive[e] && isAt(orderer(e), e))
 #define ackersOf(e, length) ((acknowledged[(e) * 3] >= (length) -> 1 : 0) | (acknowledged[(e) * 3 + 1] >= (length) -> 2 : 0) | (acknowledged[(e) * 3 + 2] >= (length) -> 4 : 0))
 
@@ -196,7 +196,7 @@ end:
      }
   /* It learns that WEIGHTS is committed. */
   :: d_step { isActive[e] && isAt(i, e) && viewKnows[e] && hasEntry(entries[i], WEIGHTS_ENTRY) && !knowsCommitted[i] -> knowsCommitted[i] = 1 }
-  /* It looks at the next formation; what it could still do in this one it could have done before. */
+  /* It moves to the next formation; what it could still do in this one it could have done before. */
 #ifndef BUG_ACKNOWLEDGES_AFTER_PROMISE
   :: d_step { e < newest -> e++ }
 #else

@@ -120,7 +120,7 @@ end:
   :: atomic { toCancel && !isCancelled -> isCancelled = 1 }
   :: atomic { source == sending -> source = running }
   :: atomic { source == sending && target == waiting -> source = paused; target = complete; targetMemory = sourceMemory }
-  /* QEMU goes on by itself after a cancel or a lost answer, and the monitor does so after a cancel. */
+  /* QEMU resumes by itself after a cancel or a lost answer, and the monitor does so after a cancel. */
   :: atomic { source == paused -> cont(source, sourceMemory) }
   :: atomic { source == paused && !isCancelled -> source = sent; saidSent = 1 }
 #ifdef BUG_A_CANCEL_RESUMES_WHAT_WAS_SENT

@@ -1,11 +1,11 @@
 /*
  * The map of load balancing (docs/nlb-protocol.md, rules 2 to 6; the names of the steps are theirs).
  *
- * Three hosts adopt maps, let go and take. Host 0 has a kernel lease, which the others keep open by their echoes: nobody
+ * Three hosts adopt maps, let go and take. Host 0 has a kernel lease, which the others keep open by their echoes: no host
  * may serve what passes on host 0 by their leave. Map 1 is in force at the start, with all of them or FIRST_SET. All later maps are
  * there from the start, with any members, owners and predecessor: each of their members may adopt one at any time, in
- * any order that rises, or never. That is every partition, healing and loss: who has crashed, or hears nobody, takes no
- * steps, and its kernel goes on. Time passes between any two steps.
+ * any order that rises, or never. That is every partition, healing and loss: who has crashed, or hears no host, takes no
+ * steps, and its kernel keeps running. Time passes between any two steps.
  *
  * Bounds: 3 hosts, BUCKETS parts (one or two), maps 1 to MAPS, one new life of host RESTARTER (3 = none), LEAVES times
  * that host 0 gives up its map, L = LENGTH steps of time. FIRST is the owner of bucket 0 in map 1. A map after one with
@@ -13,14 +13,14 @@
  *
  * Abstracted:
  * - Hosts are alike, so one lease is enough: what host 0 takes of others is the same as what they take of it. Whether the
- *   leases of hosts 1 and 2 are open is not looked at: they serve what they hold, and take without waiting for echoes and
+ *   leases of hosts 1 and 2 are open is not checked: they serve what they hold, and take without waiting for echoes and
  *   holds that are about each other, which is earlier than they could.
  * - Clocks tick together and L = H. What H is longer than L by pays for the clocks' rates and the kernel's granularity.
  * - Messages are facts that may be noticed at any later time, by each at its own, or never.
- * - Rule 2's "all see the same set" is left out: it is why nobody is dark for long, and only takes steps away. So are
+ * - Rule 2's "all see the same set" is left out: it is why no host is dark for long, and only takes steps away. So are
  *   proposing and fetching, which choose among the maps that are here anyway, and rules 7 and 8.
- * - Host 0 has one heartbeat that not all have echoed: the echo of an older one would open a lease that ends sooner.
- * - Owners are any members, not what weights say.
+ * - Host 0 has one heartbeat that not all have echoed: the echo of an older one would open a lease that expires sooner.
+ * - Owners are any members, regardless of weights.
  *
  * Each BUG_ leaves one sentence of the protocol out; the checker must find each.
  */
@@ -51,11 +51,11 @@
 #define has(set, host) (((set) >> (host)) & 1)
 #define maximum(a, b) ((a) > (b) -> (a) : (b))
 
-/* Maps: who is in, which buckets each host is given, what it goes on from; whether a host that restarts is in by its new life. */
+/* Maps: who is in, which buckets each host is given, its predecessor; whether a host that restarts is in by its new life. */
 byte members[MAPS + 1], before[MAPS + 1];
 byte given[(MAPS + 1) * HOSTS];
 bit namesNewLife[MAPS + 1];
-/* Facts: who has said in this map that it has released, and what was told there to be left of holds for host 0. */
+/* Facts: who has reported in this map that it has released, and what was reported there to be left of holds for host 0. */
 byte released[MAPS + 1], told[MAPS + 1];
 
 /* Threads. */
@@ -106,7 +106,7 @@ inline adopt(i, m) {
   doing[i] = LET_GO
 }
 
-/* Rule 3: the kernel first, then the word, which tells the holds. */
+/* Rule 3: the kernel first, then the heartbeat, which reports the holds. */
 inline letGo(i) { held[i] = keeps[i]; keeps[i] = 0 }
 inline sayReleased(i) {
   isReleased[i] = 1; released[map[i]] = released[map[i]] | (1 << i);
@@ -201,7 +201,7 @@ end:
   :: d_step { i > 0 && doing[i] == IDLE && has(unheardEmpty, i) -> unheardEmpty = unheardEmpty & ~(1 << i); hold[i] = 0 }
 #endif
 #if RESTARTER < 3
-  /* `cleared` ends the hold for the former life. */
+  /* `cleared` cancels the hold for the former incarnation. */
   :: d_step { i != RESTARTER && doing[i] == IDLE && isNewLife && !hasHeardNewLife[i] -> hasHeardNewLife[i] = 1; if :: RESTARTER == 0 -> hold[i] = 0 :: else fi }
 #endif
   od
@@ -228,7 +228,7 @@ end:
   :: d_step { mayTake(0) -> echoedEver = 0; doing[0] = TAKE }
   :: d_step { doing[0] == TAKE -> take(0); doing[0] = IDLE }
 #if LEAVES > 0
-  /* It gives up its map: closes the lease, lets everything go, and then says that it is empty. */
+  /* It gives up its map: closes the lease, lets everything go, and then reports that it is empty. */
   :: d_step {
        doing[0] == IDLE && map[0] != 0 && leaves < LEAVES ->
        leaves++; map[0] = 0; isReleased[0] = 0; isTaken[0] = 0; askedIn = 0; echoes = 0; echoedEver = 0;

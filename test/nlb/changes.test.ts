@@ -159,7 +159,7 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
       cluster.muster(2, "service", "start");
       await cluster.settled();
     });
-    // Connections that were open on it end with it.
+    // Its open connections are dropped.
     assert.ok(broken(outcomes).length <= WORKERS, JSON.stringify(broken(outcomes)));
   });
 

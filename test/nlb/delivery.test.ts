@@ -10,7 +10,7 @@ import type { Outcome } from "./support/traffic.ts";
 const MODES = ["multicast", "igmpMulticast", "unicast"] as const;
 const COUNT = 150;
 
-/** The four ways in which every host gets every frame, on a bridge that floods and on one that looks at groups. */
+/** The four ways in which every host gets every frame, on a bridge that floods and on one that does IGMP snooping. */
 describe("delivery", { skip: CANNOT }, () => {
   let cluster: Balanced;
   before(async () => {
@@ -77,8 +77,8 @@ describe("delivery", { skip: CANNOT }, () => {
     }
   });
 
-  // The last one: as in Windows, hosts cannot reach each other over the adapter then, and so cannot tell each other to
-  // leave the mode.
+  // The last one: as in Windows, hosts cannot reach each other over the adapter then, and so cannot instruct each other
+  // to leave the mode.
   test("windowsUnicast", async () => {
     await mode("windowsUnicast");
     await allAnswer("windowsUnicast");

@@ -18,7 +18,7 @@ const TCP = "tcp all:90-90";
 const UDP = "udp all:5000-5000";
 const CLIENTS = 50_000;
 const AT_ONCE = 96;
-/** Heartbeats of a second: what moves is compared, so nobody may be lost in between because the machine is busy. */
+/** Heartbeats of a second: what moves is compared, so no host may be lost in between because the machine is busy. */
 const PATIENT_MS = 90_000;
 /** Answers of a burst of 500 are there at once; a machine that has other work takes its time. */
 const WAIT_MS = 5_000;
@@ -120,7 +120,7 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
     },
   );
 
-  /** All of one kind, answered by whom hash and map say; and as the weights say, within what chance does. */
+  /** Each request is answered by the host that hash and map predict, and the shares match the weights within chance. */
   const count = async (
     what: string,
     protocol: "tcp" | "udp",

@@ -26,7 +26,7 @@ function muster(words: readonly string[]): {
   return { code: status, out: stdout, error: stderr };
 }
 
-/** The console of a host that is no node: who has the link sees how it is, and nobody else does. */
+/** The console of a host that is not a node is accessible only with the link. */
 function browses(): void {
   const link = new URL(muster(["lab", "run", "n1", "--name", NAME, "--", "/etc/muster/nlb", "console"]).out.trim());
   const curl = (path: string, ...words: readonly string[]): string => {

@@ -174,7 +174,7 @@ describe("what a cluster refuses", { skip: CANNOT }, () => {
   test("a token counts once", () => {
     const token = cluster.muster(1, "token").trim();
     const twice = ["join", token, "--adapter", "eth0", "--no-start"];
-    // A machine that is a host already says so; the token is not asked for.
+    // A machine that is already a host refuses before it uses the token.
     assert.match(cluster.tries(3, ...twice).error, /host/i);
     assert.notEqual(cluster.tries(3, ...twice).code, 0);
   });

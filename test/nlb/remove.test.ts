@@ -77,7 +77,7 @@ describe("a host that ended without a word and is removed", { skip: CANNOT }, ()
     assert.ok(!addresses().includes(`${FOUR}/`));
     assert.equal(existsSync(hostPaths.configuration(cluster.directory(2))), false);
     await cluster.settled([1]);
-    // It could not say that it left.
+    // It could not announce that it left.
     assert.equal(await stateOn1(2), "notHeard");
     cluster.muster(1, "host", "remove", "h2");
     assert.equal(await stateOn1(2), undefined);

@@ -6,7 +6,7 @@ import { Balanced } from "./support/balanced.ts";
 import { FOUR, SIX, sources } from "./support/traffic.ts";
 
 const CLIENTS_EACH = 60;
-/** Hosts tell each other every second what stood still for a second, and a busy machine takes longer. */
+/** Hosts exchange every second the connections that were idle for a second, and a busy machine takes longer. */
 const TOLD_MS = 5_000;
 const LOST = 3;
 

@@ -47,7 +47,7 @@ describe("real agents", { skip: process.getuid?.() !== 0 }, () => {
   before(() => {
     const inside = fileURLToPath(new URL("support/inside.ts", import.meta.url));
     const words = ["--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"];
-    // The shell is the first process there, and waits for those that nobody else waits for.
+    // The shell is the first process there, and reaps orphans.
     const child = spawn("unshare", [...words, "sh", "-ec", SETUP, "sh", process.execPath, inside], {
       stdio: ["ignore", "pipe", "pipe"],
     });

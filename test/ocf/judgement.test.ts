@@ -19,7 +19,7 @@ describe("what the answers of an agent are worth", () => {
 
   test("a check, by exit code and by what became of the processes", () => {
     const table: Readonly<Record<Evidence["processes"], string>> = {
-      // + alive, - failed, ? alive, but the agent says something else
+      // + alive, - failed, ? alive, but the agent reports something else
       none: "+----------",
       all: "+------?---",
       some: "+----------",

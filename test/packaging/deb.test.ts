@@ -18,7 +18,7 @@ import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { removeAtEnd } from "./remove-at-end.ts";
 
-// Of the suites: what is installed keeps its compiled code where the package says.
+// Of the suites: what is installed keeps its compiled code where the package specifies.
 delete process.env["NODE_COMPILE_CACHE"];
 
 /**
@@ -201,7 +201,7 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
 
   test("is not restarted by needrestart when a program of a role has an old library", async () => {
     await insideWell("apt-get install --yes --no-install-recommends needrestart", "machine");
-    // systemd does not run here: what it would be asked is written down. Each process says which unit it is of.
+    // systemd does not run here: what it would be asked is written down. Each process names its unit.
     writeFileSync(
       join(root, "usr/local/bin/systemctl"),
       `#!/bin/sh
@@ -381,7 +381,7 @@ interface Outcome {
 }
 
 function execute(program: string, words: readonly string[]): Promise<Outcome> {
-  // Ended with this process, however it ends; its namespaces end with it.
+  // Killed whenever this process exits, which also removes its namespaces.
   const child = spawn("setpriv", ["--pdeathsig", "KILL", program, ...words], {
     cwd: project,
     stdio: ["ignore", "pipe", "pipe"],

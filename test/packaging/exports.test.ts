@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Sbom } from "../../scripts/bundled-packages.ts";
 
-/** The doors of the package, as another project finds them: with types, and nothing beside them. */
+/** The entry points of the package, as another project finds them: with types, and nothing beside them. */
 
 const root = join(import.meta.dirname, "..", "..");
 let place: string;

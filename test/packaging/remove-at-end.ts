@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 const directories = new Set<string>();
 
 /**
- * Removes a directory also when the test runner ends this process, which a test's own `after` does not see. @returns
+ * Removes a directory also when the test runner kills this process, which a test's own `after` does not see. @returns
  * how to remove it now
  */
 export function removeAtEnd(directory: string): () => void {

@@ -11,9 +11,9 @@ import type { CoreInput, Stamp } from "../../src/model/inputs.ts";
 import { FIRST_LEVEL } from "../../src/model/version.ts";
 
 /**
- * What an earlier release was told and what its database became: a log that was written by it must give the same
- * database here, or nodes of two releases would part in the middle of an upgrade. What *runs* may be decided
- * otherwise by a later release: that is what the functional level is for.
+ * The recorded inputs and resulting database of an earlier release: a log that was written by it must give the same
+ * database here, or nodes of two releases would part in the middle of an upgrade. What *runs* may be decided otherwise
+ * by a later release: that is what the functional level is for.
  */
 
 const directory = dirname(fileURLToPath(import.meta.url));

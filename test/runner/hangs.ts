@@ -4,7 +4,7 @@ import { describe, test } from "node:test";
 import { Lab } from "../unit/network/lab.ts";
 
 /**
- * What a suite must not be: it makes a namespace and a process, and never ends. Not found by the suites;
+ * What a suite must not be: it makes a namespace and a process, and never exits. Not found by the suites;
  * run-suite.test.ts starts it.
  */
 
@@ -14,7 +14,7 @@ describe("hangs", () => {
   test("with a namespace and a process", async () => {
     const { namespace } = new Lab(1).machine(1);
     const child = spawn("sleep", ["100000"], { detached: true, stdio: "ignore" });
-    // The runner is told of this test on a busy machine, too, before it is ended.
+    // Give the runner time to learn of this test before it is killed, even on a busy machine.
     await new Promise((resolve) => setTimeout(resolve, 2_000));
     writeFileSync(process.env["HANGS_FILE"]!, JSON.stringify({ namespace, processId: child.pid }));
     await new Promise((resolve) => setTimeout(resolve, 100_000_000));

@@ -11,8 +11,8 @@ import { FacadeOfCore } from "../unit/api/facade.ts";
 import { serveLocally } from "../unit/api/local-api.ts";
 
 /**
- * Keys are typed in real shells, at a terminal that util-linux' `script` makes, and the command that results is looked
- * at.
+ * Keys are typed in real shells, at a terminal that util-linux' `script` makes, and the command that results is
+ * checked.
  */
 
 const directory = mkdtempSync(join(tmpdir(), "muster-shells-"));
@@ -23,7 +23,7 @@ before(async () => {
   const facade = new FacadeOfCore();
   for (const name of ["Cluster Group", "web", "webshop"]) await facade.command({ verb: "group.create", name });
   close = await serveLocally(facade, socket);
-  // What the key asks is the real command; what is entered only says what it was given.
+  // Completion calls the real command. The entered command only prints its arguments.
   const program = join(directory, "muster");
   writeFileSync(
     program,
@@ -43,7 +43,7 @@ after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-/** How each shell is started, and what it is told first, as its package of Debian would. */
+/** How each shell is started and set up, as by its Debian package. */
 const SHELLS = {
   bash: { start: "bash --norc --noprofile -i", first: `. ${directory}/_muster.bash` },
   zsh: {

@@ -165,7 +165,7 @@ function signal(processId: number, name: NodeJS.Signals): void {
   try {
     process.kill(processId, name);
   } catch {
-    // It has ended meanwhile.
+    // The process has exited in the meantime.
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Collects the advice in what commands print during a test file. When its tests have ended, every command in it must
+ * Collects the advice in what commands print during a test file. When its tests have finished, every command in it must
  * pass the real parser, or the file fails. Checking later keeps the parser out of the timing of the tests.
  */
 

@@ -1,10 +1,10 @@
-/** What must be taken down although a signal ends this process: no `finally` runs then. */
+/** What must be taken down although a signal kills this process: no `finally` runs then. */
 
 const actions = new Set<() => unknown>();
 let isWatching = false;
 
 /**
- * Runs the action, and waits for it, before Ctrl-C ends this process. The test runner ends a file that takes too long
+ * Runs the action, and waits for it, before Ctrl-C kills this process. The test runner kills a file that takes too long
  * with SIGTERM.
  *
  * @returns what takes the action back

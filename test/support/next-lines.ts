@@ -23,7 +23,7 @@ const types: KnownTypes = {
   privateProperties: () => builtInResourceTypes.flatMap(({ privateProperties }) => privateProperties),
   typeOf: () => "any",
 };
-/** Their words are more than their declarations say. */
+/** Commands that accept more arguments than they declare. */
 const OWN_WORDS = new Set(["role create", "alert add", "node add", "volume add"]);
 
 class Parsed extends Error {}

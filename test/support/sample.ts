@@ -1,8 +1,8 @@
-/** `npm run test:ci` sets this. Without it a test file plays all its scenarios. */
+/** `npm run test:ci` sets this. Without it a test file runs all its scenarios. */
 export const IS_SAMPLE = process.env["TEST_SAMPLE"] === "1";
 
 export interface Sampled {
-  /** CI plays it. Choose for coverage and time, never so that a check passes. */
+  /** CI runs it. Choose for coverage and time, never so that a check passes. */
   readonly isSampled?: true;
 }
 

@@ -85,7 +85,7 @@ describe("wbemcli", () => {
     assert.match(await fails("mi", `${ROLE}.Name="web"`, 'Description="<b>"'), /XML.*&lt;/);
     assert.match(await fails("mi", `${ROLE}.Name="web"`, "Priority=abc"), /\(4\).*Priority: "abc"/);
     assert.match(await fails("cm", `${ROLE}.Name="web"`, 'Rename.name="x"'), /newName is missing/);
-    // It sends no argument that the method does not know, so the answer says which node it was.
+    // It sends no argument that the method does not know, so the answer shows which node it was.
     assert.match(await works("cm", `${ROLE}.Name="web"`, 'MoveToNewNode.Node="n2"'), /NodeName.*n\d/);
   });
 

@@ -10,7 +10,7 @@ import { FILE_SYSTEM, prepareHost, startMds, untilMds } from "./ceph.ts";
 import { LOCKS, openIn } from "./python.ts";
 import { PATH, untilActive, VOLUME } from "./rig.ts";
 
-/** Each of these leaves the volume active on all nodes, unless it says otherwise. */
+/** Each of these leaves the volume active on all nodes, unless noted otherwise. */
 
 /** Ceph alone takes 60 s to evict a client, and 45 s to give it up after the failover of an MDS. */
 const SOONER_THAN_CEPH_MS = 40_000;

@@ -24,7 +24,7 @@ function ask(): void {
     if (isOver) return;
     isOver = true;
     clearTimeout(timer);
-    // No trace of it shall stay in the table of connections: there are a hundred a second.
+    // Leave no entry in the connection table: there are a hundred connections per second.
     socket.resetAndDestroy();
     lines.push(reply === undefined ? [begunMs, null, null] : [begunMs, nowMs(), reply]);
   };

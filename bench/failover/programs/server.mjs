@@ -3,9 +3,8 @@ import { createServer } from "node:http";
 import { hostname, uptime } from "node:os";
 
 /**
- * The program of the role, the same for every contender: a small HTTP server that says who answers. From its second
- * answer on, it also says how long its own start took: from the fork until it listened, and its first answer.
- * PORT
+ * The program of the role, the same for every contender: a small HTTP server that reports its node. From its second
+ * answer on, it also reports how long its own start took: from the fork until it listened, and its first answer. PORT
  */
 const [port = ""] = process.argv.slice(2);
 /** In /proc/PID/stat, behind the name. */

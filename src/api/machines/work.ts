@@ -134,7 +134,7 @@ export class MachineWork {
   };
 }
 
-/** @param command what to run next, unless the problem says it */
+/** @param command what to run next, unless the problem includes it */
 export function refused(problem: string, command?: string): MusterError {
   return new MusterError("MUSTER_MACHINE_REFUSED", {
     problem: problem.replace(/\.$/, ""),

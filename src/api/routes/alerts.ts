@@ -5,7 +5,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { AlertTrialsSchema } from "../schemas/alerts.ts";
 import { NameSchema } from "../schemas/common.ts";
 
-/** Whether people would be told. */
+/** The route that tests the delivery of an alert. */
 export function alertRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/alerts/:alert/test",

@@ -48,8 +48,8 @@ export async function change(
 }
 
 /**
- * With consistent=true the answer is at least as new as the cluster at the moment of the question. Without, nobody is
- * told that all is unknown only because the view is changing.
+ * With consistent=true, the answer is at least as new as the cluster at the time of the query. Without it, a view
+ * change alone does not make the states appear as unknown.
  */
 export async function beforeReading(
   facade: ServiceFacade,

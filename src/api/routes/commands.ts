@@ -55,7 +55,7 @@ export const bodySchemas: readonly TSchema[] = Object.entries<Declaration>(comma
     : [{ $id: bodyName(route), ...schemaOf(declaration, route.inBody) }];
 });
 
-/** A route for every command that is declared with one: path, query and body say its fields. */
+/** A route for every command that is declared with one: path, query and body supply its fields. */
 export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
   for (const [verb, declaration] of Object.entries<Declaration>(commands)) {
     const route = routeOf(verb, declaration);

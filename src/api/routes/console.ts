@@ -27,7 +27,7 @@ interface Around {
 
 const about = (summary: string, operationId: string) => ({ operationId, tags: ["console"], summary });
 
-/** What the console in the browser needs beside the API that everybody has: sessions, and everything at one glance. */
+/** Additional routes for the console: sessions and the overview. */
 export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: Around): void {
   sessionRoutes(server, {
     ...around,

@@ -35,7 +35,7 @@ const DiffQuerySchema = Type.Object({
   ),
 });
 
-/** What has to be done for the cluster to be as a document says. Whoever wants it does it, command by command. */
+/** Computes the commands that make the cluster match a document. The client runs them one by one. */
 export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/document/changes",

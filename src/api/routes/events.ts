@@ -87,7 +87,7 @@ function requestOf({ sinceMs, untilMs, code, ...rest }: Static<typeof Filter>): 
   return { ...rest, sinceMs: number(sinceMs), untilMs: number(untilMs), code: number(code), limit: EVENTS_MAX };
 }
 
-/** A node that is behind where the reader was must not tell again what the reader knows. */
+/** A lagging node must not resend events that the reader has. */
 function isKnown(id: string, last: string | undefined): boolean {
   return last !== undefined && !isOwnEvent(id) && !isOwnEvent(last) && compareOrdinalIds(id, last) <= 0;
 }
@@ -96,7 +96,7 @@ function isKnown(id: string, last: string | undefined): boolean {
 function stream({ history }: ServiceFacade, request: EventRequest, response: ServerResponse): void {
   openEventStream(response, ({ send }) => {
     const { after, before: _, ...filter } = request;
-    /** What happens while the past is told; null = it has been told. */
+    /** Events that arrive while the backlog is being sent; null = the backlog is done. */
     let waiting: ClusterEvent[] | null = after === undefined ? null : [];
     const tell = (event: ClusterEvent): void => send(event.id, event.level, event);
     const stop = history.events.listen((event) => {

@@ -11,7 +11,7 @@ export function heartbeatOf(facade: ServiceFacade, changes: PropertyBag = {}): H
   return describeHeartbeat(facade.state(), facade.configuration.host?.tokenMs ?? null, cutOf, changes);
 }
 
-/** A change of how soon silent nodes are detected says what it comes to, also before it is made. */
+/** Adds the resulting detection time to the answer when heartbeat settings change, also in a dry run. */
 export function withHeartbeat(facade: ServiceFacade, command: Command, done: Done): Done {
   const changes = command.verb === "cluster.set" ? (command.properties ?? {}) : {};
   const heartbeat = HEARTBEAT_PROPERTIES.some((name) => name in changes) ? heartbeatOf(facade, changes) : null;

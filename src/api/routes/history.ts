@@ -31,7 +31,7 @@ const AtQuery = Type.Object({
 const Params = Type.Object({ id: Type.String({ pattern: "^[0-9]+\\.[0-9]+$" }) });
 const LINES_DEFAULT = 100;
 
-/** What this node was told and decided, and the cluster as it was at a moment of the past. */
+/** Routes for this node's inputs and decisions, and for the state of the cluster at a past time. */
 export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/history",

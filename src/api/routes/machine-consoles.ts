@@ -40,7 +40,7 @@ export function machineConsoleRoutes(server: ApiServer, facade: ServiceFacade, t
   server.get(
     "/machines/:group/console/:kind",
     {
-      // Whoever has the keyboard of a guest can become its root.
+      // A user with the keyboard of a guest can become its root.
       config: { needs: "Full" },
       schema: {
         operationId: "vmConsole",

@@ -223,7 +223,7 @@ export function clusterAnswer(facade: ServiceFacade): ClusterAnswer {
   const { status, nodeName } = facade;
   const isActive = status.phase === "active";
   const view = describeCluster(facade.state(), isActive ? facade.risks() : null);
-  // How the rest is this node cannot know, and what it ended itself follows from that.
+  // This node cannot know the state of the others, and the roles that it stopped are only a consequence.
   const health = isActive ? view.health : healthOf(outside(facade), null);
   return {
     ...view,

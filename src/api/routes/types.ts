@@ -5,7 +5,7 @@ import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { NodeTypesSchema } from "../schemas/nodes.ts";
 
-/** Modules of users' resource types are files of the nodes, not of the cluster: each node looks at its own. */
+/** Modules of users' resource types are files of the nodes, not of the cluster: each node reads its own. */
 export function typeRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/resource-types/reload",

@@ -31,6 +31,6 @@ export const AlertTrialsSchema = Type.Array(
   Type.Object({ node: Type.String(), problem: orNull(text("null = it was sent.")) }),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<AlertView, Static<typeof AlertSchema>>;
 true satisfies Same<readonly AlertTrial[], Static<typeof AlertTrialsSchema>>;

@@ -130,6 +130,6 @@ export const ClusterAnswerSchema = component(
   ]),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<ClusterView, Static<typeof ClusterSchema>>;
 true satisfies Same<ClusterAnswer, Static<typeof ClusterAnswerSchema>>;

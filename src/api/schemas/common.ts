@@ -54,7 +54,7 @@ export const ChangeQuerySchema = Type.Object(
   closed,
 );
 
-/** Whether a type of the model and a schema say the same, but for "readonly". */
+/** Whether a model type and a schema match, ignoring "readonly". */
 export type Same<A, B> = [Mutable<A>] extends [Mutable<B>] ? true : never;
 
 const settingChange = { name: Type.String(), from: Type.String(), to: Type.String() };

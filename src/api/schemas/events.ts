@@ -34,5 +34,5 @@ export const EventSchema = component(
   }),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<ClusterEvent, Static<typeof EventSchema>>;

@@ -162,7 +162,7 @@ export const DoneSchema = component(
   }),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<Explanation, Static<typeof ExplanationSchema>>;
 true satisfies Same<NodeExplanation, Static<typeof NodeExplanationSchema>>;
 true satisfies Same<ResourceExplanation, Static<typeof ResourceExplanationSchema>>;

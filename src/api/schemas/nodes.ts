@@ -77,7 +77,7 @@ export const NodeAnswerSchema = component(
   Type.Intersect([NodeSchema, Type.Object({ information: orNull(InformationSchema) })]),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<NodeView, Static<typeof NodeSchema>>;
 true satisfies Same<NodeTypes, Static<typeof NodeTypesSchema>>;
 true satisfies Same<UnitFix, Static<typeof UnitFixSchema>>;

@@ -60,5 +60,5 @@ export const OverviewSchema = component(
   }),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<OverviewView, Static<typeof OverviewSchema>>;

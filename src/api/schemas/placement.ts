@@ -33,6 +33,6 @@ export const AffinityRuleSchema = component(
   }),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<FaultDomainView, Static<typeof FaultDomainSchema>>;
 true satisfies Same<AffinityRuleView, Static<typeof AffinityRuleSchema>>;

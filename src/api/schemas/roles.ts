@@ -149,7 +149,7 @@ export const ResourceTypeAnswerSchema = component(
   }),
 );
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<GroupView, Static<typeof GroupSchema>>;
 true satisfies Same<ResourceView, Static<typeof ResourceSchema>>;
 true satisfies Same<ResourceTypeView, Static<typeof ResourceTypeSchema>>;

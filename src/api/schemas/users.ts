@@ -36,5 +36,5 @@ export const UserTokenSchema = Type.Object({
   expiresAtWallMs: Type.Number(),
 });
 
-// The compiler checks that schemas and types say the same.
+// The compiler checks that schemas and types match.
 true satisfies Same<UserView, Static<typeof UserSchema>>;

@@ -25,7 +25,7 @@ interface AddOptions extends ChangeOptions {
 const TEST_LIMIT_MS = 40_000;
 const create = namedCommands.get("alert add")!;
 
-/** People are told what happens. */
+/** `muster alert`: manages where events are sent. */
 export function alertCommands(program: Program): void {
   const alert = program.command("alert").description("alerts: send events to a webhook or a program");
   listCommand(alert, "alert", "alerts and their destinations", {

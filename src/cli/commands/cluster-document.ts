@@ -13,7 +13,7 @@ import { REHEARSED_MAX } from "../declared.ts";
 import { data, json, talk } from "../output.ts";
 import { restartPending } from "../restart-pending.ts";
 
-/** As `diff` says it. */
+/** The same as in `diff`. */
 const DIFFERS_EXIT_CODE = 1;
 const FILE = "a YAML file; - for standard input";
 

@@ -14,7 +14,7 @@ import { documentCommands } from "./cluster-document.ts";
 import { rotateKeysCommand } from "./cluster-keys.ts";
 import { clusterDomainCommands } from "./domain.ts";
 
-/** Properties of the cluster as a whole; `muster status` says how it is. */
+/** Properties of the cluster as a whole; `muster status` shows its state. */
 export function clusterCommands(program: Program): Program {
   const cluster = program.command("cluster").description("create, configure, back up and stop the cluster");
   asking(cluster.command("show").description("show the properties of the cluster")).action(

@@ -19,7 +19,7 @@ export interface CoreGroup {
 }
 
 /**
- * What `cluster create` is told of the cluster's own address and name.
+ * Parses the cluster address and name given to `cluster create`.
  *
  * @returns null when it is to have none
  * @throws MusterError MUSTER_INVALID_ARGUMENT naming the option, or what is wrong with a property

@@ -21,7 +21,7 @@ interface CrashOptions extends CommonOptions {
 const LIMIT_MS = 300_000;
 const ASK_EVERY_MS = 100;
 
-/** `role crash-test NAME`: the owner really crashes, and clients say how that was. */
+/** `role crash-test NAME`: the owner really crashes, and probes measure the outage. */
 export function crashTestCommand(role: Program): void {
   asking(role.command("crash-test").argument("<role>", "a role that is online"))
     .description("kill the Cluster Service of the role's owner, and measure the outage")

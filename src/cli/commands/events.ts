@@ -60,7 +60,7 @@ async function showEvents(options: EventOptions): Promise<void> {
   const client = await connect(options);
   const ask = (query: Readonly<Record<string, string | undefined>>) =>
     client.getOfAll<readonly ClusterEvent[]>("/v1/events", { query });
-  // With a filter that fits nothing yet there is no other place to go on from when the node that tells dies.
+  // If the filter matches nothing yet, this is the only position to resume from when the node fails.
   const newest = options.follow === true ? (await ask({ limit: "1" })).answer : [];
   const { answer: past, missing } = await ask({ ...filter, after, before: options.before, limit });
   talkOfMissing(missing, "its own events");
@@ -86,11 +86,11 @@ function talkOfMore(events: readonly ClusterEvent[], limit: string, { after, bef
   talk(`There are more: add ${next}, or a larger --lines.`);
 }
 
-/** What other nodes wrote down for themselves is told so much later, because they are asked for it. */
+/** Local events of other nodes arrive up to this late, because they are polled. */
 const LATE_MS = 15_000;
 const REMEMBERED_MAX = 1_000;
 
-/** What was told, so that another node goes on where the last one ended. */
+/** Tracks the printed events, so that the stream can resume on another node. */
 class Told {
   /** The newest of the log, the oldest first: all nodes know their places. */
   readonly #recent: ClusterEvent[] = [];

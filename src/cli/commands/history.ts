@@ -28,7 +28,7 @@ interface FailoverOptions extends Omit<ListOptions, "about" | "all"> {
 
 const LINES_MAX = 1_000;
 
-/** What happened, from what a node was told and decided. */
+/** `muster history`: a node's recorded inputs and decisions. */
 export function historyCommands(program: Program): void {
   const history = program.command("history").description("show past decisions and their reasons");
 

@@ -153,7 +153,7 @@ async function leaving(
   const roles = (await client.ask("role list", undefined, limit))
     .filter((group) => nodesOf(group).includes(node) && group.state !== "Offline")
     .map((group) => group.name);
-  // The same as the service does when it is told to end.
+  // The same as the service does when it is asked to stop.
   if (state !== "Active" || members.length < 2) return { roles, moves: null };
   const { plan } = await client.run("node prepare-stop", { node }, { ...limit, dryRun: true });
   return { roles, moves: plan };

@@ -156,7 +156,7 @@ function subjectOf(command: WithoutGroup<IscsiCommand>, all: readonly IscsiTarge
 }
 
 interface Change {
-  /** What to say when it is done. It gets the subject as it is now, or as it was before its removal. */
+  /** The success message. It gets the subject as it is now, or as it was before its removal. */
   readonly said: (subject: Subject) => string;
   /** Takes the change back if the server cannot apply it. */
   readonly undo?: (now: Subject, before: Subject | undefined, client: ClusterClient) => Command | Promise<Command>;

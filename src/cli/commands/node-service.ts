@@ -59,7 +59,7 @@ export function nodeServiceCommands(node: Program, program: Program): void {
   ).action(async (options: MachineOptions & StartOptions) => runService(directoryOf(options), howOf(options)));
 }
 
-/** This machine does it itself, the others are told. */
+/** Runs the command directly on this machine, and over ssh on others. */
 async function forNodes(
   names: readonly string[],
   options: MachineChangeOptions & SshOptions,

@@ -47,7 +47,7 @@ function watchdogLine(watchdog: NodeInformation["watchdog"]): string[] {
   ];
 }
 
-/** A node of the release before does not tell it. */
+/** Nodes of the previous release do not report this. */
 function realTimeLines({ realTimeProblem = null }: Partial<NodeInformation>): string[] {
   if (realTimeProblem === null) return [];
   return [

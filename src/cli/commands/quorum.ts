@@ -72,7 +72,7 @@ async function setWitness(given: NewWitness | null, options: ChangeOptions): Pro
 }
 
 /**
- * A witness as words of the command line say it.
+ * Parses a witness from command-line arguments.
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT for an unknown kind or property
  */

@@ -41,7 +41,7 @@ async function runTest(words: readonly string[], options: TestOptions): Promise<
   const { tryResource } = await import("../../monitor/supervisor/trial.ts");
   const isJson = options.json === true || options.output === "json";
   const steps: TrialStep[] = [];
-  // What was started is ended first, and nothing stays in /tmp.
+  // Stop the resource first, and leave nothing in /tmp.
   const interrupted = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupted.abort());
   const output = await tryResource(

@@ -53,7 +53,7 @@ class Printer {
   /** A role of one program needs no name before each line. */
   readonly #resources: Set<string>;
   #lastMs = 0;
-  /** Lines of the last moment, and those of them that another node tells again. */
+  /** The most recent lines, and those that another node sends again. */
   #last: string[] = [];
   #again: string[] = [];
 
@@ -62,7 +62,7 @@ class Printer {
     this.#resources = new Set(known.map(({ resource }) => resource));
   }
 
-  /** Where another node goes on. */
+  /** The position to resume from on another node. */
   place(lines: string): Readonly<Record<string, string>> {
     this.#again = this.#last;
     return this.#lastMs === 0 ? { lines } : { lines: String(LINES_MAX), sinceMs: String(this.#lastMs) };

@@ -39,7 +39,7 @@ export function roleCommands(program: Program): void {
   roleDomainCommands(role);
 }
 
-/** What says most about a role, by the private properties that hold it. */
+/** The private properties that `role show` prints first, with their labels. */
 const FACTS = { Address: "Address", Port: "Port", CommandLine: "Command", ServiceName: "Service", User: "User" };
 
 function factsOf({ privateProperties }: ResourceView): string[] {

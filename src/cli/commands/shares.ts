@@ -104,7 +104,7 @@ async function add(name: string, options: ShareOptions): Promise<void> {
   if (server === null) return;
   const share = shareOf(server, name)!;
   if (share.state === "Failed") {
-    // Only the node that has the disk can look at the directory.
+    // Only the node that has the disk can check the directory.
     await changeFileServer(client, { verb: "share.remove", role, share: name }, options);
     const what = `Share '${name}' was not added. ${share.reason}`;
     throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster role log ${quoteWord(role)}` });

@@ -45,7 +45,7 @@ async function once(options: TopOptions): Promise<void> {
   ]);
   if (options.json === true) return json({ cluster, nodes, roles, events });
   const size = sizeOf(process.stdout);
-  // The last row is for whoever types the next command.
+  // Leave the last row for the shell prompt.
   const lines = picture({ cluster, nodes, roles, events, atMs: Date.now() }, FIRST_LOOK, size, null).slice(0, -1);
   data(lines.map((line) => lineText(line, size.columns, isColoured())).join("\n"));
 }
@@ -84,7 +84,7 @@ async function watch(options: TopOptions): Promise<void> {
   emitKeypressEvents(process.stdin);
   if (process.stdin.isTTY) process.stdin.setRawMode(true);
   process.stdin.on("keypress", onKey).resume();
-  // A terminal that was closed takes nothing any more.
+  // A closed terminal rejects writes.
   process.stdout.on("resize", draw).on("error", stop);
   for (const signal of ["SIGTERM", "SIGHUP", "SIGINT"] as const) process.once(signal, stop);
   draw();

@@ -209,7 +209,7 @@ async function setUp(cluster: LocalCluster, role: Role): Promise<void> {
     throw new MusterError("MUSTER_GROUP_FAILED", { name: group.name, reason: group.reason.text });
 }
 
-/** Its PendingTimeout bounds a start. What it waits for is said whenever that is news. */
+/** PendingTimeout limits a start. Prints the reason for waiting whenever it changes. */
 async function untilSettled(client: ClusterClient, name: string): Promise<GroupView> {
   const startedMs = monotonicMs();
   let said = "";
@@ -268,7 +268,7 @@ async function tell(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
         if (event.level !== "information" || event.resource === null) say(`${clock(event.wallTimeMs)}  ${event.text}`);
       }
     } catch {
-      // That node has gone: the next one goes on where it stopped.
+      // The node is gone. Resume on the next one.
     }
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
@@ -280,7 +280,7 @@ async function describeFailure(cluster: LocalCluster, role: Role): Promise<void>
     const lines = await cluster.client().get<readonly OutputLine[]>(path, { query: { lines: "20" } });
     for (const { node, text } of lines) say(`${node}  ${text}`);
   } catch {
-    // The error itself says enough.
+    // The original error is sufficient.
   }
 }
 

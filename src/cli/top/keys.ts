@@ -1,7 +1,7 @@
 import { FIRST_LOOK, ORDERS } from "./picture.ts";
 import type { Look } from "./picture.ts";
 
-/** As `node:readline` tells it. */
+/** A key press as reported by `node:readline`. */
 export interface Key {
   readonly name?: string | undefined;
   readonly ctrl?: boolean | undefined;

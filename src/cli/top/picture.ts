@@ -65,7 +65,7 @@ const EVENTS_LEAST = 3;
 /** That of the roles, that of the events, and the keys. */
 const HEADINGS = 3;
 
-/** @param lost why nobody answers, and since when; null = somebody does @returns one line for each row */
+/** @param lost why and since when no node responds; null = connected @returns one line for each row */
 export function picture(known: Known | null, look: Look, { columns, rows }: Size, lost: string | null): Line[] {
   if (known === null) return [[span(lost ?? "Asking the cluster…", lost === null ? "dim" : "bad")]];
   const top = [headline(known, columns), ...(lost === null ? [] : [[span(lost, "bad")]])];

@@ -8,13 +8,13 @@ import type { Known } from "./picture.ts";
 
 export interface WatchListener {
   onKnown(known: Known): void;
-  /** Nobody answers, and why; null = somebody does again. */
+  /** Called with the reason when no node responds, and with null after reconnecting. */
   onLost(why: string | null): void;
 }
 
-/** A node that answers nothing for so long is lost, whatever its connection says. */
+/** A node that is silent for this long counts as lost, even if its connection is open. */
 const ANSWER_MS = 2_000;
-/** Ages grow, and the check of what a loss would do ends, without any change. */
+/** Refresh even without changes, because ages grow and the risk check completes. */
 const LOOK_MS = 2_000;
 /** After a change: others mostly follow at once. */
 const GATHER_MS = 100;
@@ -23,10 +23,7 @@ const ASKING_PART = 5;
 const RETRY_MS = 300;
 const EVENTS_KEPT = 100;
 
-/**
- * Keeps up with a cluster: asks again when something changes, and goes on at another node when the one that answers
- * is gone.
- */
+/** Follows a cluster: queries again after each change, and switches nodes when the current one is lost. */
 export class Watch {
   readonly #endpoints: Endpoint[];
   readonly #listener: WatchListener;
@@ -60,7 +57,7 @@ export class Watch {
     return this.#over.signal.aborted;
   }
 
-  /** Until it does not answer any more. */
+  /** Follows one node until it stops responding. */
   async #follow(client: ClusterClient): Promise<void> {
     const gone = new AbortController();
     const signal = AbortSignal.any([gone.signal, this.#over.signal]);
@@ -105,7 +102,7 @@ export class Watch {
     return { cluster, nodes, roles, events: this.#events, atMs: Date.now() };
   }
 
-  /** Whoever was given the address of one node goes on at the others all the same: they take the same token. */
+  /** Fall back to other nodes even if only one address was given. They accept the same token. */
   #learn(endpoint: Endpoint, addresses: readonly string[]): void {
     if ("socket" in endpoint) return;
     for (const address of addresses) {
@@ -140,7 +137,7 @@ export class Watch {
   }
 }
 
-/** One that is in an active view, or else any that says how it is. */
+/** Prefers a node in an active view, and falls back to any that responds. */
 async function firstAnswering(endpoints: readonly Endpoint[]): Promise<ClusterClient | null> {
   const asked = endpoints.map(async (endpoint) => {
     const client = new ClusterClient(endpoint);

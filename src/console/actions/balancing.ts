@@ -215,7 +215,7 @@ async function saveRule(request: Filled): Promise<Outcome> {
   const body = subject === "" ? { kind: "addRule", rule, own: {} } : { kind: "setRule", rule: subject, values };
   const outcome = Object.keys(values).length === 0 ? {} : await change(request, body);
   const hosts = namesOf(given["host"]).map((name) => idOf(status, name));
-  // The preview of a new rule has made none of which a host could say anything.
+  // A preview creates no rule, so per-host settings cannot be applied to it.
   if (Object.keys(own).length === 0 || (isDryRun && subject === "")) return outcome;
   const rules = { [isDryRun ? subject : ruleKey(rule)]: own };
   for (const host of hosts.length === 0 ? [status.self] : hosts)

@@ -17,7 +17,7 @@ import type { Kind } from "./kinds.ts";
 
 /** Actions that are made from the declaration of a command. A new command or field needs no code here. */
 
-/** Where the verb alone would not say what the button does. */
+/** Labels for buttons whose verb alone is unclear. */
 const LABELS: Readonly<Record<string, string>> = {
   "role cancel": "Cancel move",
   "resource fail": "Simulate failure",

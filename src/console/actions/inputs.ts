@@ -73,7 +73,7 @@ const NAMED: Readonly<Record<string, (api: Api) => Promise<Option[]>>> = {
   disk: availableDisks,
 };
 
-/** The words of a declaration, without what they say about typing it in a terminal. */
+/** The description from a declaration, without its command-line syntax hints. */
 function hintOf(words: string): string {
   const plain = words.replace(/; (?:(?:none|all) = |see: )[^;]*/g, "");
   return `${sentenceCase(plain.replace("; without it, ", ". Default: "))}.`;

@@ -3,7 +3,7 @@ import type { Action } from "./action.ts";
 import { actions } from "./index.ts";
 import type { Kind } from "./kinds.ts";
 
-/** Which actions are offered where. Whether one is possible, the cluster says in its preview. */
+/** Which actions are offered where. The preview shows whether the cluster would accept one. */
 
 /** What is known of an object, or of the cluster. What is absent rules nothing out. */
 export interface Condition {

@@ -15,7 +15,7 @@ export interface Problem {
 /** The cluster words its errors for a command line: they begin with a field, and name options. */
 export function problemOf({ code, message, next, field }: ErrorBody, inputs: readonly Input[]): Problem {
   const own = message.startsWith(`${field}: `) ? sentenceCase(message.slice(`${field}: `.length)) : message;
-  // That advice only says to correct the field.
+  // That advice only asks to correct the field.
   const advice = code === "MUSTER_INVALID_ARGUMENT" && next.startsWith("Correct ") ? "" : next;
   let advised: Input | undefined;
   const text = `${/[.!?]$/.test(own) ? own : `${own}.`} ${advice}`

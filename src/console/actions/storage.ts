@@ -16,7 +16,7 @@ import { bytesOf, flag, input, MORE, nameInput, namesIn, nodeNames, optionsOf, s
 import { pathOf } from "./kinds.ts";
 import { encoded, planOf, send, SLOW, slowly, until } from "./steps.ts";
 
-/** Cluster disks and shared volumes. These look at the nodes' devices first, or take several commands. */
+/** Cluster disks and shared volumes. These inspect the nodes' devices first, or take several commands. */
 
 async function scan(api: Api): Promise<Scan> {
   const nodes = await api.call<readonly DisksOfNode[]>("POST", "/devices/scan", SLOW);

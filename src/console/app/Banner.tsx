@@ -4,7 +4,7 @@ import { Age } from "../parts/Age.tsx";
 
 const OTHERS_MAX = 5;
 
-/** Whether what is shown can be believed. Nothing is said when it can. */
+/** Warns when the displayed state may be stale. */
 export function Banner() {
   const link = connection.value;
   const last = overview.value;

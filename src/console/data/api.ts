@@ -81,7 +81,7 @@ export function ask<Name extends QueryName>(question: Name, about = ""): Promise
   );
 }
 
-/** Runs a command, or only plans it. @throws Refusal nothing was changed then, unless nobody answered */
+/** Runs a command, or only plans it. @throws Refusal nothing was changed then, unless no node answered */
 function command(one: Command, isDryRun = false): Promise<Done> {
   const { method, path, query, body } = requestOf(one);
   return call(method, path, {

@@ -1,10 +1,10 @@
 import { signal } from "@preact/signals";
 
-/** Time on the page: it goes on between answers, so that nothing looks newer than it is. */
+/** The page's clock. It advances between answers, so that nothing appears newer than it is. */
 
 const TICK_MS = 1_000;
 
-/** Changes every second: whatever reads it shows its age anew. */
+/** Ticks every second, so that components refresh the ages they show. */
 export const now = signal(Date.now());
 setInterval(() => {
   if (document.visibilityState === "visible") now.value = Date.now();

@@ -1,2 +1,2 @@
-/** What the browser needs of the cluster's core to rehearse: loaded when somebody asks "what if?". */
+/** The parts of the core that simulations need in the browser. Loaded on the first what-if. */
 export { restoreShared, whatIf } from "../../core/index.ts";

@@ -5,12 +5,12 @@ import { call } from "./api.ts";
 import { connection, nodes, onChanges } from "./live.ts";
 import { findSession, session } from "./session.ts";
 
-/** When the node that served the page is gone, the page goes on at another one. */
+/** When the node that served the page is gone, the page switches to another one. */
 
 /** A node that is started again may be back by then. */
 const PATIENCE_MS = 2_500;
 const AGAIN_MS = 2_000;
-/** Three of them before it ends. */
+/** Allows three renewals before a pass expires. */
 const PASS_RENEWED_MS = 30_000;
 
 /** Where else the console is; those first that were up when anything was heard last. */
@@ -36,7 +36,7 @@ export function here(url: string): string {
   return url + hrefOf(path, query) + pass.value;
 }
 
-/** The cluster's own address follows the nodes: whoever is there only has to wait. */
+/** The cluster address fails over, so a page that uses it only has to wait. */
 const isClusterAddress = (): boolean =>
   session.peek()?.addresses.some(({ node, url }) => node === null && url === location.origin) ?? false;
 

@@ -5,10 +5,7 @@ import { setClocks } from "./clock.ts";
 import { merged } from "./merged.ts";
 import { findSession, session } from "./session.ts";
 
-/**
- * Nodes and roles as the cluster has them: the node tells what has changed as it happens. When it is silent for a
- * second, everything here says so.
- */
+/** The live state of nodes and roles, streamed by the node. It is marked stale after a second of silence. */
 
 export type Connection =
   /** Nothing has been heard yet. */
@@ -28,7 +25,7 @@ export const roles = signal<readonly OverviewRole[]>([]);
 type Listener = (changes: ClusterChange | null) => void;
 const listeners = new Set<Listener>();
 
-/** @param listener null = anything may have changed. @returns how to end it */
+/** @param listener null = anything may have changed. @returns the unsubscribe function */
 export function onChanges(listener: Listener): () => void {
   listeners.add(listener);
   return () => listeners.delete(listener);
@@ -39,7 +36,7 @@ export function askAgain(): void {
   for (const listener of listeners) listener(null);
 }
 
-/** With the time to draw it, a silence is said within a second. */
+/** Including rendering time, a silence is shown within a second. */
 const SILENCE_MS = 950;
 const GIVE_UP_MS = 3_000;
 const RETRY_MS = 500;
@@ -47,12 +44,12 @@ const RETRY_MS = 500;
 let source: EventSource | null = null;
 let heardMs = 0;
 let silence: ReturnType<typeof setTimeout> | undefined;
-/** Since the stream ended, anything may have changed. */
+/** Since the stream closed, anything may have changed. */
 let isResumed = false;
 
 /** Begins to follow the cluster, for as long as the page is there. */
 export function follow(): void {
-  // Browsers have few connections: pages that nobody sees hold none.
+  // Browsers allow few connections, so hidden pages release theirs.
   document.addEventListener("visibilitychange", () => (document.visibilityState === "visible" ? connect() : close()));
   // Who has just logged in may look.
   session.subscribe((who) => void (who && connect()));
@@ -77,7 +74,7 @@ function connect(): void {
     if (source !== stream) return;
     close();
     if (session.peek() && connection.peek().kind !== "lost") connection.value = { kind: "lost", sinceMs: Date.now() };
-    // Whether somebody else must log in now, the next question shows.
+    // The next request shows whether a new login is needed.
     if (session.peek()) void findSession().catch(() => undefined);
     setTimeout(connect, RETRY_MS);
   });
@@ -104,7 +101,7 @@ function watch(): void {
   }, SILENCE_MS);
 }
 
-/** A machine that loses power ends no connection, while its address may already answer on another one. */
+/** A machine that loses power closes no connection, while its address may already answer on another one. */
 function connectAnew(): void {
   // The first answer is the largest, and may take a slow line longer.
   if (connection.peek().kind !== "lost" || (source?.readyState === EventSource.OPEN && isResumed)) return;

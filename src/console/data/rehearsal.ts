@@ -3,8 +3,7 @@ import type { Hypothesis, Plan } from "../../model/explanations.ts";
 import { text } from "./api.ts";
 
 /**
- * "What if?", worked out here by the code that decides in the cluster: it costs no node anything, and answers while
- * somebody tries one thing after the other.
+ * Runs what-if simulations in the browser with the cluster's own decision code: instant, and without load on a node.
  */
 
 type State = ReturnType<(typeof import("./core.ts"))["restoreShared"]>;

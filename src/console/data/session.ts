@@ -4,7 +4,7 @@ import { call, Refusal } from "./api.ts";
 
 /** Who looks. What one may do the cluster decides with every request; here it decides only what is offered. */
 
-/** undefined = not known yet, null = nobody has logged in. */
+/** undefined = not known yet, null = not logged in. */
 export const session = signal<SessionView | null | undefined>(undefined);
 
 /** They have the same cookie. */
@@ -14,11 +14,11 @@ otherTabs.addEventListener("message", () => location.reload());
 /** What follows the # of a link that logs in. */
 const CODE = /^#(muster-(?:once|pass)-[\w-]+)$/;
 
-/** @throws Refusal when nobody answers */
+/** @throws Refusal when no node answers */
 export async function findSession(): Promise<void> {
   const code = CODE.exec(location.hash)?.[1];
   if (code !== undefined) {
-    // It counts once: neither the history nor a copied address shall have it.
+    // The code is single-use. Keep it out of the history and of copied URLs.
     history.replaceState(null, "", location.pathname + location.search);
     if (
       await logIn(code).then(

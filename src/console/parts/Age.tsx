@@ -8,7 +8,7 @@ const UNITS = [
   [1_000, "s"],
 ] as const;
 
-/** "3 min": one unit, because nobody reads the second one. */
+/** Formats a duration with a single unit: "3 min". */
 export function lengthText(ms: number): string {
   const [unit, name] = UNITS.find(([one]) => ms >= one) ?? UNITS.at(-1)!;
   return `${Math.floor(Math.max(0, ms) / unit)} ${name}`;
@@ -21,7 +21,7 @@ interface Props {
   readonly isLength?: boolean;
 }
 
-/** How long ago something was; it goes on by itself, and is grey when nobody knows whether it still holds. */
+/** An age that updates itself, and turns grey when the data may be stale. */
 export function Age({ atMs, isLength = false }: Props) {
   const { kind } = connection.value;
   const text = lengthText(now.value - atMs);

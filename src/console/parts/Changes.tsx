@@ -32,7 +32,7 @@ const columns: readonly Column<Change>[] = [
   { name: "From", value: ({ from }) => from, isMinor: true },
 ];
 
-/** Newest first. @param query read each time, because a range that ends now moves. @param key of that range */
+/** Newest first. @param query read each time, because a range up to the present moves. @param key of that range */
 export function useChanges(query: () => Readonly<Record<string, string | undefined>>, key: string): Answered<Change[]> {
   const read = async (): Promise<Change[]> => {
     const all = await call<readonly AuditEntry[]>("GET", "/audit", { query: query() });

@@ -1,7 +1,7 @@
 import type { Plan } from "../../model/explanations.ts";
 import { StateMark } from "./StateMark.tsx";
 
-/** More than anybody reads before a click. */
+/** Limits the preview to a readable length. */
 const ROLES_MAX = 12;
 
 /** What would happen, the worst first. */

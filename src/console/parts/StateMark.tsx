@@ -1,6 +1,6 @@
 import { CircleCheck, CircleHelp, CircleMinus, LoaderCircle, OctagonX, TriangleAlert } from "lucide-preact";
 
-/** States as icon, colour and word: each alone says enough, for those who cannot see one of them. */
+/** States as icon, colour and word: each alone is sufficient, for those who cannot see one of them. */
 
 export type Look = "good" | "busy" | "warn" | "bad" | "off" | "unknown";
 
@@ -91,7 +91,7 @@ export function Badge({ look, word }: Mark) {
 
 interface Props {
   readonly state: string;
-  /** The word is for screen readers only, where the text beside it says the same. */
+  /** The word is for screen readers only, where the text beside it already shows the state. */
   readonly isBare?: boolean;
 }
 

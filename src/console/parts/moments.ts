@@ -1,4 +1,4 @@
-/** Times of day as people say them, in the time zone of this browser. */
+/** Formats times of day in the browser's time zone. */
 
 const day = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
@@ -28,7 +28,7 @@ export function momentText(ms: number, nowMs = Date.now()): string {
   return isToday ? clockText(ms) : `${dayText(ms)}, ${clockText(ms)}`;
 }
 
-/** "1.25 s": as exact as anybody needs for what took the time. */
+/** Formats the duration of a step: "1.25 s". */
 export function spanText(ms: number | null): string {
   if (ms === null) return "not known";
   return ms < 10_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;

@@ -1,6 +1,6 @@
 import { place } from "../app/router.ts";
 
-/** The time that a page shows: `?range=1d&until=1799999999999`. Without `until` it goes on with the present. */
+/** The time that a page shows: `?range=1d&until=1799999999999`. Without `until` it follows the present. */
 
 const HOUR_MS = 3_600_000;
 export const RANGES = {
@@ -17,7 +17,7 @@ export interface Range {
   readonly name: RangeName;
   readonly fromMs: number;
   readonly untilMs: number;
-  /** It ends now, and goes on. */
+  /** The range follows the present. */
   readonly isLive: boolean;
 }
 
@@ -30,7 +30,7 @@ export function chosenRange(nowMs: number, otherwise: RangeName): Range {
   return { name, fromMs: untilMs - RANGES[name], untilMs, isLive: given === null };
 }
 
-/** The chosen range as the API takes it. One that ends now has no end. */
+/** The chosen range as the API takes it. One that follows the present has no end. */
 export function rangeQuery(nowMs: number, otherwise: RangeName): { sinceMs: string; untilMs: string | undefined } {
   const { fromMs, untilMs, isLive } = chosenRange(nowMs, otherwise);
   return { sinceMs: String(Math.round(fromMs)), untilMs: isLive ? undefined : String(untilMs) };

@@ -69,7 +69,7 @@ function kernelWords(kernel: KernelRecord, host: HostPlan, system: string, disks
 }
 
 /**
- * Runs in the chassis, and returns when the kernel has been started. The chassis ends when the kernel does.
+ * Runs in the chassis, and returns when the kernel has been started. The chassis exits when the kernel does.
  *
  * @param disks the files of the disks that this host has besides its system disk
  */

@@ -23,7 +23,7 @@ const subscription = optional(
   }),
 );
 
-/** People are told what happens. */
+/** `muster alert`: manages where events are sent. */
 export const alertCommands = {
   "alert.create": command({
     names: [{ name: "alert add", said: "Added alert '{name}'. To try it: muster alert test {name}" }],
@@ -43,7 +43,7 @@ export const alertCommands = {
     words: "Delete an alert",
     fields: { alert },
   }),
-  /** Who sends the next ones goes on behind it. */
+  /** The next sender resumes after this event. */
   "alert.sent": command({
     names: [],
     api: null,

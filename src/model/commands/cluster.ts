@@ -9,7 +9,7 @@ import type { WitnessKind } from "../states.ts";
 import { command } from "./declaration.ts";
 import { as, BAG_SCHEMA, data, length, name, names, optional, orNone, properties, secret, text } from "./field.ts";
 
-/** What is forgotten ends at some time. */
+/** Ensures that a forgotten timed hold expires. */
 const HOLD_MS_MAX = 30 * 24 * 3_600_000;
 
 /** Commands of one batch take effect together or not at all (Windows: database, registry API). */

@@ -39,7 +39,7 @@ export interface Declaration {
 
 export interface CommandName {
   readonly name: `${string} ${string}`;
-  /** What it does under this name, when that is not what the declaration says. */
+  /** Overrides the description of the declaration for this name. */
   readonly words?: string;
   readonly sets?: Readonly<Record<string, boolean>>;
   /** Fields that mean nothing under this name: it has no options for them. */

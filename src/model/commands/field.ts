@@ -37,7 +37,7 @@ export interface Field<Value = unknown, IsOptional extends boolean = boolean> {
   readonly written: Written;
   /** Of the command line, when it is not the field's own name. */
   readonly option?: string;
-  /** The option that says "no" to a flag. */
+  /** The option that negates a flag. */
   readonly opposite?: string;
   /** What is in it is never shown, also not in the history. */
   readonly isSecret?: true;
@@ -113,7 +113,7 @@ export const dependency = (words: string) => field<string>({ type: "string", max
 export const properties = (propertiesOf: BagOwner, words = "properties, as NAME=VALUE") =>
   field<PropertyBag>(BAG_SCHEMA, words, { propertiesOf });
 
-/** What only programs write; the schema says what the compiler cannot. */
+/** A field that only programs set. Its schema validates it at run time. */
 export const data = <Value>(words: string, schema: JsonSchema) => field<Value>(schema, words, "data");
 
 export function optional<Value>(one: Field<Value>): Field<Value, true> {

@@ -71,7 +71,7 @@ export const resourceCommands = {
     words: "Move an offline resource, with its dependencies and dependents, to another role",
     fields: { resource, group: as("to-role", name("the role")), primary },
   }),
-  /** The node that has a resource says what became of the files that follow it. */
+  /** The owner of a resource reports the state of its checkpoints. */
   "checkpoint.record": command({
     names: [],
     api: null,

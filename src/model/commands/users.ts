@@ -55,7 +55,7 @@ export const userCommands = {
     words: "Revoke the login of a browser",
     fields: { login: data<BrowserLogin>("the login", { type: "object" }) },
   }),
-  /** The service makes the token, and nobody else ever sees it. */
+  /** The service creates the token. Only its hash is stored. */
   "user.token": command({
     names: [],
     api: null,

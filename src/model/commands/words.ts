@@ -61,7 +61,7 @@ export function readBags(
   const table = commonProperties[owner];
   const privateName = bags.find(([, whose]) => whose === "private")?.[0];
   if (privateName === undefined) return { [common]: readProperties(pairs, table, ownerWords[owner]) };
-  // The cluster says what is wrong with a type or resource that is not there.
+  // Let the cluster report an unknown type or resource.
   if (privateTable === undefined)
     return { [privateName]: Object.fromEntries(pairs.map(splitPair).map(({ name, text }) => [name, text])) };
   const own = privateTable;

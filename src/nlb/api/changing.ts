@@ -113,8 +113,8 @@ export const changingRoutes: readonly Route[] = [
 ];
 
 /**
- * A union says of each of its kinds what is wrong; what helps is what is wrong with the kind that was meant. @throws
- * MusterError that names the field
+ * Validates against the intended kind only, because a union reports errors for all kinds. @throws MusterError that
+ * names the field
  */
 function checkChange(body: unknown): void {
   const kind = typeof body === "object" && body !== null && "kind" in body ? body.kind : undefined;
@@ -124,7 +124,7 @@ function checkChange(body: unknown): void {
       problem: `one of ${Object.keys(ClusterChangeSchemas).join(", ")}`,
     });
   const found = Errors(ClusterChangeSchemas[kind as ClusterChange["kind"]], body);
-  // Of several, the deepest: of a probe, say, its own field rather than the probe.
+  // Prefer the deepest error, such as a field of a probe over the probe itself.
   const [deepest] = [...found].sort((a, b) => b.instancePath.split("/").length - a.instancePath.split("/").length);
   if (deepest === undefined) return;
   throw new MusterError("MUSTER_INVALID_ARGUMENT", {

@@ -9,8 +9,8 @@ import { virtualAddresses } from "../core/parameters.ts";
 import type { NlbFacade } from "../host/facade.ts";
 
 /**
- * The console of a machine that balances load, whether or not it is a node: the one page that says something here. Who
- * is root on a host may do everything; there are no other users.
+ * The console of a machine that balances load, whether or not it is a node: only the load balancing page. Root on a
+ * host may do everything; there are no other users.
  */
 export async function consoleRoutes(
   server: ApiServer,

@@ -18,8 +18,8 @@ export interface NlbObserver {
 }
 
 /**
- * Makes this process a host of a balancing cluster, until SIGTERM or SIGINT. When the thread of its balancer ends, so
- * does the process: its lease in the kernel runs out, and whatever supervises it starts it again.
+ * Makes this process a host of a balancing cluster, until SIGTERM or SIGINT. When the thread of its balancer exits, so
+ * does the process: its lease in the kernel expires, and whatever supervises it starts it again.
  */
 export async function runBalancedHost(directory: string, observer: NlbObserver | null): Promise<void> {
   preferThisProcess();

@@ -22,7 +22,7 @@ export const peerRoutes: readonly Route[] = [
     summary: "This machine is no longer a host",
     body: Type.Object({ clusterId: ClusterId }, closed),
     answer: Type.Object({}),
-    // Whoever asks waits for the answer: the process ends when it has been sent.
+    // The caller waits for the response, so exit only after sending it.
     afterwards: (facade) => facade.hasLeft(),
     run: async (facade, { body }) => {
       await facade.leave(body.clusterId);

@@ -21,7 +21,7 @@ interface RouteOf<Query extends TSchema, Body extends TSchema, Answer extends TS
   readonly answer: Answer;
   /** `host` in the query can name another host: the request is passed on to it. */
   readonly isForOneHost?: boolean;
-  /** Says what is wrong with a body more plainly than its schema does. @throws MusterError */
+  /** Reports what is wrong with a body more plainly than its schema does. @throws MusterError */
   readonly check?: (body: unknown) => void;
   /** Runs when the answer has been sent. */
   readonly afterwards?: (facade: NlbFacade) => void;

@@ -94,7 +94,7 @@ export const ClusterSchema = component(
   ),
 );
 
-/** By what the change is, so that what is wrong with one can be told by its own schema: they refer to no other. */
+/** Self-contained schemas by kind of change, so that each change can be validated against its own. */
 export const ClusterChangeSchemas = {
   set: Type.Object(
     {

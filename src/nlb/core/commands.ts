@@ -66,7 +66,7 @@ export function listen(turn: Turn): void {
   state.isPlanStale = true;
 }
 
-/** Ends the part this host takes: established connections too are dropped. */
+/** Stops serving on this host: established connections too are dropped. */
 export function halt(turn: Turn, mode: "stopped" | "suspended"): void {
   setMode(turn, mode);
   turn.effects.push({

@@ -19,7 +19,7 @@ export interface Configuration {
   readonly cluster: ClusterParameters;
   readonly host: HostParameters;
   readonly digest: Digest;
-  /** Tells clusters on one wire apart: hosts with another primary address are another cluster. */
+  /** Distinguishes clusters on one network: hosts with another primary address are another cluster. */
   readonly tag: number;
   readonly timing: NlbTiming;
   /** Of each rule, in the same order. */
@@ -32,7 +32,7 @@ export interface Peer {
   readonly incarnation: number;
   /** The newest one. */
   heartbeat: Heartbeat;
-  /** Its mutually-heard set, as that says: itself, and whom it would be in a map with. */
+  /** The peer's reported mutually-heard set: itself, and the hosts that it would share a map with. */
   candidates: readonly HostLifecycle[];
   heardAtMs: number;
   /** Each hears the other. */
@@ -118,7 +118,7 @@ export interface NlbState {
   /** Reports, parameters or members may differ from what the map was made from. */
   isStale: boolean;
   wasConverged: boolean;
-  /** Of which it was said last that its parameters differ; 0 = none. */
+  /** The host last reported as having different parameters; 0 = none. */
   differingHost: HostId;
   fetched: NlbMap | null;
   fetching: { map: MapId; sinceMs: number; askedAtMs: number; asked: number } | null;
@@ -136,7 +136,7 @@ export interface NlbState {
     failures: number;
     retryAtMs: number | null;
   } | null;
-  /** What the kernel has been told is no longer all: the next plan says it, ownership apart. */
+  /** The kernel's plan is out of date in something other than ownership. */
   isPlanStale: boolean;
   /** Nothing is held, and the lease is closed. */
   isKernelEmpty: boolean;

@@ -41,9 +41,7 @@ export function step(state: NlbState, input: Input, nowMs: number): Effect[] {
 /** In periods: a tick comes every period, so a host without one was suspended. */
 const STANDSTILL_AFTER = 2;
 
-/**
- * Who stood still cannot tell the silence of others from its own: what they said meanwhile may not have been read yet.
- */
+/** After a stall, peers may only seem silent: their heartbeats may not have been read yet. */
 function noteStandstill({ state, nowMs }: Turn): void {
   const { periodMs } = timing(state);
   if (nowMs - state.steppedAtMs > STANDSTILL_AFTER * periodMs) state.actsFromMs = nowMs + periodMs;
@@ -142,7 +140,7 @@ function filterDone(turn: Turn, done: FilterDone): void {
     state.hasBegun = true;
   }
   if (awaited.purpose === "release") state.isReleased = true;
-  // From now on it has no owner; and a host that leaves may have no other moment to say so.
+  // From now on it has no owner; and a host that leaves may have no other chance to announce that.
   if (awaited.purpose === "release" || awaited.purpose === "leave") state.sendAtOnce = true;
   if (awaited.purpose === "take") state.isTaken = true;
   state.sendSoon = true;
@@ -173,7 +171,7 @@ function settle(turn: Turn): void {
   sendWhenDue(turn);
 }
 
-/** The kernel said no: the same once more. */
+/** The kernel refused the plan. Retry it. */
 function retry(turn: Turn): void {
   const { state, nowMs } = turn;
   const { awaited } = state;
@@ -269,7 +267,7 @@ function echoSoon(state: NlbState): void {
       state.sendSoon = true;
 }
 
-/** Says once of each host whose parameters keep it, or this one, out. */
+/** Reports once each host whose parameters keep it, or this one, out. */
 function noteDifference(turn: Turn): void {
   const { state } = turn;
   const differing = isRunning(state)
@@ -342,6 +340,6 @@ export function nextWakeMs(state: NlbState, nowMs: number): number {
   if (state.out.reason === "listening") moments.push(state.listeningSinceMs + state.wanted.timing.holdMs);
   if (state.map === null) moments.push(state.out.sinceMs + 2 * periodMs);
   if (state.fetching !== null) moments.push(state.fetching.askedAtMs + 2 * periodMs);
-  // What was due before has been looked at.
+  // Earlier deadlines have been handled.
   return Math.min(nowMs + periodMs, ...moments.filter((moment) => moment > nowMs));
 }

@@ -58,7 +58,7 @@ export function clusterOf(document: NlbDocument, now: ClusterParameters): Cluste
   return {
     ...now,
     ...DEFAULTS,
-    // Without a mask nobody reaches it; who leaves it out does not mean that.
+    // The address is unreachable without a mask, so omitting it does not clear it.
     subnetMask: now.subnetMask,
     operationMode: now.operationMode,
     ...shared,
@@ -75,7 +75,7 @@ export function refuseUnknownHosts({ hosts = {} }: NlbDocument, names: readonly 
   if (unknown !== undefined) throw invalid(`hosts.${unknown}`, `there is no such host. Hosts: ${names.join(", ")}`);
 }
 
-/** What a host says about the rules of a cluster. @param id the host's */
+/** A host's settings for the rules of a cluster. @param id the host's */
 export function hostRulesOf(
   own: Readonly<Record<string, Partial<HostRule>>> = {},
   cluster: ClusterParameters,

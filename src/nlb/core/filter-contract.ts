@@ -81,7 +81,7 @@ export interface FilterPlan {
   /** false = stopped or suspended: everything for the virtual addresses is dropped, established connections too. */
   readonly isMember: boolean;
   readonly operationMode: OperationMode;
-  /** What ARP and neighbour discovery tell of the virtual addresses: `03:bf:0a:4d:00:0a`. */
+  /** The MAC that ARP and neighbour discovery announce for the virtual addresses: `03:bf:0a:4d:00:0a`. */
   readonly hardwareAddress: string;
   /** In `windowsUnicast` the source address under which this host's frames leave; null otherwise. */
   readonly maskedHardwareAddress: string | null;
@@ -103,10 +103,9 @@ export interface FilterPlan {
 }
 
 /**
- * The kernel lease works like the gate of the failover cluster (src/lease): a slot is armed with a
- * time-out *before* the heartbeat that asks for it is sent; it opens only when confirmed by
- * pointing at it; a confirmation that comes after the slot ran out opens nothing. So a pause
- * between reading a clock and telling the kernel cannot open it late.
+ * The kernel lease works like the gate of the failover cluster (src/lease): a slot is armed with a time-out *before*
+ * the heartbeat that asks for it is sent; it opens only when confirmed by pointing at it; a confirmation that comes
+ * after the slot ran out opens nothing. So a pause between reading a clock and updating the kernel cannot open it late.
  */
 export type LeaseOrder =
   /** Replaces what the slot held; the slot that is pointed at is never armed. */
@@ -117,7 +116,7 @@ export type LeaseOrder =
 /** The filter has carried a plan out in the kernel, or could not. */
 export interface FilterDone {
   readonly number: number;
-  /** null = done; otherwise what the kernel said. */
+  /** null = done; otherwise the kernel's error. */
   readonly problem: string | null;
 }
 

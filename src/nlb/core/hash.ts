@@ -2,10 +2,9 @@ import type { Affinity } from "./filter-contract.ts";
 import { BUCKETS } from "./filter-contract.ts";
 
 /**
- * Which bucket a client is in: the very hash that nftables' `jhash` expression computes (Jenkins'
- * lookup3 as the kernel has it), so that a command can say which host takes a packet and that the
- * kernel, this function and an XDP program agree. Little-endian machines; on others the kernel's
- * jhash loads whole words the other way round.
+ * Which bucket a client is in: the very hash that nftables' `jhash` expression computes (Jenkins' lookup3 as the kernel
+ * has it), so that a command can predict which host takes a packet and that the kernel, this function and an XDP
+ * program agree. Little-endian machines; on others the kernel's jhash loads whole words the other way round.
  */
 
 const START = 0xdeadbeef;

@@ -22,7 +22,7 @@ export function hear(turn: Turn, heartbeat: Heartbeat): void {
     known.candidates = candidatesOf(heartbeat);
     known.heardAtMs = nowMs;
   } else {
-    // Two hosts with one number: the first one stays, unless the new life says that it has cleared the old
+    // Two hosts with one number: the first one stays, unless the new incarnation reports that it has cleared the old
     // one.
     const isSuccessor = heartbeat.incarnation > known.incarnation && heartbeat.cleared === known.incarnation;
     const isGone = known.heardAtMs + timing(state).silenceMs <= nowMs && listsLife(heartbeat, state.self);
@@ -61,7 +61,7 @@ function countEcho(state: NlbState, peer: Peer): void {
   peer.echoed = Math.max(peer.echoed, report.sequence);
 }
 
-/** What that heartbeat says of this very life; null = nothing. */
+/** The heartbeat's entry for this incarnation, or null. */
 export function reportOf(heartbeat: Heartbeat, life: HostLifecycle): Heartbeat["peers"][number] | null {
   return heartbeat.peers.find((peer) => sameIncarnation(peer, life)) ?? null;
 }

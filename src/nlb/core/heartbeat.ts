@@ -13,11 +13,11 @@ import { HOST_STATES, OUT_REASONS } from "./states.ts";
  * rules.
  */
 
-/** What a host says about another one. */
+/** What a host reports about another one. */
 export interface PeerReport extends HostLifecycle {
   /** The newest heartbeat of it that was heard; 0 = none for the silence time. */
   readonly sequence: number;
-  /** It says that it hears me too. */
+  /** The peer reports that it hears this host too. */
   readonly isMutual: boolean;
   /** I would be in a map with it. The set of these, and myself, is my mutually-heard set. */
   readonly isCandidate: boolean;
@@ -26,14 +26,14 @@ export interface PeerReport extends HostLifecycle {
   /** It is in my map. */
   readonly isMember: boolean;
   /**
-   * A life of it that is not in my map: what is left of H since I last sent it an echo; null = nothing, or it has said
-   * since that it serves nothing.
+   * For an incarnation of the peer outside this host's map: the rest of H since the last echo sent to it. null = none,
+   * or it has since reported that it serves nothing.
    */
   readonly holdLeftMs: number | null;
 }
 
 export interface Heartbeat extends HostLifecycle {
-  /** Tells clusters on one wire apart. */
+  /** Distinguishes clusters on one network. */
   readonly cluster: number;
   readonly sequence: number;
   /** The former life whose rules in the kernel this life has cleared; 0 = none was found. */

@@ -25,7 +25,7 @@ export type Input =
   /** Validated. A change of the id needs a new life. */
   | { readonly kind: "configuration"; readonly cluster: ClusterParameters; readonly host: HostParameters }
   | { readonly kind: "command"; readonly request: number; readonly command: Command }
-  /** By rule key: what the probe and the metric say. */
+  /** Probe and metric results, by rule key. */
   | { readonly kind: "health"; readonly rule: string; readonly isHealthy: boolean; readonly capacity: number }
   | ({ readonly kind: "connections" } & ConnectionCount)
   /** The adapter has lost its link, or has it again. */

@@ -34,7 +34,7 @@ export interface NlbMap {
   readonly defaultHost: HostId;
   /** For each rule, in canonical order, the owner of each part. */
   readonly owners: readonly Owners[];
-  /** What it was made from: for each rule the report of each member, so that each host can say why. */
+  /** What it was made from: for each rule the report of each member, so that each host can explain it. */
   readonly reports: readonly (readonly RuleReport[])[];
 }
 
@@ -73,7 +73,7 @@ export interface MapProposal {
   readonly parameters: Digest;
   /** In canonical order. */
   readonly rules: readonly PortRule[];
-  /** By ascending host; `reports` null = that host speaks of other parameters: what the base says of it stays. */
+  /** By ascending host; `reports` null = that host has other parameters: its entry in the base is kept. */
   readonly members: readonly (HostLifecycle & {
     readonly reports: readonly RuleReport[] | null;
     readonly isDraining: boolean;

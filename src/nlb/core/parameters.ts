@@ -45,7 +45,7 @@ export interface PortRule {
   /**
    * "cluster": a client reaches the same host through all such rules of equal affinity, as long as the hosts count
    * alike in them: a shop's ports 80 and 443. "rule": each rule shares by itself, as in rules of former releases, which
-   * do not say it.
+   * lack this field.
    */
   readonly affinityScope?: AffinityScope;
   /** Extended affinity; 0 = off. Counts in the mode multiple with an affinity only. */
@@ -73,7 +73,7 @@ export interface ClusterParameters {
   readonly rules: readonly PortRule[];
 }
 
-/** What a host has to say about one rule. */
+/** A host's settings for one rule. */
 export interface HostRule {
   /** 0 to 100; null = an equal share. */
   readonly weight: number | null;

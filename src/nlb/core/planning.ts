@@ -143,8 +143,8 @@ export function forgetLost(state: NlbState): boolean {
 }
 
 /**
- * A busy host always has connections of a rule, but soon none in the buckets that it lost. Two counts must say so, both
- * trusted: while connections come and go, the kernel's list can skip one that stays.
+ * A busy host always has connections of a rule, but soon none in the buckets that it lost. Two counts must confirm
+ * that, both trusted: while connections come and go, the kernel's list can skip one that stays.
  */
 function stillInUse({ bucketsInUse, countsSinceLoss }: NlbState, key: string, lost: Uint8Array): Uint8Array {
   const [before, newest] = [bucketsInUse[0]?.[key], bucketsInUse[1]?.[key]];

@@ -59,7 +59,7 @@ export function propose(turn: Turn): void {
   state.isStale = false;
 }
 
-/** Reports say something about the rules only that they were made for. */
+/** Reports apply only to the rules that they were made for. */
 function reportsFor(
   configuration: Configuration,
   reports: readonly RuleReport[],
@@ -82,9 +82,9 @@ function common(state: NlbState, peers: readonly Peer[]): Configuration | null {
 }
 
 /**
- * Without a map, beside hosts that serve by other parameters, or that come first with other ones,
- * this host would be a second cluster on the wire. And a host that has just begun to want a map waits
- * until others that began at the same moment have said so: else each would found its own.
+ * Without a map, beside hosts that serve by other parameters, or that come first with other ones, this host would be a
+ * second cluster on the wire. And a host that has just begun to want a map waits until others that began at the same
+ * moment have announced it: else each would found its own.
  */
 function isKeptFromFounding({ state, nowMs }: Turn): boolean {
   if (nowMs - state.out.sinceMs < FOUNDING_PERIODS * timing(state).periodMs) return true;

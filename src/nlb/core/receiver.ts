@@ -77,8 +77,8 @@ export class HeartbeatReceiver {
 }
 
 /**
- * Who is heard all the time must stay, although another machine with its number starts again and again; and the highest
- * one, although former lives that were recorded are played at once.
+ * Keep an incarnation that is heard continuously, even if another machine with its ID restarts repeatedly. Keep the
+ * highest one too, even if recorded older ones are replayed in a burst.
  */
 function forgetOne(lives: Lives): void {
   const highest = Math.max(...lives.newest.keys());

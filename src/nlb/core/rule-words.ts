@@ -50,7 +50,7 @@ export function fieldsOf(options: RuleWords): Partial<PortRule> {
   });
 }
 
-/** What one host says about a rule. @throws MusterError that names the option */
+/** Parses one host's settings for a rule. @throws MusterError that names the option */
 export function ownOf({ weight, priority }: RuleWords): Partial<HostRule> {
   return given({
     weight:

@@ -10,7 +10,7 @@ import { NO_MAP, sameMap } from "./map.ts";
 import { knowsOpen } from "./planning.ts";
 import type { HostState } from "./states.ts";
 
-/** What a host tells the others: when its period is over, and sooner when others wait for it. */
+/** Sends heartbeats: once per period, and sooner when other hosts are waiting. */
 
 export function sendWhenDue(turn: Turn): void {
   const { state, nowMs } = turn;
@@ -120,7 +120,7 @@ function holdLeft({ state, nowMs }: Turn, host: number): number | null {
   return longest > 0 ? longest : null;
 }
 
-/** All members have let go and taken what this map says. */
+/** All members have released and taken their shares of this map. */
 export function isConverged(state: NlbState): boolean {
   if (state.map === null || !state.isTaken) return false;
   return otherMembers(state).every(

@@ -52,8 +52,8 @@ export class ClusterAdapter {
   /**
    * Takes away the virtual addresses that a former life left.
    *
-   * @param onLink told of each change of the link, and once at the start
-   * @param onReplaced told once why this cannot continue: another adapter has the name, or it has another hardware
+   * @param onLink called on each change of the link, and once at the start
+   * @param onReplaced called once with a fatal problem: another adapter has the name, or it has another hardware
    *   address. What was set on the first one, its filter too, is not there
    * @throws MusterError MUSTER_INVALID_ARGUMENT when there is no such adapter, MUSTER_NEEDS_CAPABILITY
    */
@@ -111,7 +111,7 @@ export class ClusterAdapter {
       : `its hardware address has changed from ${first.hardwareAddress} to ${now.hardwareAddress}`;
   }
 
-  /** The adapter's own, whatever it tells others. */
+  /** The adapter's real address, regardless of the one it announces. */
   get hardwareAddress(): string {
     return this.#ownHardwareAddress;
   }
@@ -133,9 +133,7 @@ export class ClusterAdapter {
     return chosen;
   }
 
-  /**
-   * From now on as the plan says; comes to its end in the background, and is mended when the adapter loses something.
-   */
+  /** Applies the plan in the background, and repairs any settings that the adapter loses. */
   apply(plan: AdapterPlan): void {
     if (this.#plan !== null && JSON.stringify(this.#plan) === JSON.stringify(plan)) return;
     this.#plan = plan;
@@ -223,7 +221,7 @@ export class ClusterAdapter {
     try {
       await this.#table.add(wanted);
     } catch (error) {
-      // The kernel tells of an IPv6 address a moment after it has taken it.
+      // The kernel reports an IPv6 address a moment after it has taken it.
       const holder = this.#table.find(wanted.address)?.protocol ?? BALANCED_ADDRESS_PROTOCOL;
       if (MusterError.from(error).code !== "MUSTER_ADDRESS_IN_USE" || holder !== BALANCED_ADDRESS_PROTOCOL) throw error;
     }
@@ -236,7 +234,7 @@ export class ClusterAdapter {
       .filter((one) => one.protocol === BALANCED_ADDRESS_PROTOCOL && one.link === link?.index);
   }
 
-  /** Network adapters drop frames for addresses they were not told of. */
+  /** Network adapters drop frames for addresses that are not registered with them. */
   async #accept(plan: AdapterPlan | null): Promise<void> {
     const wanted = plan === null ? null : `${plan.operationMode} ${plan.hardwareAddress}`;
     if (wanted === this.#accepted) return;
@@ -279,7 +277,7 @@ export class ClusterAdapter {
     this.#group?.socket.close();
     this.#group = null;
     if (wanted === null) return;
-    // Nothing is sent to it: switches look at who is in the group.
+    // Nothing is sent to it: switches track the group's members.
     const socket = createSocket({ type: "udp4", reuseAddr: true });
     socket.on("error", (error) => this.#loseGroup(socket, `the group ${group}: ${error.message}`));
     socket.bind(0, () => {
@@ -294,7 +292,7 @@ export class ClusterAdapter {
     this.#group = { socket, address: wanted };
   }
 
-  /** The address may just have gone; whether it is there again is looked at later. */
+  /** The address may just have gone; whether it is there again is checked later. */
   #loseGroup(socket: Socket, problem: string): void {
     if (this.#group?.socket !== socket) return;
     socket.close();
@@ -314,7 +312,7 @@ export class ClusterAdapter {
     try {
       writeFileSync(this.#announcePath, ANNOUNCE_BEST);
     } catch {
-      // In some containers it cannot be written: requests are told the cluster's hardware address all the same.
+      // In some containers it cannot be written: requests get the cluster's hardware address all the same.
     }
   }
 

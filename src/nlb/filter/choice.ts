@@ -9,7 +9,7 @@ export type FilterEngine = "auto" | "nftables" | "xdp";
 
 export interface EngineFacts {
   readonly adapter: string;
-  /** Virtual adapters tell a speed that means nothing. */
+  /** Virtual adapters report a meaningless speed. */
   readonly hasHardware: boolean;
   /** null = not known, as long as the link is down. */
   readonly speedMbit: number | null;

@@ -16,8 +16,8 @@ export type TakenCounts = Readonly<Record<string, number>>;
 /**
  * The filter in the kernel of one host and adapter. Every call blocks until the kernel has it: it is for a thread of
  * its own. All throw MusterError. To one engine a call is one transaction: what was there before one that failed is
- * there still. Where a program of XDP stands before the tables, each is told by itself, the tables first: of a call
- * that failed the program may still have what was there before, and the caller gives the whole of it again.
+ * there still. With an XDP program in front of the tables, each is updated separately, the tables first: of a call that
+ * failed the program may still have what was there before, and the caller gives the whole of it again.
  */
 export interface KernelFilter {
   /** `nftables` or `XDP …`, and why that: for people. */

@@ -2,10 +2,10 @@ import { addressBytes } from "../../model/addresses.ts";
 import type { FilterPlan } from "../core/filter-contract.ts";
 
 /**
- * How frames for the virtual addresses get to every host (reference: NLB data plane 2): each
- * keeps its own hardware address and only tells the cluster's, in ARP and neighbour discovery.
- * As no frame leaves with the cluster's address, no switch learns it, and all hosts get them.
- * In `windowsUnicast` the adapter has the cluster's address, and leaves with another.
+ * How frames for the virtual addresses get to every host (reference: NLB data plane 2): each keeps its own hardware
+ * address and only announces the cluster's, in ARP and neighbour discovery. As no frame leaves with the cluster's
+ * address, no switch learns it, and all hosts get them. In `windowsUnicast` the adapter has the cluster's address, and
+ * leaves with another.
  */
 export interface Delivery {
   readonly adapter: string;
@@ -13,7 +13,7 @@ export interface Delivery {
   readonly hardwareAddress: string;
 }
 
-/** Replies and requests: a request too tells the others where its sender is. */
+/** Replies and requests: a request too shows the others where its sender is. */
 export function arpLines(
   { virtualAddresses, operationMode, hardwareAddress }: FilterPlan,
   { adapter }: Delivery,
@@ -48,7 +48,7 @@ export function outputLines(
     });
 }
 
-/** TCP takes only what the adapter says is for this host. */
+/** TCP takes only what the adapter marks as addressed to this host. */
 export function ingressLines({ operationMode, hardwareAddress }: FilterPlan): readonly string[] {
   return operationMode === "windowsUnicast" ? [] : [`ether daddr ${hardwareAddress} meta pkttype set host`];
 }

@@ -54,8 +54,8 @@ export class NftFilter implements KernelFilter {
   }
 
   /**
-   * Another program may have deleted the tables (`nft flush ruleset`). Then they are loaded again, as the last plan
-   * says, and closed: a slot that was not armed since opens nothing.
+   * Another program may have deleted the tables (`nft flush ruleset`). Then they are loaded again, from the last plan,
+   * and closed: a slot that was not armed since opens nothing.
    *
    * @returns whether they were gone
    */
@@ -69,7 +69,7 @@ export class NftFilter implements KernelFilter {
     const masks = plan.operationMode === "windowsUnicast";
     const ruleset = rulesetOf(plan, this.#delivery, (key) => this.#numberOf(key), this.#decides);
     const change = this.#change(isAnew ? NOTHING : this.#loaded, ruleset);
-    // A change of nothing asks the kernel for nothing, which would not say that its tables are gone.
+    // An empty change makes no kernel call, so it would not reveal missing tables.
     if (change.length === 0 && this.#isGone())
       throw new MusterError("MUSTER_PACKET_FILTER", { problem: `the tables ${this.#table} are gone` });
     this.#nftables.run(

@@ -59,8 +59,8 @@ export function affinitySets(
 }
 
 /**
- * How a packet of the rule is told to be certainly another host's. Empty = all of them are; null = nothing can be told
- * from the packet alone.
+ * The match for packets of the rule that certainly belong to another host. Empty = all do; null = the packet alone is
+ * not enough to decide.
  */
 export function foreignTest({ action }: FilterRule, version: Version): string | null {
   if (action.kind === "drop") return "";

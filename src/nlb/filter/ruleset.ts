@@ -16,7 +16,7 @@ import { affinitySets, mineLines, numberSet, ruleLines } from "./rule-lines.ts";
  *   connection tracking.
  * - inet, prerouting: decides. A pure SYN, UDP and the rest go by rule, behind the lease; other TCP passes if its
  *   connection is open here.
- * - inet and arp, output: tells the cluster's hardware address in ARP and neighbour discovery.
+ * - inet and arp, output: announces the cluster's hardware address in ARP and neighbour discovery.
  *
  * What is not this host's is dropped without a word: its owner sees the same packet.
  */
@@ -86,7 +86,7 @@ export function lifeText(table: string, incarnation: number): string {
 }
 
 /**
- * What the plan says, chain by chain. Names of chains begin with their table's family.
+ * The rules of the plan, chain by chain. Names of chains begin with their table's family.
  *
  * @param numberOf a number for each rule key, the same for as long as the rule is there
  * @param decides false = a program of XDP decides what comes by the adapter: these chains are asked for other adapters
@@ -153,7 +153,7 @@ function keptTarget(number: number, { action }: FilterRule): string {
   return action.kind === "share" && action.extendedAffinityMs > 0 ? `stay_${number}` : "pass";
 }
 
-/** Whether no rule has anything to say about connections that are open. */
+/** Whether no rule affects open connections. */
 function areAllKept(plan: FilterPlan): boolean {
   return plan.isMember && plan.rules.every((rule) => keptTarget(0, rule) === "pass");
 }
@@ -173,7 +173,7 @@ function virtualLines(plan: FilterPlan): readonly string[] {
   if (!plan.isMember) return ["counter drop"];
   return [
     ...(areAllKept(plan) ? [] : [`${OPEN} goto kept`]),
-    // What routers and clients say of open connections.
+    // ICMP messages from routers and clients about open connections.
     "ct state related accept",
     "tcp flags & (syn | ack | rst | fin) == syn goto lease",
     plan.filtersIcmp ? "icmp type echo-request goto echo" : "meta l4proto icmp accept",

@@ -47,7 +47,7 @@ const tracked = (leftOut: readonly string[]): RegExp =>
  * The kernel's text: pure. A connection counts when its server has answered. Between the two directions may stand zones
  * and counters.
  *
- * @param leftOut states that are of no interest: on a busy host, nearly all lines are of connections that have ended
+ * @param leftOut states that are of no interest: on a busy host, nearly all lines are of connections that have closed
  */
 export function parseTracked(
   text: string,

@@ -24,7 +24,7 @@ export class EngineFilter implements KernelFilter {
   readonly #tables: NftFilter;
   readonly #facts: (adapter: string) => EngineFacts;
   readonly #log: (line: string) => void;
-  /** Ends of the slots on CLOCK_MONOTONIC, for a program that comes later. */
+  /** Expiry times of the slots on CLOCK_MONOTONIC, for a program that comes later. */
   readonly #ends = new Map<number, bigint>();
   readonly #away = new Map<string, readonly (readonly [client: string, end: bigint])[]>();
   /** What programs that are gone have counted. */
@@ -115,7 +115,7 @@ export class EngineFilter implements KernelFilter {
   #order(order: LeaseOrder): void {
     switch (order.do) {
       case "arm": {
-        // Read before the kernel is told, so that a pause in between makes it end earlier.
+        // Read before the kernel is updated, so that a pause in between makes it expire earlier.
         const end = endAfter(monotonicNs(), order.lengthMs);
         this.#look();
         this.#tables.lease(order);
@@ -136,9 +136,7 @@ export class EngineFilter implements KernelFilter {
     }
   }
 
-  /**
-   * Another engine from now on, as soon as it is ready. No connection notices. What cannot be had is told by the name.
-   */
+  /** Switches engines as soon as the new one is ready, without breaking connections. The name reports any fallback. */
   async use(engine: FilterEngine): Promise<void> {
     this.#wanted = engine;
     this.#choosing = this.#choosing.then(() => this.#choose());

@@ -143,7 +143,7 @@ export class XdpFront {
     );
   }
 
-  /** @param end on CLOCK_MONOTONIC: read before, so that a pause in between makes it end earlier */
+  /** @param end on CLOCK_MONOTONIC: read before, so that a pause in between makes it expire earlier */
   arm(slot: number, end: bigint): void {
     this.#put("nlb_lease", number32(slot), number64(end));
   }

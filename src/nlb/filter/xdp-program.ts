@@ -7,8 +7,9 @@ import { adapterIndex } from "../../network/sockets.ts";
 import { LeasePlace, number32, number64, readNumber64 } from "./xdp-layout.ts";
 
 /**
- * Programs of XDP on an adapter. They stay when the process that loaded them ends, and their lease in the kernel runs
- * out: a host without its service answers no new clients. A later life finds what was left by the program's name.
+ * XDP programs on an adapter. They stay when the process that loaded them exits, and their lease in the kernel runs
+ * out: a host without its service answers no new clients. A later incarnation finds what was left by the program's
+ * name.
  */
 
 export const OBJECT_PATH = fileURLToPath(new URL("./xdp/nlb.bpf.o", import.meta.url));
@@ -47,7 +48,7 @@ export function attach(adapter: string, program: number, place: Place): boolean 
   const result = bpf().bpf_xdp_attach(adapterIndex(adapter), program, Flags.unlessThere | Flags[place], null);
   if (-result === Errno.EBUSY || -result === Errno.EEXIST)
     throw new MusterError("MUSTER_XDP", { problem: `the adapter ${adapter} has an XDP program that is not Muster's` });
-  // What a driver has against it, it says in different ways; the kernel's stack takes every program.
+  // Drivers reject a program with various errors. The kernel's stack accepts every program.
   if (place === "driver" && result < 0 && -result !== Errno.EPERM) return false;
   checked(`attaching the program to ${adapter}`, result);
   return true;

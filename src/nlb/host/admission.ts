@@ -68,7 +68,7 @@ export class Admission {
     };
   }
 
-  /** @throws MusterError saying on whose side what is wrong; nothing was changed then */
+  /** @throws MusterError with the problem and the side that has it; nothing was changed then */
   admit(request: NlbJoinRequest): NlbJoinAnswer {
     const tokens = this.#tokens();
     const stored = tokens[request.id];

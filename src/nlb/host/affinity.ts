@@ -9,7 +9,7 @@ import type { AffinityList, StayingClient } from "./facade.ts";
 import type { BalancerSnapshot } from "./messages.ts";
 import type { Peers } from "./peers.ts";
 
-/** Lists are fetched again that often: a client who comes again stays longer than its keeper had said. */
+/** The refresh interval of the lists. A returning client stays longer than its host last reported. */
 const EXCHANGE_MS = 5_000;
 /** An owner remembers a client longer than its keeper does: better no answer for a moment than two. */
 const SLACK_MS = 3 * EXCHANGE_MS;
@@ -30,7 +30,7 @@ export class AffinityExchange {
   readonly #peers: Peers;
   readonly #cluster: () => ClusterParameters;
   readonly #log: (line: string) => void;
-  /** By host: what it said last. Who cannot be asked keeps its clients until they run out. */
+  /** The last list of each host. An unreachable host keeps its clients until they expire. */
   readonly #lists = new Map<number, { readonly atMs: number; readonly lists: Lists }>();
   /** By host with a list: since when it is no longer in a map, and how long its lease may still be open then. */
   readonly #gone = new Map<number, { readonly sinceMs: number; readonly holdMs: number }>();
@@ -173,7 +173,7 @@ export class AffinityExchange {
     }
   }
 
-  /** What other hosts said of a rule, with what is left of it now. */
+  /** The entries of other hosts for a rule, with their remaining time. */
   #known(rule: string): readonly KeptBy[] {
     return [...this.#lists].map(([host, { atMs, lists }]) => {
       const ageMs = Math.round(monotonicMs() - atMs);

@@ -48,9 +48,9 @@ import { WaitingClients } from "./waiting-clients.ts";
 export interface AgentOptions {
   readonly directory: string;
   readonly log: (line: string) => void;
-  /** The balancer's thread ended by itself: nothing can continue. */
+  /** The balancer's thread exited unexpectedly: nothing can continue. */
   readonly onEnd: (problem: string) => void;
-  /** This machine is no longer a host, and whoever asked for that knows it: the process may end. */
+  /** This machine is no longer a host, and the caller knows it: the process may exit. */
   readonly onLeft: () => void;
 }
 
@@ -124,7 +124,7 @@ export class NlbAgent implements NlbFacade {
     );
   }
 
-  /** @throws MusterError MUSTER_NLB_NO_HOST, or what the adapter or the kernel said */
+  /** @throws MusterError MUSTER_NLB_NO_HOST, or the error of the adapter or kernel */
   static async start(options: AgentOptions): Promise<NlbAgent> {
     const agent = new NlbAgent(options, balancedHost(options.directory));
     await agent.#life.start(agent.configuration);
@@ -365,7 +365,7 @@ export class NlbAgent implements NlbFacade {
     }
   }
 
-  /** A host that fails says nothing itself: those that heard it do. */
+  /** A failed host cannot report its own failure, so its peers do. */
   #missSilent(snapshot: BalancerSnapshot): void {
     for (const { id, name, hasStopped } of this.#roster.look(snapshot, this.#others.names)) {
       const host = name ?? `host ${id}`;

@@ -13,7 +13,7 @@ export interface IncarnationOptions {
   readonly directory: string;
   readonly log: (line: string) => void;
   readonly onMessage: (message: FromBalancer) => void;
-  /** The thread ended by itself, or could not start again: this process cannot continue. */
+  /** The thread exited unexpectedly, or could not start again: this process cannot continue. */
   readonly onEnd: (problem: string) => void;
 }
 

@@ -37,7 +37,7 @@ export class BalancerThread {
   }
 
   /**
-   * @param onEnd it ended without being asked: nothing can continue
+   * @param onEnd the thread exited unexpectedly: nothing can continue
    * @throws MusterError when the adapter or the kernel cannot be used
    */
   static start(
@@ -62,7 +62,7 @@ export class BalancerThread {
     });
   }
 
-  /** The newest that it told. */
+  /** The latest snapshot from the thread. */
   get snapshot(): BalancerSnapshot {
     return this.#snapshot!;
   }
@@ -88,7 +88,7 @@ export class BalancerThread {
     });
   }
 
-  /** @throws MusterError MUSTER_TIMEOUT, or MUSTER_INTERNAL with what the kernel said */
+  /** @throws MusterError MUSTER_TIMEOUT, or MUSTER_INTERNAL with the kernel's error */
   async question<Result extends object>(question: Question): Promise<Result> {
     const result = await this.ask<Result | { readonly problem: string }>({ kind: "ask", question });
     if ("problem" in result) throw new MusterError("MUSTER_INTERNAL", { problem: result.problem });

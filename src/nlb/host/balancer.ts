@@ -25,7 +25,7 @@ import { tryCommand } from "./trial.ts";
 const TELL_AT_MOST_MS = 100;
 /** Between checks whether another program deleted the filter's tables. */
 const LOOK_EVERY_MS = 1_000;
-/** How long a host that stops may take to tell the others, and how often it looks whether it has. */
+/** How long a host that stops may take to notify the others, and how often it checks whether it has. */
 const FAREWELL_LIMIT_MS = 200;
 const FAREWELL_LOOK_MS = 2;
 
@@ -52,7 +52,7 @@ export class Balancer {
   #isAdapterUp: boolean;
   #isStopped = false;
   #stopping: Promise<void> | null = null;
-  /** The newest heartbeat is on the wire; what it said. */
+  /** The content of the last heartbeat sent. */
   #lastSent: Promise<void> = Promise.resolve();
   #hasLeft = false;
 
@@ -106,7 +106,7 @@ export class Balancer {
       balancer.#isAdapterUp = isUp;
       balancer.#noteLink();
     };
-    // Only a new life sets everything on the other adapter: this one ends with its thread.
+    // Only a new incarnation can set up the other adapter, so this thread exits.
     const onReplaced = (problem: string): void =>
       void setImmediate(() => {
         throw new MusterError("MUSTER_ADDRESS_LOST", { address: options.adapter, problem });
@@ -152,7 +152,7 @@ export class Balancer {
     }
   }
 
-  /** In good order: it lets everything go, tells the others, and leaves nothing in the kernel. */
+  /** Stops gracefully: releases everything, notifies the other hosts, and cleans up the kernel. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
@@ -173,8 +173,8 @@ export class Balancer {
   }
 
   /**
-   * The others need not wait for a host that says it no longer holds anything; one that cannot say so is detected after
-   * its silence.
+   * The others need not wait for a host that reports it no longer holds anything; one that cannot report that is
+   * detected after its silence.
    */
   async #farewell(): Promise<void> {
     const untilMs = this.#nowMs() + FAREWELL_LIMIT_MS;
@@ -239,7 +239,7 @@ export class Balancer {
     const heard = peers.size;
     const inputs: Input[] = [input];
     for (let next = inputs.shift(); next !== undefined; next = inputs.shift()) {
-      // Read after the input came: never younger than what it tells.
+      // Read after the input arrived, so that it never predates the input.
       const effects = step(this.#state, next, this.#nowMs());
       inputs.push(...carryOutStep(effects, (effect) => this.#carryOut(effect, inputs)));
     }
@@ -323,7 +323,7 @@ export class Balancer {
     });
   }
 
-  /** @returns false = it failed; the log says why */
+  /** @returns false = it failed; the log has the reason */
   #attempt(action: () => unknown): boolean {
     try {
       action();
@@ -347,7 +347,7 @@ export class Balancer {
     );
   }
 
-  /** A host that was stopped gives the filter no orders, which would tell that its tables are gone. */
+  /** A host that was stopped gives the filter no orders, which would reveal that its tables are gone. */
   #look(nowMs: number): void {
     if (nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
     this.#lookedAtMs = nowMs;

@@ -2,12 +2,12 @@ import type { Effect, Input } from "../core/inputs.ts";
 
 /**
  * Carries the effects of a step out in their order. When one fails, those that rest on it are left out: nothing more is
- * armed, sent or asked for, and a plan counts as refused by the kernel, so that it is tried again. Who asked is still
+ * armed, sent or asked for, and a plan counts as refused by the kernel, so that it is tried again. The caller is still
  * answered. The lease is closed where it should have been opened or closed: what it points at is not what the
  * convergence takes it for.
  *
  * @param carryOut false = it failed
- * @returns what the convergence has to be told then
+ * @returns the resulting inputs for the convergence
  */
 export function carryOutStep(effects: readonly Effect[], carryOut: (effect: Effect) => boolean): Input[] {
   const refused: Input[] = [];

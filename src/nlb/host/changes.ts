@@ -77,7 +77,7 @@ function normalAddress(text: string, field: string): string {
   return addressText(addressBytes(text, field));
 }
 
-/** @throws MusterError saying what has to be done first */
+/** @throws MusterError that explains what has to be done first */
 function refuseRemoval({ primaryAddress, additionalAddresses, rules }: ClusterParameters, address: string): void {
   const refusal = (problem: string): MusterError => invalid("address", problem);
   if (address === primaryAddress)
@@ -116,9 +116,9 @@ function positionOf(rules: readonly PortRule[], key: string): number {
 }
 
 /**
- * What a host has to say about rules goes with the rules, also when what they match is changed.
+ * A host's settings follow the rules, also when what they match is changed.
  *
- * @param added a rule that is new, and this host's word about it
+ * @param added a rule that is new, and this host's settings for it
  * @throws MusterError when one of the cluster's addresses is dedicated here
  */
 export function hostAfter(
@@ -157,12 +157,12 @@ export function changedHost(
 export function whoIsRight(
   peers: readonly { readonly host: HostId; readonly heartbeat: Pick<Heartbeat, "map"> }[],
 ): HostId | null {
-  // Who has no map tells the counter of its last one.
+  // A host without a map reports the counter of its last one.
   const serves = ({ heartbeat }: (typeof peers)[number]): number => Number(heartbeat.map.proposer !== 0);
   return [...peers].sort((a, b) => serves(b) - serves(a) || a.host - b.host)[0]?.host ?? null;
 }
 
-/** What of a snapshot says who is in the map, and who drains. */
+/** The parts of a snapshot that show which hosts are in the map, and which are draining. */
 type Seen = Pick<BalancerSnapshot, "self" | "mode" | "map" | "mapParameters"> & {
   readonly peers: readonly { readonly host: HostId; readonly heartbeat: Pick<Heartbeat, "isDraining"> }[];
 };

@@ -14,7 +14,7 @@ import type { ConnectionList } from "./facade.ts";
 const SOCKET_TABLES = ["/proc/net/tcp", "/proc/net/tcp6"] as const;
 /** A little more than the shortest pause, as a timer may fire early. */
 const CHECK_EVERY_MS = PAUSE_MIN_MS + 10;
-/** If a count takes longer, whoever asked sees the one before. */
+/** If a count takes longer, the caller gets the one before. */
 const ASKED_LIMIT_MS = 500;
 
 /** Looks again and again at what is open here. */
@@ -72,7 +72,7 @@ export class ConnectionCounter {
     };
   }
 
-  /** Counts for somebody who wants to see the numbers, unless that was just done. */
+  /** Counts on request, unless that was just done. */
   async refresh(): Promise<void> {
     await Promise.race([this.#countIfDue(true), sleep(ASKED_LIMIT_MS, undefined, { ref: false })]);
   }
@@ -82,7 +82,7 @@ export class ConnectionCounter {
     this.#timer = setTimeout(() => void this.#countIfDue(false).then(() => this.#later()), CHECK_EVERY_MS);
   }
 
-  /** A count begins when the last one has been told: of two that come after something, the second knows of it. */
+  /** A count starts only after the previous one was reported, so the second report after an event reflects it. */
   async #countIfDue(isAsked: boolean): Promise<void> {
     const situation = this.#situation();
     if (this.#pace.isDue(situation, isAsked, monotonicMs()))

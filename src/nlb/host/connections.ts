@@ -5,11 +5,11 @@ import type { ClusterParameters, PortRule } from "../core/parameters.ts";
 import { ruleKey, ruleSeed, virtualAddresses } from "../core/parameters.ts";
 import type { TrackedConnection } from "../filter/xdp-connections.ts";
 
-/** Connections of TCP that are open on this host to virtual addresses, from what the kernel tells: pure. */
+/** Parses the kernel's lists of open TCP connections to virtual addresses. Pure. */
 
 /** Sockets that wait for no more data do not count. */
 const OVER = { listen: "0A", timeWait: "06", close: "07" } as const;
-/** Of a tracked connection of which both sides have said that they end. */
+/** States of a tracked connection that both sides have closed. */
 export const ENDED: readonly string[] = ["LAST_ACK", "TIME_WAIT", "CLOSE"];
 /** What no rule covers. */
 export const DEFAULT_RULE_KEY = "default";
@@ -25,8 +25,7 @@ export interface OpenConnection {
 }
 
 /**
- * `/proc/net/tcp` or `/proc/net/tcp6` as text; only what is for these addresses is looked at, as there may be many
- * others.
+ * `/proc/net/tcp` or `/proc/net/tcp6` as text; only what is for these addresses is parsed, as there may be many others.
  */
 export function parseSockets(text: string, virtual: readonly string[]): OpenConnection[] {
   const byHex = new Map(virtual.flatMap((address) => hexOf(address).map((hex) => [hex, address] as const)));

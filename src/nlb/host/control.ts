@@ -11,7 +11,7 @@ import type { Others } from "./others.ts";
 import type { Trial } from "./trial.ts";
 import { Turns } from "./turns.ts";
 
-/** The host is as it was told to be: since now, or already. */
+/** The host has reached the requested state, or was already in it. */
 const DONE: readonly number[] = [ReturnCode.ok, ReturnCode.already, ReturnCode.drainStop];
 /** Among deadlines, that of the whole host; no key of a rule is empty. */
 const HOST = "";
@@ -22,7 +22,7 @@ export class HostControl {
   readonly #others: Others;
   readonly #cluster: () => ClusterParameters;
   readonly #log: (line: string) => void;
-  /** By key of the rule: when draining is ended, whatever is open. */
+  /** Drain deadlines by rule key. They apply even if connections are open. */
   readonly #deadlines = new Map<string, NodeJS.Timeout>();
   /** Of commands: a deadline that comes while it is undone does not count. */
   readonly #turns = new Turns();

@@ -13,7 +13,7 @@ const PART = { awaited: 1 / 10, unawaited: 1 / 1_000 } as const;
 const COUNTS_AFTER_MAP = 3;
 
 /**
- * When open connections are counted: pure. A count reads every connection that ended in the last minutes, so on a busy
+ * When open connections are counted: pure. A count reads every connection that closed in the last minutes, so on a busy
  * host frequent counts cost more than the filter does. A late count is safe, because the convergence does not trust one
  * from before a drain or a loss of buckets.
  */
@@ -23,7 +23,7 @@ export class CountingPace {
   #map: string | null = null;
   #countsInMap = 0;
 
-  /** @param isAsked somebody wants to see the numbers */
+  /** @param isAsked a client has requested the numbers */
   isDue({ isDraining, map }: CountingSituation, isAsked: boolean, nowMs: number): boolean {
     const pausedMs = nowMs - this.#endedMs;
     if (pausedMs < Math.max(PAUSE_MIN_MS, this.#tookMs / PART.awaited)) return false;
@@ -31,7 +31,7 @@ export class CountingPace {
     return pausedMs >= Math.min(UNAWAITED_PAUSE_MAX_MS, this.#tookMs / PART.unawaited);
   }
 
-  /** A count that began in this situation has ended. */
+  /** A count that began in this situation has finished. */
   counted({ map }: CountingSituation, startedMs: number, nowMs: number): void {
     this.#countsInMap = map === this.#map ? this.#countsInMap + 1 : 1;
     this.#map = map;

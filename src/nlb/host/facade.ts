@@ -16,7 +16,7 @@ export type { HostView, NlbEvent, RuleView } from "../core/views.ts";
 export interface NlbFacade {
   readonly configuration: BalancedHost;
   status(): Promise<NlbStatus>;
-  /** Listeners are told when something that people see is different. @returns what ends it */
+  /** Notifies listeners when the visible status changes. @returns the unsubscribe function */
   onChange(listener: () => void): () => void;
   snapshot(): Promise<BalancerSnapshot>;
   /** The map with this hash, if this host has it. */
@@ -70,11 +70,11 @@ export interface NlbFacade {
    * its log.
    */
   leave(clusterId: string): Promise<void>;
-  /** From another host: these have left the cluster, so nobody misses them. */
+  /** From another host: these have left the cluster, so they are not reported as missing. */
   forget(clusterId: string, hosts: readonly HostId[]): void;
-  /** This host is about to leave: the others are told, and do not miss it. */
+  /** Notifies the other hosts that this one is leaving, so that they do not report it as missing. */
   announceLeaving(): Promise<void>;
-  /** The answer to {@link leave} has been sent: the process may end. */
+  /** The answer to {@link leave} has been sent: the process may exit. */
   hasLeft(): void;
   /** @returns what an administrator carries to a machine that is to join */
   issueToken(validMs: number): Promise<{ readonly token: string; readonly expiresAtWallMs: number }>;
@@ -175,7 +175,7 @@ export type ClusterChange =
 export interface ClusterChangeOutcome {
   readonly before: ClusterParameters;
   readonly after: ClusterParameters;
-  /** Which hosts have it now; of a dry run, who would be told. */
+  /** The hosts that have the change, or in a dry run would receive it. */
   readonly hosts: readonly HostOutcome[];
   /** Parts of rules that would change hands, by rule, from the code that decides; null = there is no map now. */
   readonly moves: Readonly<Record<string, number>> | null;
@@ -184,7 +184,7 @@ export interface ClusterChangeOutcome {
 export interface Dismissal {
   /** Those that were asked to leave; of a dry run without a code. */
   readonly hosts: readonly HostOutcome[];
-  /** Not heard now: they are in no list any more, but a machine that comes back is still a host. */
+  /** Unreachable hosts. They are no longer listed, but a machine that comes back is still a host. */
   readonly silent: readonly { readonly host: HostId; readonly name: string }[];
 }
 

@@ -143,7 +143,9 @@ export function readIdentity(directory: string): KeyPair {
   return readKeyPair(hostPaths.certificate(directory), hostPaths.certificateKey(directory), remedy);
 }
 
-/** Makes the directory of a host; the file that says it is one comes last. @throws MusterError; nothing is left then */
+/**
+ * Makes the directory of a host; the file that marks it as one comes last. @throws MusterError; nothing is left then
+ */
 export async function makeBalancedHost(
   directory: string,
   file: BalancedHost,

@@ -9,7 +9,7 @@ import type { Forecast, RuleForecast } from "../core/views.ts";
 import type { BalancerSnapshot } from "./messages.ts";
 import type { Trial } from "./trial.ts";
 
-/** What a host, by what it says now, would bring into a map. */
+/** What a host, according to its current reports, would bring into a map. */
 interface Standing extends HostLifecycle {
   readonly isRunning: boolean;
   readonly isDraining: boolean;

@@ -6,7 +6,7 @@ import type { HostView, NlbStatus, RuleView } from "./facade.ts";
 export interface NlbHealth {
   readonly level: HealthLevel;
   readonly broken: readonly HealthLine[];
-  /** What the loss of one host would end. */
+  /** Outages that the loss of one host would cause. */
   readonly risks: readonly HealthLine[];
   /** Hosts that an administrator has drained, stopped or suspended. They are not faults. */
   readonly maintenance: readonly HealthLine[];
@@ -33,7 +33,7 @@ function isInMaintenance({ state }: HostView): boolean {
   return state === "draining" || state === "stopped" || state === "suspended";
 }
 
-/** Out of what people are shown anyway, so that both say the same. */
+/** Derives health from the displayed status, so that the two always agree. */
 export function nlbHealth({ hosts, rules, map }: NlbStatus): NlbHealth {
   const isSettling = hosts.some(isOnItsWay);
   const served = rules.filter(({ rule }) => rule.mode !== "disabled");
@@ -43,7 +43,7 @@ export function nlbHealth({ hosts, rules, map }: NlbStatus): NlbHealth {
     ...(hosts.every(isInMaintenance)
       ? [{ text: "No host accepts new connections.", command: maintenance[0]?.command ?? null }]
       : []),
-    // Until there is a map, nobody can have a share.
+    // Until there is a map, no host can have a share.
     ...(map === null || isSettling ? [] : served.flatMap((rule) => brokenRule(hosts, rule))),
   ];
   const risks = isSettling ? [] : risksOf(hosts, served);
@@ -51,7 +51,7 @@ export function nlbHealth({ hosts, rules, map }: NlbStatus): NlbHealth {
   return { level, broken, risks, maintenance };
 }
 
-/** What ends by itself is no fault. */
+/** A transient state is not a fault. */
 function isOnItsWay({ state, reason }: HostView): boolean {
   return state === "converging" && ["none", "listening", "yielded"].includes(reason);
 }

@@ -26,7 +26,7 @@ export class HeartbeatSocket {
   #sendFailures = 0;
   #said = "";
 
-  /** @param onOpen told when {@link isOpen} has changed */
+  /** @param onOpen called when {@link isOpen} has changed */
   constructor(
     port: number,
     onMessage: (bytes: Uint8Array, from: string) => void,
@@ -144,8 +144,8 @@ export class HeartbeatSocket {
 }
 
 /**
- * A group of the site's own range, from the last bytes of the primary address; clusters that share one are told apart
- * by their key.
+ * A group of the site's own range, from the last bytes of the primary address; clusters that share one are
+ * distinguished by their key.
  */
 function groupOf(primary: string): string {
   const [c = "0", d = "1"] = primary.includes(":") ? [] : primary.split(".").slice(2);

@@ -5,8 +5,7 @@ import { EngineFilter } from "../filter/xdp-filter.ts";
 import { readBalancedHost, readLife } from "./files.ts";
 
 /**
- * Takes away what a host that ended without a word left in the kernel, where no later life will. Nothing of the host
- * may run.
+ * Removes what a crashed host left in the kernel, where no later incarnation will. Nothing of the host may run.
  *
  * @returns false = there is nothing of it
  * @throws MusterError when the directory, the adapter or the kernel cannot be used
@@ -23,8 +22,8 @@ export async function clearLeftovers(directory: string, log: (line: string) => v
     log,
   );
   const left = filter.leftover().incarnation;
-  // A later one is another cluster's, which has the adapter by now; an earlier one is ours, if the last life ended
-  // before it had begun.
+  // A later one is another cluster's, which has the adapter by now; an earlier one is ours, if the last incarnation
+  // exited during startup.
   if (left === null || left > incarnation) return false;
   // The addresses first: without the filter every packet would be answered.
   const adapter = await ClusterAdapter.open(

@@ -27,7 +27,7 @@ export interface BalancerOptions {
   readonly incarnation: number;
   readonly persisted: Mode | null;
   readonly engine: FilterEngine;
-  /** Real-time priority of the thread, 1 to 99; null = as everything else. Where it is refused, the log says so. */
+  /** Real-time priority of the thread, 1 to 99; null = as everything else. Where it is refused, that is logged. */
   readonly realTimePriority: number | null;
 }
 
@@ -73,7 +73,7 @@ export type FromBalancer =
       readonly next: string | null;
     }
   | { readonly kind: "log"; readonly line: string }
-  /** It could not start; the thread ends. */
+  /** It could not start; the thread exits. */
   | { readonly kind: "failed"; readonly error: ReturnType<MusterError["toBody"]> };
 
 /** All of it is plain data. */

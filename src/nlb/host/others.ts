@@ -14,7 +14,7 @@ const FORGET_NAMES_MS = 60_000;
 export type Asked<Answer> = { readonly answer: Answer } | { readonly problem: string };
 type Heard = BalancerSnapshot["peers"];
 
-/** The other hosts by their ids: where they are is what their heartbeats say. */
+/** The other hosts by ID. Their addresses come from their heartbeats. */
 export class Others {
   readonly #peers: Peers;
   readonly #names = new Map<HostId, { readonly name: string; readonly atMs: number }>();
@@ -80,7 +80,7 @@ export class Others {
     return Promise.all(outcomes);
   }
 
-  /** So that they do not miss them. One that does not hear of it goes on to miss them: nothing else depends on it. */
+  /** Best effort: a host that is not notified only continues to list them as missing. */
   async tellThatLeft(heard: Heard, hosts: readonly HostId[], clusterId: string): Promise<void> {
     const rest = heard.filter(({ host }) => !hosts.includes(host));
     await Promise.all(rest.map(({ host }) => this.ask(heard, host, "POST", "/v1/nlb/forget", { clusterId, hosts })));

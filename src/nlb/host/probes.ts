@@ -12,8 +12,8 @@ const OUTPUT_CHARACTERS_MAX = 4_096;
 const WELL: Health = { isHealthy: true, capacity: 100, reason: null };
 
 /**
- * Looks at the applications behind the rules, each at its own pace. A host that is not healthy for a rule drains itself
- * from it, and comes back when the probe says so; a metric makes its share smaller.
+ * Checks the applications behind the rules, each at its own pace. A host that is not healthy for a rule drains itself
+ * from it, and comes back when the probe succeeds; a metric makes its share smaller.
  */
 export class Probes {
   readonly #onHealth: (rule: string, health: Health) => void;
@@ -24,7 +24,7 @@ export class Probes {
     this.#onHealth = onHealth;
   }
 
-  /** Starts, continues with and ends probes so that they are those of the rules. */
+  /** Starts and stops probes to match the rules. */
   use(cluster: ClusterParameters): void {
     const wanted = new Map(
       cluster.rules
@@ -46,7 +46,7 @@ export class Probes {
     return this.#known.get(rule) ?? WELL;
   }
 
-  /** Tells what is known to a balancer that has just begun: what does not change is told once only. */
+  /** Sends the current results to a new balancer, because otherwise only changes are sent. */
   repeat(): void {
     for (const [rule, health] of this.#known) this.#onHealth(rule, health);
   }
@@ -61,7 +61,7 @@ export class Probes {
     let health = WELL;
     let isOver = false;
     const update = (change: Partial<Health>): void => {
-      // What was on its way when the probe was ended no longer counts: no later one would undo it.
+      // Discard a result that arrives after the probe was stopped: no later one would correct it.
       if (!isOver) this.#tell(key, (health = { ...health, ...change }));
     };
     const stops = [
@@ -77,7 +77,7 @@ export class Probes {
         ? null
         : every(metric.intervalMs, async () => {
             const capacity = await measure(metric);
-            // A metric that says nothing takes nothing away: the probe is there for that.
+            // A metric without a result does not reduce the share. Failures are for the probe to detect.
             if (capacity !== null) update({ capacity });
           }),
     ];
@@ -100,7 +100,7 @@ function textOf({ probe, metric }: PortRule): string {
   return JSON.stringify([probe, metric]);
 }
 
-/** The next one only when the last one has ended. */
+/** Schedule the next check only after this one has finished. */
 function every(intervalMs: number, action: () => Promise<void>): () => void {
   let isStopped = false;
   let timer: NodeJS.Timeout | undefined;
@@ -175,7 +175,7 @@ function run(
   timeoutMs: number,
 ): Promise<{ readonly problem: string | null; readonly output: string }> {
   return new Promise<{ readonly problem: string | null; readonly output: string }>((resolve) => {
-    // A group of its own: what the shell has started ends with it.
+    // Use a separate process group, so that the shell's children are killed with it.
     const child = spawn("sh", ["-c", command], { detached: true, stdio: ["ignore", "pipe", "pipe"] });
     if (child.pid !== undefined) becomeOrdinary(child.pid);
     const said = { stdout: "", stderr: "" };
@@ -210,6 +210,6 @@ function endGroup(group: number | undefined): void {
   try {
     if (group !== undefined) process.kill(-group, "SIGKILL");
   } catch {
-    // It has ended by itself.
+    // The process has already exited.
   }
 }

@@ -6,22 +6,22 @@ import type { BalancerSnapshot } from "./messages.ts";
 /** Another host of the cluster, as it was heard last. */
 export interface KnownHost {
   readonly id: HostId;
-  /** null = it has not said yet. */
+  /** null = not reported yet. */
   readonly name: string | null;
   readonly address: string | null;
   readonly incarnation: number;
   readonly heardAtWallMs: number;
-  /** Its last heartbeat said that it had let everything go: it was stopped, and did not fail. */
+  /** Its last heartbeat reported that it had released everything: it was stopped, and did not fail. */
   readonly hasStopped: boolean;
-  /** It has left the cluster, or is about to: who is not heard any more then is not missed. */
+  /** The host has left the cluster or is about to, so its silence is expected. */
   readonly isLeaving: boolean;
 }
 
 type Heard = Pick<BalancerSnapshot, "peers">;
 
 /**
- * All other hosts that were heard and have not left the cluster. Heartbeats tell of those that live; one that is dead
- * would be in no list, and nobody would miss it. Kept on the disk: this host may be restarted meanwhile.
+ * All other known hosts that have not left the cluster. Heartbeats only reveal live hosts, so a dead one would
+ * otherwise go unnoticed. Stored on disk to survive restarts.
  */
 export class Roster {
   readonly #path: string;
@@ -36,7 +36,7 @@ export class Roster {
     this.#silent = new Set(this.#hosts.keys());
   }
 
-  /** @returns those that are not heard any more since the last look, and have not left */
+  /** @returns the hosts that have gone silent since the last check without leaving */
   look({ peers }: Heard, names: ReadonlyMap<HostId, string>, wallMs = Date.now()): readonly KnownHost[] {
     const hosts = new Map(this.#hosts);
     for (const { host: id, address, incarnation, heartbeat, heardAgoMs } of peers) {
@@ -65,7 +65,7 @@ export class Roster {
     return [...this.#hosts.values()].filter(({ id }) => this.#silent.has(id)).sort((a, b) => a.id - b.id);
   }
 
-  /** They have left the cluster. One that is still heard is forgotten when it ends. */
+  /** They have left the cluster. One that is still heard is forgotten when it stops. */
   forget(ids: readonly HostId[]): void {
     const hosts = new Map(this.#hosts);
     for (const id of ids) {

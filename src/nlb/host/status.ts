@@ -42,7 +42,7 @@ export function statusOf(
     ...snapshot.peers.map(({ host, address, heartbeat, heardAgoMs, isMutual }) => {
       // A heartbeat that does not name this host's incarnation may be a recording.
       const state = isMutual || !isWell(heartbeat.state) ? heartbeat.state : "converging";
-      // It wants to be in, and is kept out: its heartbeats say what it wants, and this host's map what counts.
+      // The peer cannot join: the parameters in its heartbeats differ from those of this host's map.
       const differs =
         heartbeat.reason === "none" && map !== null && !members.has(host) && heartbeat.wanted !== map.parameters;
       const reason = differs ? "parametersDiffer" : heartbeat.reason;
@@ -83,7 +83,7 @@ export function statusOf(
 /** A host that is silent for less may only be rebooting, so its removal is not the next step. */
 const GONE_AFTER_MS = 3_600_000;
 
-/** What is missing is shown: a host that is dead says nothing itself. */
+/** Lists a silent host, which cannot report its own state. */
 function silentView(
   { id, name, address, heardAtWallMs, hasStopped }: KnownHost,
   wallMs: number,
@@ -119,7 +119,7 @@ export function inWords(ms: number): string {
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }
 
-/** Weights and priorities as hosts say them now: one that changes no owner makes no new map. */
+/** Weights and priorities as hosts report them now: one that changes no owner makes no new map. */
 function valuesNow({ self, reports, wanted, peers }: BalancerSnapshot, place: number): ReadonlyMap<HostId, number> {
   const said = peers.filter(({ heartbeat }) => heartbeat.wanted === wanted);
   const all = [[self.host, reports] as const, ...said.map(({ host, heartbeat }) => [host, heartbeat.rules] as const)];
@@ -176,7 +176,7 @@ function isWell(state: HostState): boolean {
   return state === "converged" || state === "default";
 }
 
-/** What the heartbeats of another host say; it can say more itself. */
+/** Explains another host's state from its heartbeats. That host has more details. */
 function whyNot(host: HostId, state: HostState, reason: OutReason, other: HostId): HostView["why"] {
   if (state === "stopped")
     return { text: "It serves no clients until it is started.", next: `muster nlb host start ${host}` };

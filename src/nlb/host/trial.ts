@@ -16,7 +16,7 @@ export interface Trial extends HostLifecycle {
   readonly isDraining: boolean;
   /** Of its parameters. */
   readonly wanted: Digest;
-  /** What it would say of each rule of these, in canonical order. */
+  /** The report that the host would send for each rule, in canonical order. */
   readonly reports: readonly RuleReport[];
 }
 

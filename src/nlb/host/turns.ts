@@ -11,7 +11,7 @@ export class Turns {
     return turn;
   }
 
-  /** Within a turn: other hosts are told of a change, and wait for no other one meanwhile. */
+  /** Within a turn: other hosts are notified of a change, and wait for no other one meanwhile. */
   async tell<Result>(action: () => Promise<Result>): Promise<Result> {
     this.#isTelling = true;
     try {
@@ -22,8 +22,8 @@ export class Turns {
   }
 
   /**
-   * For what another host tells. Two that tell each other would both wait until neither counts on the other,
-   * and then each do what the other had wanted: so both are refused, and know it.
+   * Handles a change from another host. Two hosts that send each other changes would both time out and then apply the
+   * other's change, so both are refused instead.
    *
    * @throws MusterError MUSTER_BUSY
    */

@@ -6,7 +6,7 @@ import { virtualAddresses } from "../core/parameters.ts";
 import type { BalancerSnapshot } from "./messages.ts";
 import type { Peers } from "./peers.ts";
 
-/** A host tells so many others: they are seldom gone at once. */
+/** The number of peers that a host reports to. They rarely fail together. */
 const CONFIDANTS = 2;
 /** A host that is silent as a host, but answers its API, may still serve: it is asked again so often. */
 const ASK_AGAIN_MS = 1_000;
@@ -25,9 +25,9 @@ export interface WaitingClientsOptions {
 }
 
 /**
- * Frees clients that have sent a request and wait for a host that is gone. Each host tells the next two of its map
- * which of its connections stand still. They end those connections when the host has left the map, its lease has
- * certainly run out, and its API does not answer either. A client that is told so asks again, and another host answers.
+ * Frees clients that have sent a request and wait for a host that is gone. Each host reports to the next two of its map
+ * which of its connections are idle. They reset those connections when the host has left the map, its lease has
+ * certainly run out, and its API does not answer either. The client then retries, and another host answers.
  */
 export class WaitingClients {
   readonly #options: WaitingClientsOptions;
@@ -126,7 +126,7 @@ export class WaitingClients {
     const body = { host: self.host, connections: Buffer.from(datagram).toString("base64") };
     for (const host of next.slice(0, CONFIDANTS)) {
       const address = this.#addresses.get(host);
-      // What is lost is told again.
+      // A lost report is sent again.
       if (address !== undefined) this.#options.peers.ask(address, "POST", PATH, body).catch(() => undefined);
     }
   }

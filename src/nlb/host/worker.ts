@@ -6,7 +6,8 @@ import { Balancer } from "./balancer.ts";
 import type { BalancerOptions, FromBalancer, ToBalancer } from "./messages.ts";
 
 /**
- * The thread of a balancer. An error that it cannot handle ends it: the kernel's lease runs out, and its host says why.
+ * The thread of a balancer. An error that it cannot handle stops it: the kernel's lease runs out, and its host logs
+ * why.
  */
 
 const port = parentPort!;

@@ -4,7 +4,7 @@ import type { Changes, CimClass, CimPart, CimPath, CimProperty, CimValue } from 
 import { readValue, sameName } from "./raw.ts";
 import type { Raw } from "./raw.ts";
 
-/** An object as tools see it: what the API answered, and the class that says how to read it. */
+/** An object as tools see it: what the API answered, and the class that defines how to read it. */
 export interface CimObject {
   readonly of: CimClass;
   readonly view: unknown;

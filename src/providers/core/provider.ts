@@ -21,7 +21,7 @@ import type { Raw } from "./raw.ts";
 import { parseQuery } from "./wql.ts";
 import type { Query } from "./wql.ts";
 
-/** How the cluster is asked and changed: its API, with the rights of whoever asks. The path is below its version. */
+/** How the cluster is asked and changed: its API, with the rights of the caller. The path is below its version. */
 export type Ask = (
   method: Request["method"] | "GET",
   path: string,
@@ -100,7 +100,7 @@ export class Provider {
     return found.flat();
   }
 
-  /** What happened after something else, asked for anew each time. @param key null = the newest alone */
+  /** The events after a given one, queried each time. @param key null = the newest alone */
   async happened(of: CimClass, key: string | null): Promise<CimObject[]> {
     if (of.after === undefined) throw notPossible(`Subscribing to ${of.name}`, of);
     const found = await of.after((path) => this.#answerOf("GET", path) as Promise<never>, key);
@@ -294,7 +294,7 @@ export class Provider {
     return this.object(namespace, path);
   }
 
-  /** As long as the caller wants; what is not done by then goes on. */
+  /** Waits as long as the caller wants. Unfinished work continues afterwards. */
   async #wait(method: CimMethod, given: Given, look: () => Promise<CimObject>): Promise<void> {
     const seconds = Math.min(WAIT_MAX_S, Number(given["TimeOut"] ?? 0));
     if (method.isDone === undefined) return;

@@ -26,7 +26,7 @@ export function readValue(typed: CimTyped, raw: Raw): CimValue {
   if (raw === null) return null;
   if (typed.isArray === true) {
     const items = Array.isArray(raw) ? (raw as readonly string[]) : [raw as string];
-    // One blank stands for nothing where a tool cannot say so.
+    // A single space means empty, for tools that cannot send an empty value.
     return items.filter((item) => !isBlank(item)).map((item) => readText(typed, item));
   }
   if (typed.type === "instance") return isPart(raw) ? partOf(raw) : refuse(typed, raw);
@@ -75,7 +75,7 @@ function isPart(raw: Raw): raw is RawPart {
   return typeof raw === "object" && raw !== null && "values" in raw && "className" in raw;
 }
 
-/** What it is meant to be is known to whoever has the present values. */
+/** The code that has the current values determines the type. */
 function partOf({ className, values }: RawPart): CimPart {
   const texts = [...values].flatMap(([name, raw]): [string, string | readonly string[]][] =>
     typeof raw === "string" || Array.isArray(raw) ? [[name, raw as string | readonly string[]]] : [],

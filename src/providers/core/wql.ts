@@ -247,7 +247,7 @@ function holds(value: CimValue, operator: Operator, wanted: Literal): boolean {
   }
 }
 
-/** `%` is any text, `_` any character. It never looks at a place more than once for each `%`. */
+/** `%` is any text, `_` any character. It never reads a position more than once for each `%`. */
 export function isLike(text: string, pattern: string): boolean {
   let [at, inPattern, star, from] = [0, 0, -1, 0];
   while (at < text.length) {

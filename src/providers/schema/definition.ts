@@ -54,7 +54,7 @@ export interface Written {
 
 export interface CimProperty<View = unknown> extends CimTyped {
   readonly isKey?: true;
-  /** Of a key that says nothing here: what every object has there, whatever tools write. */
+  /** The fixed value of a key that has no meaning here. The value that a tool sends is ignored. */
   readonly only?: string;
   /** Absent = read-only. */
   readonly written?: Written;

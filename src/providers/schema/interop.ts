@@ -32,7 +32,7 @@ interface Kept {
   readonly values: PropertyBag;
 }
 
-/** Objects that only say something, for subscriptions to refer to. */
+/** Objects that only hold data, for subscriptions to refer to. */
 function keptClass(name: string, about: string, needed: CimTyped, others: readonly CimTyped[]): CimClass<Kept> {
   const keyOf = (object: string): string => `${FOLDER}/${name}/${object}`;
   const written = (one: CimTyped): CimProperty<Kept> => ({

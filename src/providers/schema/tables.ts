@@ -4,7 +4,7 @@ import type { CimProperty, CimType, CimValue } from "./definition.ts";
 
 /** Properties of classes from the tables in which they are declared for every other interface. */
 
-/** What tools know by another name or type than the table says. */
+/** What tools know by another name or type than in the table. */
 export interface Renamed {
   readonly name?: string;
   readonly type?: CimType;
@@ -37,7 +37,7 @@ function propertyOf<View extends WithProperties>(
   { name = definition.name, type = typeOf(definition) }: Renamed,
 ): CimProperty<View> {
   const { toTool, toApi } = conversions(definition, type);
-  // No value = as if nobody had ever set it.
+  // No value resets the property to its default.
   const written = (value: CimValue): unknown => (value === null ? definition.default : toApi(value));
   return {
     name,

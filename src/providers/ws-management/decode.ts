@@ -12,7 +12,7 @@ export interface Message {
   readonly id: string;
   readonly resourceUri: string;
   readonly selectors: readonly (readonly [name: string, value: string | CimPath])[];
-  /** From `__cimnamespace`; null = the client says none. */
+  /** From `__cimnamespace`; null = not specified. */
   readonly namespace: string | null;
   /** The one property that it is about; null = it is about the whole object. */
   readonly fragment: string | null;
@@ -20,9 +20,9 @@ export interface Message {
   readonly bytesMax: number;
   /** The subscription that it is about. */
   readonly identifier: string;
-  /** How long the client waits for an answer, s; null = it does not say. */
+  /** How long the client waits for an answer, s; null = not specified. */
   readonly patienceS: number | null;
-  /** A header that the client insists on, and nobody here knows. */
+  /** A header that the client requires and this server does not understand. */
   readonly notUnderstood: string | null;
   readonly body: XmlElement | null;
 }

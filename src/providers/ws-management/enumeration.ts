@@ -12,7 +12,7 @@ import type { List } from "./lists.ts";
 
 /** Lists in pages. The last objects and the end of the list come together: clients read an empty page as an error. */
 
-/** When a client does not say how many it wants: with one at a time, some start a program for each. */
+/** When a client does not specify how many it wants: with one at a time, some start a program for each. */
 const ELEMENTS_DEFAULT = 100;
 const ELEMENTS_MAX = 32_000;
 /** What is around the objects. */
@@ -74,7 +74,7 @@ function nextPage(asked: Asked, list: List, most: number): Page {
   for (const object of list.objects.slice(0, most)) {
     const item = itemOf(list, object, naming);
     bytesLeft -= Buffer.byteLength(item);
-    // One at least: otherwise nobody gets any further.
+    // Return at least one item, so that the client makes progress.
     if (bytesLeft < 0 && count > 0) break;
     items += item;
     count += 1;

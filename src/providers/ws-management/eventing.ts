@@ -66,7 +66,7 @@ export async function heard(asked: Asked, id: string, subscription: Subscription
   const seconds = Math.min(PATIENCE_MAX_S, own ?? PATIENCE_DEFAULT_S);
   const untilMs = nowMs() + seconds * 1_000;
   let { after } = subscription;
-  // Whoever asks twice at once must not be told that there is no such subscription.
+  // A concurrent request must still find the subscription.
   lists.keep(id, subscription, nowMs());
   for (;;) {
     const all = (await provider.happened(of, after)).slice(0, most);
@@ -80,7 +80,7 @@ export async function heard(asked: Asked, id: string, subscription: Subscription
       );
     if (nowMs() >= untilMs) throw new MusterError("MUSTER_CIM_NOTHING_NEW", { seconds });
     await sleepMs(LOOK_EVERY_MS);
-    // Somebody has ended it meanwhile.
+    // The subscription was cancelled in the meantime.
     if (!lists.has(id)) throw new MusterError("MUSTER_CIM_CONTEXT", { seconds: LIST_LASTS_MS / 1_000 });
   }
 }

@@ -42,7 +42,7 @@ export class Lists {
     return this.#lists.has(id);
   }
 
-  /** It is not there any more afterwards. @throws MusterError MUSTER_CIM_CONTEXT */
+  /** Removes the entry and returns it. @throws MusterError MUSTER_CIM_CONTEXT */
   take(id: string, nowMs: number): List | Subscription {
     this.#forget(nowMs);
     const found = this.#lists.get(id);

@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { chromium } from "playwright-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 
-/** A real browser that looks at a real cluster, and counts what an administrator has to click. */
+/** A real browser that connects to a real cluster, and counts what an administrator has to click. */
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 

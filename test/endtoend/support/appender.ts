@@ -33,7 +33,7 @@ export class Appender {
   /** Copies that are alive at this moment. */
   copies(): number[] {
     const found = listProcesses().filter(({ processId }) => this.#isCopy(processId));
-    // One look at /proc takes a while: the first may have ended before the last began. Alive at the end = all at once.
+    // One scan of /proc takes a while: the first may have exited before the last began. Alive at the end = all at once.
     const stillThere = found.filter(
       ({ processId, startTicks }) => readProcess(processId)?.startTicks === startTicks && this.#isCopy(processId),
     );

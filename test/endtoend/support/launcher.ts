@@ -198,7 +198,7 @@ export class Launcher {
     return result.json<Value>();
   }
 
-  /** Waits until every node is up and answers, and every role that shall be online is. */
+  /** Waits until every node is up and answers, and every role that is set to online is. */
   async healthy(limitMs = 60_000): Promise<void> {
     await until(
       "the cluster is healthy",

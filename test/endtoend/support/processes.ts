@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync, readlinkSync } from "node:fs";
 
-/** What /proc says. Everything that vanishes meanwhile is simply not there. */
+/** Reads /proc, ignoring processes that exit during the scan. */
 
 export interface ProcessInfo {
   readonly processId: number;

@@ -73,7 +73,7 @@ export class Sandbox {
     };
   }
 
-  /** Says what to look for at the end. */
+  /** Registers what to check for at the end. */
   remember(clusterId: string, directory: string): void {
     this.#clusterIds.add(clusterId);
     this.#directories.add(directory);
@@ -166,7 +166,7 @@ export class Sandbox {
     );
   }
 
-  /** Ends what a test that failed has left, so that it does not disturb the next one. */
+  /** Cleans up what a test that failed has left, so that it does not disturb the next one. */
   async killAll(): Promise<void> {
     for (let round = 0; round < 100 && this.processes().length > 0; round++) {
       for (const processId of this.processes()) kill(processId, "SIGKILL");

@@ -14,7 +14,7 @@ import { ServiceProcess } from "../../unit/monitor/service.ts";
 /** Runs in a host whose first process is systemd (../units.test.ts): its units are this file's alone. */
 
 const UNITS = "/etc/systemd/system";
-/** Says in a file that it runs, and which of its earlier copies it has seen alive. */
+/** Records in a file that it runs, and which of its earlier copies it has seen alive. */
 const PROGRAM = "/usr/local/sbin/counted";
 const COPIES = "/run/copies";
 const OVERLAP = "/run/overlap";
@@ -25,7 +25,7 @@ function sh(command: string): { readonly code: number | null; readonly text: str
   return { code: status, text: stdout + stderr };
 }
 
-/** A unit of its own for each test: systemd remembers how one has ended. */
+/** A unit of its own for each test: systemd remembers how one has exited. */
 function unit(name: string, ...lines: readonly string[]): string {
   const hasProgram = lines.some((line) => line.startsWith("ExecStart="));
   const text = ["[Service]", ...(hasProgram ? [] : [`ExecStart=${PROGRAM}`]), ...lines];
@@ -224,7 +224,7 @@ describe("when it ends, or somebody else has a hand in it", () => {
     const process_ = mainProcess("slow");
     const stopped = stop(resource);
     await until("it to stop", () => stateOf("slow") === "deactivating");
-    // Whoever starts it now cancels the cluster's job.
+    // Starting it now cancels the cluster's job.
     sh("systemctl start --no-block slow");
     await stopped;
     assert.equal(stateOf("slow"), "inactive");
@@ -314,7 +314,7 @@ describe("when its monitor or its service is gone", () => {
       if (fault === "stop monitor") process.kill(monitor, "SIGSTOP");
       if (fault === "kill monitor" || fault === "kill both") process.kill(monitor, "SIGKILL");
       if (fault !== "kill monitor" && fault !== "stop monitor") process.kill(first.processId, "SIGKILL");
-      // Nobody takes over: it has to end nevertheless.
+      // The unit must stop even though no node takes over.
       await until("the unit to end", () => ["inactive", "failed"].includes(stateOf(name)));
       assert.ok(process_ === 0 || !runs(process_));
       await second.started();

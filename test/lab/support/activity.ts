@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { LabHost } from "../../../src/lab/lab.ts";
 import { commandLine } from "../../../src/lab/processes.ts";
 
-/** What the processes of a host do while nobody asks anything of them. */
+/** Measures the activity of an idle host's processes. */
 
 export interface Activity {
   /** Of one core. */
@@ -13,7 +13,7 @@ export interface Activity {
 }
 
 export interface HostActivity extends Activity {
-  /** By process and thread: "node service.js/lease". Ended children are a thread of their parent. */
+  /** By process and thread: "node service.js/lease". Exited children are a thread of their parent. */
   readonly threads: ReadonlyMap<string, Activity>;
   /** Packets a second that left through each adapter. */
   readonly packets: readonly number[];
@@ -30,7 +30,7 @@ const NS_PER_TICK = 1e7;
 const STAT_CHILDREN_USER = 16;
 const STAT_CHILDREN_SYSTEM = 17;
 
-/** @param nameOf what a process is called, by its command line; null = it is none of those that are looked at */
+/** @param nameOf what a process is called, by its command line; null = ignore it */
 export async function activityOf(
   hosts: readonly LabHost[],
   seconds: number,
@@ -86,7 +86,7 @@ function threadsOf(host: LabHost, nameOf: (line: string) => string | null): Read
         switches: 0,
       });
     } catch (error) {
-      // It has ended meanwhile; its parent has its time.
+      // The process has exited, and its time is counted in its parent.
       if (!["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
     }
   }

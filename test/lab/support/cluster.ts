@@ -41,7 +41,7 @@ export class LabCluster {
       for (const module of options.resourceTypes ?? []) cluster.#giveResourceType(host, module);
     const [first = "n1", ...others] = options.nodes ?? lab.hosts.map((host) => host.name);
     await cluster.muster(first, "cluster", "create", "--name", "lab", "--profile", options.profile ?? "standard");
-    // Nothing that a test does, or a busy machine while nodes join, shall be what keeps a node from having roles.
+    // Neither test faults nor a busy machine may quarantine a node.
     await cluster.api(first).send("PATCH", "/v1/cluster", { body: { properties: { QuarantineThreshold: 0 } } });
     for (const name of others) await cluster.join(first, name);
     await cluster.untilUp(first, 1 + others.length);
@@ -60,7 +60,8 @@ export class LabCluster {
     const join = (): ReturnType<LabHost["run"]> => this.try(name, "node", "join", token, ...words);
     let done = await join();
     for (let attempt = 1; attempt < 3 && done.code === NOT_REACHABLE; attempt++) done = await join();
-    // On a busy machine the service may still be starting when the command ends: who needs the node waits for it.
+    // On a busy machine the service may still be starting when the command exits. Callers that need the node wait for
+    // it.
     assert.ok(
       [0, STILL_STARTING].includes(done.code ?? -1),
       `${name}$ muster node join ${words.join(" ")}\n${done.stderr}`,
@@ -92,7 +93,7 @@ export class LabCluster {
     return JSON.parse(await this.muster(host, ...words, "--json")) as Value;
   }
 
-  /** The error with which a command ends, as code and text. */
+  /** The error with which a command fails, as code and text. */
   async refused(
     host: string,
     ...words: readonly string[]

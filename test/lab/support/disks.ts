@@ -21,10 +21,10 @@ export async function giveDisks(lab: Lab, bytes: number): Promise<void> {
   );
 }
 
-/** Whoever froze it may be killed, and processes that wait for a disk cannot be. */
+/** The process that froze it may be killed, and processes that wait for a disk cannot be. */
 const FROZEN_SECONDS_MAX = 90;
 
-/** Nothing is written any more, and who tries waits. @returns how it goes on */
+/** Blocks all writes. @returns a function that unblocks them */
 export async function freezeDisk(lab: Lab, name: string): Promise<() => Promise<void>> {
   const place = placeOf(lab, name);
   const sleeper = await inSwitch(
@@ -33,7 +33,7 @@ export async function freezeDisk(lab: Lab, name: string): Promise<() => Promise<
      sh -c 'sleep ${FROZEN_SECONDS_MAX}; fsfreeze --unfreeze "$0"' "${place}" >/dev/null 2>&1 </dev/null & echo $!`,
   );
   return async () => {
-    // After so long it goes on by itself.
+    // The disk thaws by itself after this time.
     await inSwitch(
       lab,
       `fsfreeze --unfreeze "${place}" || :; pkill -P ${Number(sleeper)} || :; kill ${Number(sleeper)} || :`,
@@ -43,11 +43,11 @@ export async function freezeDisk(lab: Lab, name: string): Promise<() => Promise<
 
 const SLOW_SECONDS = 0.5;
 
-/** It stands still again and again, for half a second: what is written reaches it, but late. @returns how it ends */
+/** Freezes the disk repeatedly for half a second, which delays writes. @returns a function that stops this */
 export async function slowDisk(lab: Lab, name: string): Promise<() => Promise<void>> {
   const place = placeOf(lab, name);
   const flag = `"$SCRATCH/${name}.slow"`;
-  // Whoever began it may be killed: it ends by itself, and never with a disk that stands still.
+  // The caller may be killed, so the loop stops by itself and never leaves the disk frozen.
   await inSwitch(
     lab,
     `touch ${flag} ${flag}.runs
@@ -61,7 +61,7 @@ export async function slowDisk(lab: Lab, name: string): Promise<() => Promise<vo
   };
 }
 
-/** Every write is refused for lack of space. @returns how it ends */
+/** Every write is refused for lack of space. @returns the undo function */
 export async function fillDisk(lab: Lab, name: string): Promise<() => Promise<void>> {
   const filler = `"${placeOf(lab, name)}/var/filler"`;
   await inSwitch(lab, `dd if=/dev/zero of=${filler} bs=64k 2>/dev/null || :`);
@@ -71,8 +71,8 @@ export async function fillDisk(lab: Lab, name: string): Promise<() => Promise<vo
 }
 
 /**
- * As after an error of the device: ext4 takes no more writes, and each one fails. @returns how it is mended: the
- * machine is switched off for it
+ * As after an error of the device: ext4 takes no more writes, and each one fails. @returns the repair function, which
+ * powers the machine off
  */
 export async function breakDisk(lab: Lab, name: string): Promise<() => Promise<void>> {
   const place = placeOf(lab, name);

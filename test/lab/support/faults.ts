@@ -4,14 +4,14 @@ import { breakDisk, fillDisk, freezeDisk, slowDisk } from "./disks.ts";
 import { SERVICE_PATTERN, sleep } from "./scene.ts";
 import type { Fault } from "./scene.ts";
 
-/** What can happen to a node, each with how it is mended. */
+/** Node faults, each with its repair. */
 
 export const MONITOR = /src\/resources\/monitor-main\.[jt]s/;
 const COROSYNC = "corosync -f";
 
 /**
- * What is killed is started again: by the service, or as systemd would start the service itself, by whoever waits until
- * all is healthy.
+ * What is killed is started again: by the service, or as systemd would start the service itself, by the code that waits
+ * until all is healthy.
  */
 const killed =
   (pattern: string | RegExp): Fault =>
@@ -112,7 +112,7 @@ export const lossy: Fault = async (scene, name) => {
   return () => scene.lab.heal(name);
 };
 
-/** As somebody does who resets the firewall by hand. */
+/** Simulates a manual firewall reset. */
 export const gateFlushed: Fault = async (scene, name) => {
   await scene.lab.host(name).run(["nft", "flush", "ruleset"]);
   return null;

@@ -1,4 +1,4 @@
-/** What a role without an address says of itself, and what may never be among it. */
+/** The heartbeats that a role without an address records, and their invariants. */
 
 export interface Heartbeat {
   /** Names one process. */

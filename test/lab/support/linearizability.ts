@@ -1,15 +1,15 @@
 /**
  * Whether a history of one object can be explained by operations that each took effect at one moment between its call
  * and its return: the search of Wing and Gong with the memory of Lowe (states that were seen with the same operations
- * done are not looked at again).
+ * done are not visited again).
  */
 
 export interface Operation<Input, Output> {
   readonly calledMs: number;
-  /** null = nobody knows whether it took effect: it may at any time after the call, or never. */
+  /** null = unknown whether it took effect: it may at any time after the call, or never. */
   readonly returnedMs: number | null;
   readonly input: Input;
-  /** Absent where nobody knows it. */
+  /** Absent if unknown. */
   readonly output?: Output;
 }
 
@@ -39,7 +39,7 @@ interface Mark<Input, Output> {
 }
 
 /**
- * An operation whose outcome nobody knows counts as one that returns after everything: to take effect there is the same
+ * An operation whose outcome is unknown counts as one that returns after everything: to take effect there is the same
  * as never, so `step` must take it in any state when `output` is undefined.
  *
  * @returns "undecided" when the search was given up

@@ -8,7 +8,7 @@ export interface Mistake extends Sampled {
   readonly on?: readonly string[];
   readonly plant: string;
   readonly undo: string;
-  /** The check that must report it, and what it must say. */
+  /** The check that must report it, and the expected message. */
   readonly finds: readonly [check: string, text: RegExp];
   /** Other checks that may report its consequences. */
   readonly also?: readonly string[];

@@ -9,7 +9,7 @@ import type { Sampled } from "../../support/sample.ts";
 import * as faults from "./faults.ts";
 import type { Fault, Scene } from "./scene.ts";
 
-/** What an administrator may find at night, each with how it comes about and how it is mended. */
+/** Incidents that an administrator may face, each with its cause and repair. */
 export interface Moment extends Sampled {
   /** Name of its golden text. */
   readonly name: string;
@@ -257,7 +257,7 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/\b\d+\.\d+\.\d+\b(?!\.)/g, "ID"],
   [/\b(view|process|pid) \d+/g, "$1 N"],
   [/according to n\d/g, "according to NODE"],
-  // A machine that loses power may still see that its cable is dead, and say so.
+  // A machine that loses power may still see that its cable is dead, and report that.
   [/^TIME .*(the adapter eth0 has no link|will be restarted in AGE).*\n/gm, ""],
   // On a busy machine the others miss its adapters before they miss the machine.
   [/^TIME .* failed: No other node reaches it.*\n(TIME .* is partitioned: failed: .*\n)?/gm, ""],

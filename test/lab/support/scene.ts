@@ -47,7 +47,7 @@ const ANSWER_LIMIT_MS = 300;
 const LOOK_MS = 150;
 /** A token is 500 ms, and what this process misses the machine's other programs miss. */
 const STALL_MS = 200;
-/** Nothing a test does shall be what keeps a role from moving. */
+/** Tests must not exhaust the failover limits of a role. */
 const FAILOVERS = 10_000;
 export const SERVICE_PATTERN = "service run";
 const ANSWERS_KEPT = 20_000;
@@ -59,8 +59,8 @@ interface Outcome {
 }
 
 /**
- * A cluster with two roles and everybody who watches them: `web` has an address and behind it a program that says who
- * it is, and a client asks it all the time; `batch` is a program alone that says in a file when it runs.
+ * A cluster with two roles and their observers: `web` has an address and behind it a program that identifies itself,
+ * and a client asks it all the time; `batch` is a program alone that records in a file when it runs.
  */
 export class Scene {
   readonly lab: Lab;
@@ -260,7 +260,7 @@ export class Scene {
     );
   }
 
-  /** As systemd does on a machine: a service that has ended is started again. */
+  /** As systemd does on a machine: a service that has exited is started again. */
   async revive(name: string): Promise<void> {
     const host = this.lab.host(name);
     if (!host.isOn || host.isPaused || this.#starting.has(name) || host.processId(SERVICE_PATTERN) !== null) return;
@@ -282,9 +282,9 @@ export class Scene {
   }
 
   /**
-   * One fault, from a healthy cluster to a healthy cluster: what the client saw of it is measured and all that was
-   * seen so far is checked. A machine that stands still for a part of the token looks like a second fault: then the
-   * scenario is played once more, and listed in the summary of the run. A safety violation is never retried.
+   * One fault, from a healthy cluster to a healthy cluster: what the client saw of it is measured and all that was seen
+   * so far is checked. A machine that stands still for a part of the token looks like a second fault: then the scenario
+   * is run once more, and listed in the summary of the run. A safety violation is never retried.
    */
   async scenario(context: Pick<TestContext, "diagnostic">, scenario: Scenario): Promise<Outcome> {
     const stalls = monitorEventLoopDelay({ resolution: ASK_EVERY_MS });
@@ -341,7 +341,7 @@ export class Scene {
     return { outageMs, owner };
   }
 
-  /** While it is broken. @returns what is to be said of the views */
+  /** While it is broken. @returns a note about the views */
   async #observe(scenario: Scenario, fromMs: number, faultAtMs: number, before: number): Promise<string> {
     let stability = "";
     if (scenario.isStable === true) {
@@ -362,7 +362,7 @@ export class Scene {
     return stability;
   }
 
-  /** Until all of these nodes that run say that they wait for others. */
+  /** Until all of these nodes that run report that they wait for others. */
   async untilWaiting(names: readonly string[] = this.names): Promise<void> {
     const running = names.filter((name) => this.lab.host(name).isOn && !this.lab.host(name).isPaused);
     let seen: readonly unknown[] = [];
@@ -377,7 +377,7 @@ export class Scene {
     );
   }
 
-  /** Whoever waits serves nothing: what was asked after a moment is not answered. */
+  /** A waiting node serves nothing: what was asked after a moment is not answered. */
   async untilSilent(): Promise<void> {
     const sinceMs = nowMs();
     await sleep(WATCH_MS);
@@ -394,7 +394,7 @@ export class Scene {
     checkSafety("two owners", () => assert.deepEqual(problems, []));
   }
 
-  /** Lets go of answers that were checked, but for the newest: a long run shall not fill the memory. */
+  /** Lets go of answers that were checked, but for the newest: a long run must not fill the memory. */
   forget(): void {
     const { answers } = this.client;
     if (answers.length > ANSWERS_KEPT) answers.splice(0, answers.length - ANSWERS_KEPT);
@@ -408,7 +408,7 @@ export class Scene {
     });
   }
 
-  /** Ends the clients of the database and judges what they saw. */
+  /** Stops the clients of the database and judges what they saw. */
   async judge(context: Pick<TestContext, "diagnostic">, workload: Workload): Promise<void> {
     await workload.stop();
     const { operations, unknown, objects } = await this.through((api) => workload.judge(api));
@@ -432,17 +432,20 @@ export interface Scenario extends Sampled {
   /** Which node is hit: the owner of the role, or one that is not. */
   readonly on: "owner" | "other";
   readonly fault: Fault;
-  /** waits = too many are lost: nobody serves until the fault is mended; safe = whether anybody serves is not asked. */
+  /**
+   * waits = too many are lost: no node serves until the fault is repaired; safe = whether any node serves is not
+   * checked.
+   */
   readonly expect: "moves" | "stays" | "either" | "waits" | "safe";
   /** The nodes that are left must agree on a view soon, and keep it. */
   readonly isStable?: boolean;
   /** No node leaves the view. */
   readonly isUnnoticed?: boolean;
-  /** How long a role that shall stay is watched. */
+  /** How long a role that must stay is watched. */
   readonly watchMs?: number;
 }
 
-/** Breaks something of a node. @returns how it is mended */
+/** Breaks something of a node. @returns the repair function */
 export type Fault = (scene: Scene, name: string) => Promise<(() => Promise<void>) | null>;
 
 const WATCH_MS = 2_500;

@@ -9,10 +9,10 @@ const LASTS_MS = 10_000;
 const LOOK_MS = 200;
 
 /**
- * Watches the views that nodes say are active until one lasts.
+ * Watches the views that nodes report as active until one lasts.
  *
  * @returns when it began, after the fault, and who is in it
- * @throws AssertionError when they go on changing, or there is none
+ * @throws AssertionError when they keep changing, or there is none
  */
 export async function watchStability(
   cluster: LabCluster,

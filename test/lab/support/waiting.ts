@@ -4,7 +4,7 @@ import { ADDRESS, PORT } from "./scene.ts";
 import type { Scene } from "./scene.ts";
 
 const PROGRAM = fileURLToPath(new URL("./programs/waiting.ts", import.meta.url));
-/** Nodes tell each other new connections every second, and a busy machine takes longer. */
+/** Nodes exchange new connections every second, and a busy machine takes longer. */
 export const EXCHANGED_MS = 5_000;
 
 interface End {
@@ -12,7 +12,7 @@ interface End {
   readonly how: string;
 }
 
-/** Clients that wait for an answer, and how that ended for each. */
+/** Clients that wait for an answer, and the outcome for each. */
 export class Waiting {
   readonly ends: End[] = [];
   readonly #process: ReturnType<Scene["lab"]["client"]["spawn"]>;

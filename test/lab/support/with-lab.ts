@@ -22,7 +22,7 @@ const NAME_PREFIX = "test-";
 let made = 0;
 
 /**
- * Runs the body with a lab of its own, and takes that down whatever happens. When the body throws, says on stderr how
+ * Runs the body with a lab of its own, and takes that down whatever happens. When the body throws, prints on stderr how
  * the hosts were.
  */
 export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) => Promise<Value>): Promise<Value> {
@@ -42,7 +42,7 @@ export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) =
   }
 }
 
-/** A name that no other test has, and which says whose it is. */
+/** A unique name that identifies the owning test process. */
 export function uniqueLabName(): string {
   made++;
   return `${labPrefix(process.pid)}${made}`;
@@ -53,7 +53,7 @@ export function labPrefix(processId: number): string {
   return `${NAME_PREFIX}${processId}-`;
 }
 
-/** Labs whose test process was killed have nobody else to take them down. */
+/** Removes labs whose test process was killed. */
 async function removeOrphans(): Promise<void> {
   for (const lab of await Lab.list()) {
     const owner = new RegExp(`^${NAME_PREFIX}(\\d+)-`).exec(lab.name)?.[1];
@@ -88,7 +88,7 @@ function keepLogs(lab: Lab, patterns: readonly string[], directory: string): voi
   }
 }
 
-/** Reads from outside, so that a host that is paused or off can tell, too. */
+/** Reads from outside, so that it also works for a host that is paused or off. */
 function tail(host: LabHost, pattern: string, lines: number): readonly string[] {
   try {
     const root = outside(host, pattern);

@@ -21,7 +21,7 @@ const OPERATIONS_PER_OBJECT = 60;
 const UNKNOWN_PER_OBJECT = 6;
 const LIMIT_MS = 2_500;
 const PAUSE_MS = 100;
-/** When nobody answers, asking more often says nothing. */
+/** Back off while no node responds. */
 const PAUSE_AFTER_FAILURE_MS = 200;
 
 /** Refusals after which it is certain that nothing was, or will be, done. */

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { SYSTEM_PATH } from "../../../src/platform/executables.ts";
 
-/** A Linux guest without a root disk, made of Debian's packages. guest-init.sh says what it does. */
+/** A Linux guest without a root disk, made of Debian's packages. guest-init.sh defines what it does. */
 
 /** In MiB. */
 export const GUEST_MEMORY = 112;

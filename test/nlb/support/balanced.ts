@@ -24,7 +24,7 @@ export interface FormOptions {
   readonly rules?: boolean;
   /** Servers listen on these. */
   readonly ports?: readonly number[];
-  /** On these they say their names at once, and to whatever comes. */
+  /** On these ports, servers send their name on connect and in reply to any data. */
   readonly talks?: readonly number[];
   /** How long hosts may take to agree: more with slow heartbeats. */
   readonly patienceMs?: number;
@@ -202,7 +202,7 @@ export class Balanced {
     return join(this.#directory, `h${number}`);
   }
 
-  /** `muster nlb` on a machine. @throws Error with what it said */
+  /** `muster nlb` on a machine. @throws Error with its error output */
   muster(number: number, ...words: readonly string[]): string {
     const { code, out, error } = this.tries(number, ...words);
     if (code !== 0) throw new Error(`host ${number}: muster nlb ${words.join(" ")}: code ${code}: ${error}${out}`);
@@ -260,7 +260,7 @@ export class Balanced {
         // Until a change of the rules has reached the map, all agree on the one before.
         const isNew = seen.every((one) => one?.map?.parameters === one?.wanted);
         const areIn = seen.every((one) => (one?.state === "converged" || one?.state === "default") && one.lease.isOpen);
-        // What each says of itself is in the heartbeats that the others have.
+        // What each reports about itself is in the heartbeats that the others have.
         return maps.size === 1 &&
           members === hosts.join() &&
           areIn &&
@@ -299,7 +299,7 @@ export class Balanced {
       try {
         process.kill(id, signal);
       } catch {
-        // It has ended meanwhile.
+        // The process has exited in the meantime.
       }
     }
   }

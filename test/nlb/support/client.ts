@@ -21,7 +21,7 @@ let talks: Talks | null = null;
 
 const now = (): number => Date.now();
 
-/** One connection of its own, and all that is said on it. */
+/** One connection of its own, and all that is received on it. */
 function ask({ address, port, path = "/", limitMs = 10_000 }: Traffic, from: string): Promise<Outcome> {
   return new Promise((resolve) => {
     const startedMs = now();
@@ -58,7 +58,7 @@ function ask({ address, port, path = "/", limitMs = 10_000 }: Traffic, from: str
   });
 }
 
-/** By client address and port: when its waiting ended, and how. */
+/** By client address and port: when it stopped waiting, and how. */
 const ended = new Map<string, { readonly endedMs: number; readonly how: string }>();
 
 /** Has sent its request, which is never answered. */
@@ -100,7 +100,7 @@ serve({
     );
     return found;
   },
-  /** Goes on until `stop`. */
+  /** Runs until `stop`. */
   start(traffic: Traffic, atOnce: number) {
     outcomes = [];
     isRunning = true;
@@ -125,7 +125,7 @@ serve({
   async stopDatagrams() {
     return datagrams!.stop();
   },
-  /** Connections that stay, with something said on each all the time, until `stopTalks`. */
+  /** Keeps connections open with continuous traffic until `stopTalks`. */
   startTalks(address: string, port: number, sources: readonly string[], lifeMs: number) {
     talks = new Talks(address, port, lifeMs);
     talks.start(sources);

@@ -109,7 +109,7 @@ export interface Silence {
   readonly lastedMs: number;
 }
 
-/** A few clients that ask all the time: what they miss is how long a bucket is nobody's. */
+/** A few clients that ask all the time: what they miss is how long a bucket has no owner. */
 export class Datagrams {
   readonly #place: { readonly address: string; readonly port: number };
   readonly #everyMs: number;

@@ -55,7 +55,7 @@ export interface PlannedOutcome {
   readonly talks: TalksOutcome;
   /** Requests for a connection that two hosts answered. */
   readonly doubles: readonly string[];
-  /** Convergences that nobody asked for: the machine was too busy for heartbeats. */
+  /** Unplanned convergences: the machine was too busy for heartbeats. */
   readonly unplanned: number;
   readonly datagrams: {
     readonly sent: number;
@@ -252,7 +252,7 @@ class Administrator {
     return `rule deleted: ${rule}`;
   }
 
-  /** Nobody new on one host, which keeps whom it has; then as before. */
+  /** Drains one host, which keeps its connections, and then restores it. */
   async #drainRule(): Promise<string> {
     const host = this.#random.pick(this.#hosts);
     await this.#command("drain", host, "tcp all:80-80");

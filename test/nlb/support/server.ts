@@ -4,7 +4,7 @@ import type { Server } from "node:http";
 import { createServer as createPlainServer } from "node:net";
 import { serve } from "../../unit/network/lab.ts";
 
-/** A web server on a host: says which host it is, counts whom it accepted, and has a long download. */
+/** A web server on a host: reports which host it is, counts whom it accepted, and has a long download. */
 
 const CHUNK = Buffer.alloc(16 * 1_024, "x");
 const PAUSE_MS = 50;
@@ -43,7 +43,7 @@ serve({
     servers.set(port, own);
   },
   /**
-   * Says its name at once, and again for whatever comes: what a connection costs least, and what one that stays needs.
+   * Sends its name at once, and again for whatever comes: what a connection costs least, and what one that stays needs.
    */
   async talk(port: number, name: string) {
     for (const host of ["0.0.0.0", "::"]) {
@@ -51,7 +51,7 @@ serve({
         socket.setNoDelay(true);
         socket.write(`${name}\n`);
         socket.on("data", () => socket.write(`${name}\n`));
-        // Clients may end by a reset: that is their way of ending soon.
+        // Clients may close quickly with a reset.
         socket.on("error", () => socket.destroy());
       });
       await new Promise<void>((resolve, reject) =>
@@ -59,7 +59,7 @@ serve({
       );
     }
   },
-  /** Answers every datagram to that address with its name and what it said. */
+  /** Answers every datagram to that address with its name and the payload. */
   async answer(address: string, port: number, name: string) {
     const socket = createSocket({ type: address.includes(":") ? "udp6" : "udp4", recvBufferSize: 4_000_000 });
     socket.on("message", (message, from) => socket.send(`${name} ${message}`, from.port, from.address));

@@ -13,8 +13,8 @@ export interface TalksOutcome {
 }
 
 /**
- * Connections that stay open, each for a while and then another, and something is said on each all the time: none may
- * break, nor change its host.
+ * Connections that stay open, each for a while and then another, with continuous traffic: none may break, nor change
+ * its host.
  */
 export class Talks {
   readonly #place: { readonly host: string; readonly port: number };

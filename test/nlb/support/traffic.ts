@@ -34,7 +34,7 @@ export interface Client {
 export interface Tally {
   /** By the name of the host: how many it answered. */
   readonly byHost: Readonly<Record<string, number>>;
-  /** Nobody answered, or it broke. */
+  /** No host answered, or the connection broke. */
   readonly failed: readonly string[];
   /** Answered more than once. */
   readonly twice: number;

@@ -73,7 +73,7 @@ export function intercept(words: string, script: string): void {
   writeFileSync(SHIM, text, { mode: 0o755 });
 }
 
-/** Ends all faults, and clears the disk's registrations. */
+/** Removes all faults, and clears the disk's registrations. */
 export async function resetNodes(nodes: readonly ScsiNode[]): Promise<void> {
   const each = nodes.map(
     ({ name, map, paths, disk }) => `

@@ -55,7 +55,7 @@ export class VolumeNode {
     distribute();
   }
 
-  /** Its service is gone, and the others remove it. Its kernel goes on with what it has. */
+  /** Its service is gone, and the others remove it. Its kernel continues with what it has. */
   lose(): void {
     this.#service!.removeAllListeners("message").kill("SIGKILL");
     this.#service = null;

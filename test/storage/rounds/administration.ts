@@ -101,7 +101,7 @@ async function reserved(cluster: LabCluster, muster: Muster): Promise<void> {
   const hasCopy = async (): Promise<boolean> =>
     (await cluster.try("n2", "cluster", "restore", "--from-witness", witness!, "--dry-run")).code === 0;
   await until("the witness has a copy of the database", hasCopy, ASK_MS);
-  // With the vote of the witness, the last node goes on.
+  // With the vote of the witness, the last node keeps quorum.
   for (const [lost, left] of [
     ["n3", 2],
     ["n2", 1],

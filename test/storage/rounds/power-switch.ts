@@ -26,7 +26,7 @@ exit $code
 /** The power supply of a lab, with a fence agent for it on each node. */
 export class PowerSwitch {
   readonly #lab: Lab;
-  /** Which boot of which host has been told that another host is on. */
+  /** Which boot of which host has been informed that another host is on. */
   readonly #seen = new Set<string>();
   /** Hosts that the agent has switched off, and not yet on again. */
   readonly #resetting = new Set<string>();

@@ -9,7 +9,7 @@ import type { Writer } from "./rig.ts";
 /** What the rounds observe without asking Muster: the client's commits, and the bytes of the disk. */
 
 export const SECTOR_BYTES = 512;
-/** The file system ends here. Behind it is a sector for each host, which is too little for another block. */
+/** The end of the file system. Behind it is a sector for each host, which is too little for another block. */
 export const FILE_SYSTEM_BYTES = 1024 ** 3;
 export const DISK_BYTES = FILE_SYSTEM_BYTES + HOSTS.length * SECTOR_BYTES;
 /** In a host: the sector that its {@link StrayWriter} writes next. */

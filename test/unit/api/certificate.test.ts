@@ -23,7 +23,7 @@ import { Driver } from "../core/driver.ts";
 const NAME = "muster.example.com";
 const DAY_S = 86_400;
 
-/** As an authority that browsers know gives it: it ends, and the key is RSA. */
+/** A certificate like those of a public authority: it expires, and has an RSA key. */
 function publicCertificate(directory: string, days: number): string {
   const paths = ["certificate.pem", "key.pem"].map((name) => join(directory, name));
   const words = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", String(days), "-subj", `/CN=${NAME}`];
@@ -60,7 +60,7 @@ describe("the certificate that browsers and tools see", () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  /** As a browser does: nobody is believed who is not known. */
+  /** Like a browser, trusts only known authorities. */
   function open(ca: string, servername: string = NAME): Promise<TLSSocket> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: "127.0.0.1", port, servername, ca }, () => resolve(socket));

@@ -98,7 +98,7 @@ describe("a session of a browser", () => {
     assert.deepEqual([body.user, body.access], ["ada", "Read"]);
     const refused = await ask({ method: "POST", url: "/v1/groups/web/offline", headers: { cookie, ...PAGE } });
     assert.equal(refused.body.error?.code, "MUSTER_FORBIDDEN");
-    // The next token ends this one, and with it the session.
+    // The next token revokes this one, and with it the session.
     await api.inject({ method: "POST", url: "/v1/users/ada/token", headers: bearer(OWN), payload: {} });
     assert.equal((await ask({ url: "/v1/session", headers: { cookie } })).status, 401);
   });
@@ -201,7 +201,7 @@ describe("what consoles are told as it happens", () => {
     }
   }
 
-  /** @returns what one of them has been told so far */
+  /** @returns what one of them has received so far */
   function reader(stream: OverviewStream): { readonly told: Told[]; readonly stop: () => void } {
     const told: Told[] = [];
     const write = (text: string): void => {
@@ -220,11 +220,11 @@ describe("what consoles are told as it happens", () => {
     const { overview, changes } = first.told[1]!.data;
     assert.deepEqual([overview.isWhole, overview.roles.map(({ name }) => name)], [false, ["web"]]);
     assert.ok(changes!.some(({ object, name }) => object === "role" && name === "web"));
-    // The health is looked at again much later: that keeps no change waiting.
+    // The health is computed again much later: that keeps no change waiting.
     await facade.command({ verb: "group.online", group: "web" });
     const isOnline = (): boolean => first.told.at(-1)!.data.overview.roles[0]?.state === "Online";
     await until("the next one, too", isOnline, 10_000);
-    // Too many changes to name are no reason to tell the roles that have none.
+    // Too many changes to name are no reason to send the roles that have none.
     for (let time = 0; time < 100; time++) await facade.command({ verb: "group.restart", group: "web" });
     await until("many are told", () => first.told.at(-1)!.data.changes === null);
     assert.deepEqual(

@@ -35,10 +35,7 @@ import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 import { Reports } from "../../../src/validation/reports.ts";
 import { validate } from "../../../src/validation/validate.ts";
 
-/**
- * A service without processes: the real core, stepped here instead of by a log, with
- * programs that do as they are told.
- */
+/** A service without processes: the real core, stepped here instead of by a log, with programs that always obey. */
 export class FacadeOfCore implements ServiceFacade {
   readonly nodeName = "n1";
   readonly configuration: ClusterConfiguration;
@@ -106,7 +103,7 @@ export class FacadeOfCore implements ServiceFacade {
   };
   /** What the node wrote down for itself. */
   readonly written: string[] = [];
-  /** Programs that are only played write nothing. */
+  /** Simulated programs have no output. */
   readonly output: ServiceFacade["output"] = {
     list: async () => ({ lines: [], missing: [] }),
     follow: () => () => undefined,

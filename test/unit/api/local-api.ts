@@ -2,7 +2,7 @@ import { createApi } from "../../../src/api/server.ts";
 import { createLocalServer } from "../../../src/http/http-server.ts";
 import type { ServiceFacade } from "../../../src/service/facade.ts";
 
-/** The API of a facade at a Unix socket, as root of a node asks it. @returns how it ends */
+/** The API of a facade at a Unix socket, as root of a node asks it. @returns a function that closes it */
 export async function serveLocally(facade: ServiceFacade, socket: string): Promise<() => Promise<void>> {
   const api = await createApi(facade, { token: "t" });
   await api.ready();

@@ -9,7 +9,7 @@ import { initiatorOf } from "../../../src/model/machines.ts";
 import { openOffice, TOKEN } from "../../automation/cluster.ts";
 import { addServers } from "./servers.ts";
 
-/** The API's part of `muster vm`, on the real core. The nodes' part is played. */
+/** The API's part of `muster vm`, on the real core. The nodes' part is simulated. */
 
 const WISH = { name: "vm1", rbdPool: "p", sizeBytes: 2 ** 30 };
 

@@ -70,7 +70,7 @@ test("what is asked of the host is answered by it, to whoever may ask the node",
     assert.deepEqual(changes, []);
     assert.equal((await ask(OWN, "POST", "/v1/nlb/changes", change)).status, 200);
     assert.deepEqual(changes, [change]);
-    // What hosts say to each other is not for people.
+    // Routes between hosts are not exposed to users.
     assert.equal((await ask(OWN, "POST", "/v1/nlb/leave", {})).status, 404);
     const refused = await ask(OWN, "POST", "/v1/nlb/changes", { kind: "nonsense" });
     assert.deepEqual([refused.status, refused.body.error.field], [400, "kind"], "in the words of the host");

@@ -7,7 +7,7 @@ import { writeOutcome } from "../../../src/model/iscsi.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import type { FacadeOfCore } from "./facade.ts";
 
-/** File servers and iSCSI Target Servers that are only played. */
+/** Simulated file servers and iSCSI Target Servers. */
 
 export const DOMAIN_RECORD: Command = {
   verb: "domain.record",
@@ -26,7 +26,9 @@ export function serverRole(name: string, template: string, address: string): Com
   ];
 }
 
-/** Starts the file server `files` and the iSCSI Target Server `san`. @returns what ends their confirmations */
+/**
+ * Starts the file server `files` and the iSCSI Target Server `san`. @returns a function that stops their confirmations
+ */
 export async function addServers(facade: FacadeOfCore): Promise<() => void> {
   const roles = [serverRole("files", "file-server", "192.0.2.61"), serverRole("san", "iscsi-target", "192.0.2.62")];
   for (const command of roles.flat()) await facade.command(command);

@@ -34,7 +34,7 @@ const CONFIDENTIAL = new Set([
   "validationList",
   "validationShow",
 ]);
-/** Streams never end: they are only asked by those who are refused. */
+/** Streams never finish: they are only asked by those who are refused. */
 const STREAMS = /stream|follow|changes/i;
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";

@@ -14,7 +14,7 @@ import { cluster } from "../nlb/support.ts";
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
 const LIMIT_MS = 60_000;
 const CANNOT = process.getuid?.() === 0 ? false : "needs root";
-/** Nobody listens there. */
+/** Nothing listens there. */
 const TOKEN = formatJoinToken({
   clusterName: "shop",
   addresses: ["127.0.0.1:9"],

@@ -4,7 +4,7 @@ import type { Command as Program } from "commander";
 import { elsewhere, findElsewhere } from "../../../src/cli/from-elsewhere.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 
-/** What is wrong with a command that people shall paste; null = it exists, with these options. */
+/** What is wrong with a command that users will paste; null = it exists, with these options. */
 function problemOf(line: string): string | null {
   const words = line
     .replace(/'[^']*'/g, "X")

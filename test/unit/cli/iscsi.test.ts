@@ -19,7 +19,7 @@ test("the command finds the role, waits for its server, and takes back what does
   const facade = new FacadeOfCore();
   const directory = mkdtempSync(join(tmpdir(), "muster-iscsi-"));
   const close = await serveLocally(facade, join(directory, "api.sock"));
-  // The servers have room for disks of 1G.
+  // The servers have space for disks of 1G.
   const timer = setInterval(() => {
     for (const { server, settings } of iscsiServers(facade.state())) {
       const problems = settings.disks.filter((one) => one.sizeBytes > GIB).map((one) => [one, "no room"] as const);

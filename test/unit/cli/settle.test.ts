@@ -6,7 +6,7 @@ import * as core from "../../../src/core/index.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import { Driver } from "../core/driver.ts";
 
-/** Who waits for a move is told why it came otherwise, also when that was no failure. */
+/** A waiting move reports why its outcome differed, even if nothing failed. */
 
 async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: string) => void): Promise<string> {
   const driver = Driver.started(3);

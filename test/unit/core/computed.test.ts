@@ -7,8 +7,8 @@ import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import { Driver } from "./driver.ts";
 
 /**
- * Properties that nobody sets: what they say follows from the state (Windows: cluster properties, group types and
- * status bits, resource states and flags, properties of nodes, networks and sets).
+ * Read-only properties that are computed from the state (Windows: cluster properties, group types and status bits,
+ * resource states and flags, properties of nodes, networks and sets).
  */
 
 type Shown = { readonly properties: Readonly<Record<string, unknown>> };

@@ -39,7 +39,7 @@ function usedCluster(seed: number): Driver {
   return driver;
 }
 
-/** What could not be done is said with its reason. */
+/** What could not be done is reported with its reason. */
 function apply(driver: Driver, document: ClusterDocument, deletes: boolean): string[] {
   return changesTo(driver.state, document, deletes).commands.flatMap((command) => {
     const { outcome } = driver.command(command);

@@ -4,7 +4,7 @@ import type { ClusterState, StepResult } from "../../../src/core/index.ts";
 import type { ErrorCode } from "../../../src/model/errors.ts";
 import type { Command, CoreInput, Effect, InventoryItem, ReportedState } from "../../../src/model/inputs.ts";
 
-/** A cluster for one test: stamps inputs, and answers orders when told to. */
+/** A cluster for one test: stamps inputs, and answers orders on request. */
 export class Driver {
   state: ClusterState;
   epoch = 0;
@@ -13,7 +13,7 @@ export class Driver {
   readonly incarnations = new Map<number, number>();
   readonly up = new Set<number>();
   readonly orders: Effect[] = [];
-  /** How the last command ended. */
+  /** The outcome of the last command. */
   lastOutcome: StepResult["outcome"] = null;
   #number = 0;
 
@@ -41,7 +41,7 @@ export class Driver {
     return driver;
   }
 
-  /** Another one that goes on from here, and neither sees what the other does. */
+  /** An independent copy that continues from this state. */
   copy(): Driver {
     const copy = new Driver(0);
     copy.state = core.restore(core.snapshot(this.state));
@@ -94,7 +94,7 @@ export class Driver {
     return { node, incarnation: this.incarnations.get(node) ?? 1 };
   }
 
-  /** Takes nodes out of the view; what they ran is gone. The others report what `runs` says. */
+  /** Takes nodes out of the view; what they ran is gone. The others report what `runs` specifies. */
   down(...nodes: number[]): StepResult {
     for (const node of nodes) {
       this.up.delete(node);

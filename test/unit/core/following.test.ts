@@ -7,7 +7,7 @@ import { Dice, Driver } from "./driver.ts";
 
 /**
  * A volume on several nodes, a database with scores on it, and two roles that follow them, under random commands,
- * failures and scores. Orders are answered late and in any order. `FOLLOWING_WORLDS=10000` plays more.
+ * failures and scores. Orders are answered late and in any order. `FOLLOWING_WORLDS=10000` runs more.
  */
 
 const WORLDS = Number(process.env["FOLLOWING_WORLDS"] ?? 30);

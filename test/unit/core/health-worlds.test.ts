@@ -8,9 +8,8 @@ import type { Driver } from "./driver.ts";
 import { build, worldOf } from "./placement-worlds.ts";
 
 /**
- * What is told beforehand is what then happens: in small random clusters each node is really lost, and the witness.
- * What was called well survives that, what was said to be at risk does not, and a role goes where "why" said.
- * `SEED` plays other worlds.
+ * Checks predictions by losing each node, and the witness, of small random clusters. A healthy cluster survives that,
+ * one at risk does not, and roles move where "why" predicted. `SEED` selects other worlds.
  */
 
 const WORLDS = 350;
@@ -105,7 +104,7 @@ function checkNode(
   assert.deepEqual(stranded.map(({ name }) => name).toSorted(), lost.toSorted(), say("roles without a node"));
   counts.stranded += lost.length;
   for (const [name, owner] of before) {
-    // Of several instances the others go on where they are.
+    // The other instances keep running where they are.
     if (owner !== `node${node}` || !after.has(name) || core.describeRole(real.state, name).instances.length > 0)
       continue;
     assert.ok(

@@ -67,8 +67,7 @@ test("a pair that was changed brings another token, with the former one; the vot
   const weights = follow(driver);
   assert.deepEqual(weights, { ...before, version: before.version + 1, tokenMs: 9_090, formerTokenMs: PROFILE_MS });
   assert.match(core.events(driver.state).at(-1)!.text, /20113 ms .*9090 ms.* 500 ms/);
-  // The next change waits until nobody acts by the former token any more; a change of the votes does not, and takes
-  // both over.
+  // The next change waits until no node uses the former token; a change of the votes does not, and takes both over.
   set(driver, { SameSubnetThreshold: 10 });
   assert.equal(follow(driver), null);
   driver.down(3);

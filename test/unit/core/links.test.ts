@@ -129,7 +129,7 @@ describe("links", () => {
     const only = (name: string): string =>
       `The nodes reach each other only through '${name}': the failure of one switch can stop the cluster.`;
 
-    /** Each node says whom it hears through which adapter. */
+    /** Each node reports whom it hears through which adapter. */
     function hears(...adapters: readonly string[]): void {
       for (const node of [1, 2])
         driver.step({

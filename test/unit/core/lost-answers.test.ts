@@ -4,7 +4,7 @@ import * as core from "../../../src/core/index.ts";
 import type { InventoryItem } from "../../../src/model/inputs.ts";
 import { Driver } from "./driver.ts";
 
-/** Orders and answers that are lost on the way, and moments that pass while nobody looks: nothing waits for ever. */
+/** Orders and answers that are lost on the way, and moments that pass unnoticed: nothing waits for ever. */
 
 const PROGRAM = "web-program";
 const DEPENDENCY_TIMEOUT_MS = 600_000;
@@ -19,7 +19,7 @@ function generation(driver: Driver): number {
   return core.describeGroup(driver.state, "web").generation;
 }
 
-/** All go on as they are; what was on its way is lost. */
+/** All nodes keep their state. Messages in flight are lost. */
 function nextView(driver: Driver): void {
   driver.orders.length = 0;
   driver.epoch++;

@@ -9,7 +9,7 @@ import { isInside, maskOf, parseSubnet } from "../../../src/model/subnets.ts";
 import { processorMs } from "../../support/processor-time.ts";
 import { Dice, Driver } from "./driver.ts";
 
-/** What each node says: "-" its node is down, "?" nothing yet, "x" no link, else the nodes it hears. */
+/** What each node reports: "-" its node is down, "?" nothing yet, "x" no link, else the nodes it hears. */
 const derivations: {
   readonly says: readonly string[];
   readonly network: NetworkState | "nothing";

@@ -9,7 +9,7 @@ import type { Role, World } from "./placement-worlds.ts";
 
 /**
  * Small random worlds, and an exhaustive search that shares no code with the core: if there is a place for all roles
- * that need one, all have one afterwards. `PLACEMENT_WORLDS=1000000` plays more, `SEED` others.
+ * that need one, all have one afterwards. `PLACEMENT_WORLDS=1000000` runs more, `SEED` others.
  */
 
 const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? 1_300);

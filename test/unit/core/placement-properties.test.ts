@@ -155,7 +155,7 @@ function forAll(check: (driver: Driver, acts: readonly Act[]) => void): void {
   );
 }
 
-/** Pairs that break a hard rule in force, or enforced anti-affinity, while both shall be online. */
+/** Pairs that break a hard rule in force, or enforced anti-affinity, while both are set to online. */
 function broken(driver: Driver): Set<string> {
   const context = contextOf(driver.state);
   const found = new Set<string>();

@@ -6,9 +6,9 @@ import { failsWith } from "../../support/errors.ts";
 import * as fc from "../../support/fast-check.ts";
 import { Driver } from "./driver.ts";
 
-/** "What if?" answers with what then happens: the same code decides, and resources do as they are told. */
+/** "What if?" answers with what then happens: the same code decides, and resources always obey. */
 
-/** Everything a plan says of the groups, from a state. */
+/** Everything a plan predicts for the groups, from a state. */
 function places(driver: Driver): Map<string, string> {
   return new Map(
     core.describeGroups(driver.state).map((group) => [group.name, `${group.state} ${group.ownerNode ?? "nobody"}`]),

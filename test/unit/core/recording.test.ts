@@ -68,7 +68,7 @@ test("a request that comes late or twice does no harm", () => {
   const late = driver.asked[0]!;
   driver.do({ verb: "group.move", group: "a", node: "node2" });
   driver.do(late);
-  // The configuration says node1 now, and is to be put right.
+  // The configuration names node1 now, and is to be put right.
   assert.equal(core.describeGroup(driver.state, "a").defaultOwner, "node2");
   driver.wait(1_000);
   driver.do(driver.asked.at(-1)!);

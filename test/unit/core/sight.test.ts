@@ -70,7 +70,7 @@ describe("a node without a majority", () => {
     assert.deepEqual([web.state, web.known, web.ownerNode], ["StateUnknown", known("Online"), "node2"]);
     const app = core.describeResource(driver.state, "web app");
     assert.deepEqual([app.state, app.known, app.processId], ["StateUnknown", known("Online"), null]);
-    // Whoever has the majority may have started it.
+    // The majority partition may have started it.
     assert.deepEqual([role("idle").state, role("idle").known], ["StateUnknown", known("Offline")]);
     assert.equal(core.describeNode(driver.state, "node1").state, "Joining");
   });
@@ -158,7 +158,7 @@ describe("a node without a majority", () => {
     driver.do({ verb: "group.online", group: "many" });
     const lossOf = (): Omit<Plan, "notes"> => {
       const { notes, ...plan } = core.whatIf(driver.state, [{ what: "nodeDown", node: "node2" }]);
-      // Who reads it is told from what it was worked out.
+      // The answer states what it is based on.
       assert.equal(notes.length, driver.state.sight === null ? 0 : 1);
       return plan;
     };

@@ -16,7 +16,7 @@ const PERMIT_MS = 6_000;
 const LOST: TakeoverWait = { node: 3, incarnation: 1, leaseMs: LEASE_MS, permitMs: PERMIT_MS };
 const LONG_AGO: TakeoverWait = { ...LOST, leaseMs: 0, permitMs: 0 };
 
-/** Three nodes; the third has the role, and nothing is answered any more but by the test. */
+/** Three nodes; the third has the role, and from now on only the test answers orders. */
 class Bench {
   readonly driver = Driver.started();
 
@@ -30,7 +30,7 @@ class Bench {
     return core.describeResource(this.driver.state, "batch-program").state;
   }
 
-  /** All that are in it say that they run nothing. */
+  /** All that are in it report that they run nothing. */
   view(nodes: readonly number[], holds: readonly TakeoverWait[] = []): void {
     const { driver } = this;
     driver.epoch++;

@@ -11,7 +11,7 @@ test("a role on its way to join another one goes where that one is sent meanwhil
   driver.do({ verb: "affinity.create", name: "together", type: "SameNode", groups: ["shop", "stock"] });
   const targetOf = (name: string): number | null | undefined =>
     driver.state.tables.groupRuntime.get(driver.state.groupIdNamed(name)!)?.movingTo;
-  // It still ends on its old node when the other one leaves.
+  // It is still stopping on its old node when the other one leaves.
   driver.command({ verb: "group.move", group: "stock", node: "node1" });
   assert.equal(targetOf("stock"), 1);
   driver.command({ verb: "group.move", group: "shop", node: "node3" });

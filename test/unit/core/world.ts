@@ -133,7 +133,7 @@ export class World {
     this.epoch += 1;
     this.index = 0;
     const present = this.machines.filter((machine) => machine.up);
-    // What was on its way in the old view is lost; levels are said again by the inventory.
+    // What was on its way in the old view is lost; levels are reported again by the inventory.
     for (const machine of present) {
       if (this.dice.chance(50)) machine.orders = [];
       machine.reports = [];
@@ -169,7 +169,7 @@ export class World {
 
   #sendInventory(machine: Machine): void {
     machine.inventoryDue = false;
-    // What is on its way says the same or less.
+    // Reports in flight add nothing to this.
     machine.reports = [];
     this.feed({
       kind: "inventory",
@@ -183,7 +183,7 @@ export class World {
     if (effect === undefined) return;
     const done = machine.done.get(effect.id);
     if (done !== undefined) {
-      // Carried out before: what is said is how it stands now, not how it stood then.
+      // The order was already carried out, so report the current state.
       const ended = done.state === "online" && !machine.runs.has(effect.resource.id);
       machine.reports.push(ended ? { ...done, state: "failed", reason: "it died", processId: null } : done);
       return;
@@ -269,7 +269,7 @@ export class World {
     this.view();
   }
 
-  /** A cold start while everything goes on running: the inventories are all that is known. */
+  /** A cold start while everything keeps running: the inventories are all that is known. */
   #forget(): void {
     this.state = core.loadState(core.durableRows(this.state));
     for (const machine of this.machines) {
@@ -353,7 +353,7 @@ export class World {
     this.command(dice.pick(commands));
   }
 
-  /** Nothing goes wrong any more: everybody is up, everything works, and time passes. */
+  /** No more faults: all nodes are up, everything works, and time passes. */
   calmDown(turns: number): void {
     for (const machine of this.machines) {
       if (machine.up) continue;

@@ -12,7 +12,7 @@ import { reopen, update, withDirectory, withStore, write } from "./fixture.ts";
 
 const random = new Random(SEED);
 
-/** A damaged file is found at the start, set aside, and replaced by a new, empty store that says so. */
+/** A damaged file is found at the start, set aside, and replaced by a new, empty store that reports the loss. */
 
 const PAGE_BYTES = 4096;
 

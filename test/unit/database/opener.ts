@@ -4,8 +4,8 @@ import { MusterError } from "../../../src/model/errors.ts";
 import { update, write } from "./fixture.ts";
 
 /**
- * A process that opens a store and prints how it went; with `fill` it writes until the disk is full, looks at what
- * is there then, and goes on after something else was removed.
+ * A process that opens a store and prints how it went; with `fill` it writes until the disk is full, checks what is
+ * there then, and continues after something else was removed.
  */
 
 const [path = "", mode = ""] = process.argv.slice(2);

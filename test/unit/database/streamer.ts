@@ -3,8 +3,8 @@ import { createSqliteDatabase } from "../../../src/database/sqlite.ts";
 import { write } from "./fixture.ts";
 
 /**
- * A process that writes entry after entry and says of each that it was acknowledged, by a system call of its own:
- * `ack <sequence>`. It goes on until it is killed, or for a number of entries.
+ * A process that writes entry after entry and reports for each that it was acknowledged, by a system call of its own:
+ * `ack <sequence>`. It continues until it is killed, or for a number of entries.
  */
 
 const [path = "", outstanding = "1", bytes = "100", count = "Infinity"] = process.argv.slice(2);

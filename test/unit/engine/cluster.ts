@@ -8,7 +8,7 @@ import type { LocalEngineOptions } from "../../../src/engine/local/local.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
-/** Starts and ends node processes (member.ts) for the tests of the embedded engine. */
+/** Starts and stops node processes (member.ts) for the tests of the embedded engine. */
 
 export interface MemberEvent {
   readonly at: number;
@@ -100,7 +100,7 @@ export class TestMember {
     }
   }
 
-  /** Waits until the newest membership has exactly these nodes. @returns the event that told it */
+  /** Waits until the newest membership has exactly these nodes. @returns the event that reported it */
   async membership(nodes: readonly number[], from = 0, waitMs = PATIENCE_MS): Promise<MemberEvent> {
     const until = clock() + waitMs;
     for (;;) {

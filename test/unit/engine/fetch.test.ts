@@ -51,7 +51,7 @@ test("what can go wrong with a fetch has its name", async () => {
       code: "MUSTER_NOT_REACHABLE",
     });
 
-    // No more than eight at once; the ninth is told so.
+    // No more than eight at once; the ninth is refused.
     const waiting = Array.from({ length: 8 }, () => ask("never", 5_000).catch((error: { code: string }) => error.code));
     await pause(200);
     await assert.rejects(ask("empty"), { code: "MUSTER_BUSY" });

@@ -21,7 +21,7 @@ function tell(event: Record<string, unknown>): void {
   process.stdout.write(`${JSON.stringify({ at: Number(process.hrtime.bigint()) / 1e6, ...event })}\n`);
 }
 
-/** In a flood, messages are only counted; otherwise each is told. */
+/** In a flood, messages are only counted; otherwise each is reported. */
 let isQuiet = false;
 let seen = 0;
 let order = 0;
@@ -57,7 +57,7 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
     for (let n = 0; n < Number(window) && flood.left > 0; n++, flood.left--) engine.multicast(flood.payload);
   },
   count: () => tell({ event: "count", seen, order }),
-  /** Tells when so many messages have been seen since `quiet`. */
+  /** Reports when so many messages have been seen since `quiet`. */
   expect: ({ count }) => (expected = Number(count)),
   /** From now on, whenever there is a membership, messages that name their sender and have no gap. */
   chatter: ({ everyMs, burst }) => {

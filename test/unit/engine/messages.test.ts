@@ -122,7 +122,7 @@ test("what is sent before a membership or after the end is dropped", async () =>
   );
 });
 
-/** A member that holds the key and does as the test says. */
+/** A member that holds the key and is controlled by the test. */
 async function rawMember(
   clusterId: string,
   key: Buffer,

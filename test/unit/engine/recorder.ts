@@ -5,7 +5,7 @@ import type { LocalEngineOptions } from "../../../src/engine/local/local.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
-/** An engine in the process of the test that keeps what it is told. */
+/** An engine in the process of the test that records its events. */
 export interface Recorder {
   readonly engine: Engine;
   readonly memberships: (readonly Member[])[];

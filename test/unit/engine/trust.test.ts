@@ -10,7 +10,7 @@ import { createLocalEngine } from "../../../src/engine/local/local.ts";
 import { sequencerName } from "../../../src/engine/local/names.ts";
 import { newCluster, record, until } from "./recorder.ts";
 
-/** Abstract sockets can be bound and called by anybody: strangers, other versions, other keys. */
+/** Abstract sockets can be bound and called by any process: strangers, other versions, other keys. */
 
 async function squat(
   name: string,
@@ -152,7 +152,7 @@ test("a caller without the key is refused after its proof, and hears nothing bef
     assert.equal(failure.kind, "unproven");
     channel.close("done");
 
-    // One that says nothing is closed when its time is up.
+    // A silent connection is closed when its time is up.
     const mute = connect({ path: name });
     await new Promise<void>((resolve) =>
       mute

@@ -104,7 +104,7 @@ describe("what happened", () => {
     const forth = [all[0]!];
     for (;;) {
       const page = file.select({ limit: 10, after: forth.at(-1)! });
-      // What a node wrote down in the same moment is told again rather than left out.
+      // What a node wrote down in the same moment is sent again rather than left out.
       const fresh = page.filter(({ id }) => !ids(forth).includes(id));
       if (fresh.length === 0) break;
       forth.push(...fresh);

@@ -17,7 +17,7 @@ import { Driver } from "../core/driver.ts";
 class Remembering extends Driver {
   readonly #recorder: HistoryRecorder;
   readonly #store: HistoryStore;
-  /** What the next view says of those who are not in it. */
+  /** What the next view records about nodes that are not in it. */
   holds: ViewInput["holds"] = [];
 
   constructor(store: HistoryStore) {

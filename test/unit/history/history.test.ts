@@ -271,7 +271,7 @@ describe("history", () => {
         store.list({ sinceMs: null, untilMs: null, about: null, limit: 1 }),
         (error: unknown) => error instanceof MusterError && error.code === "MUSTER_HISTORY_UNAVAILABLE",
       );
-      // What was in the way is gone: it goes on with the next state that is kept.
+      // What was in the way is gone: it continues with the next state that is kept.
       rmSync(path, { recursive: true });
       await sleepMs(retryMs);
       driver.do({ verb: "group.create", name: "lost" });

@@ -87,7 +87,7 @@ export class Bench {
     return this.sent.at(-1)!;
   }
 
-  /** The worker is under these terms, and the cell says so. New terms begin with a round. */
+  /** The worker is under these terms, and the cell reflects that. New terms begin with a round. */
   under(value: LeaseTerms): void {
     this.cells.set("terms 0", value.number);
     this.run(this.worker.changeTerms(value));

@@ -15,7 +15,7 @@ const PARAMETERS = leaseParameters({ tokenMs: TOKEN_MS });
 const TABLE = gateTable("LEASE");
 const ADDRESS = "10.77.0.100";
 const PORT = 9_000;
-/** What processes of a busy machine may need before they are told. */
+/** What processes of a busy machine may need before they are notified. */
 const SLACK_MS = 1_000;
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 
@@ -171,7 +171,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
       lastMs - stoppedMs < PARAMETERS.leaseMs + SLACK_MS,
       `the last answer came ${lastMs - stoppedMs} ms after the service was stopped`,
     );
-    // The others stand still, too, when it goes on: what it still has in its queues is no evidence for an open gate.
+    // The others stand still, too, when it resumes: what it still has in its queues is no evidence for an open gate.
     for (const number of [2, 3]) nodes[number - 1]!.signal("SIGSTOP");
     // One thread of a process takes the signal and stops the others: until it has run, they still answer.
     await sleep(200);
@@ -184,7 +184,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
       nodes[0]!.exited.then(() => true),
       until("the gate to open again", () => isOpen(1)).then(() => false),
     ]);
-    // Paused for longer than its limit in all, it may end instead; both are right.
+    // Paused for longer than its limit in all, it may exit instead; both are right.
     if (isOver) assert.equal(await nodes[0]!.exited, LEASE_EXIT_CODE);
   });
 
@@ -213,7 +213,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.equal(hold?.node, 1);
     assert.ok(hold.leaseMs > 0 && hold.leaseMs <= PARAMETERS.takeoverWaitMs, `${hold.leaseMs}`);
     assert.ok(hold.permitMs > hold.leaseMs && hold.permitMs <= PARAMETERS.permitWaitMs);
-    // Echoes go on every tick, so the last one was moments ago.
+    // Echoes are sent with every tick, so the last one was moments ago.
     assert.ok(hold.leaseMs > PARAMETERS.takeoverWaitMs - PARAMETERS.leaseMs);
     await nodes[2]!.ask("accept", excluded);
     await until("node 1 to lose its majority", async () => !(await isOpen(1)));

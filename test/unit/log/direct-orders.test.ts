@@ -55,7 +55,7 @@ class DisorderedCluster {
     this.#collect();
   }
 
-  /** Nobody is to be taken for silent: ticks arrive before much time has passed. */
+  /** No node may appear silent: ticks arrive before much time has passed. */
   pass(ms: number): void {
     while (this.#groupLength() > 0) this.#deliver();
     for (const id of this.ids) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { LogCluster } from "./support.ts";
 
-/** Which entries travel together, and who is told at once that they are on a disk. */
+/** Which entries travel together, and which nodes learn at once that they are on a disk. */
 
 let cluster: LogCluster;
 let written: number;

@@ -65,7 +65,7 @@ describe("three nodes go on", () => {
     cluster.cut = new Set([2]);
     cluster.members(3, 1);
     cluster.members(2);
-    // However quick node 3 is with its proposal: it is told what it missed.
+    // However quick node 3 is with its proposal: it receives what it missed.
     for (let round = 0; round < 3; round++) {
       cluster.at(3).nowMs += 600;
       cluster.at(3).step({ kind: "tick" });

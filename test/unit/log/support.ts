@@ -53,14 +53,14 @@ export class LogNode {
   datagrams: LogMessage[] = [];
   /** Who waits for the last of those. */
   awaitedBy: readonly number[] | undefined;
-  /** Those that are not for everybody. */
+  /** Messages that are not broadcast. */
   readonly onlyTo = new WeakMap<LogMessage, readonly number[]>();
   /** What it wants to be given after a time. */
   readonly reminders: LogInput[] = [];
   /** Of its state, after every entry. */
   hash = "equal";
   readonly #hasDatagrams: boolean;
-  /** What it sends reaches nobody else. */
+  /** What it sends reaches no other node. */
   lost = false;
 
   constructor(node: number, weights: Weights, hasDatagrams = false) {
@@ -185,7 +185,7 @@ export class LogCluster {
     return this.nodes[id - 1]!;
   }
 
-  /** The engine tells these nodes of each other. */
+  /** The engine notifies these nodes of each other. */
   members(...ids: number[]): void {
     for (const id of ids) this.at(id).step({ kind: "members", members: ids.map((other) => this.at(other).self) });
   }

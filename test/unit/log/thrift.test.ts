@@ -3,12 +3,12 @@ import { beforeEach, test } from "node:test";
 import { STREAM_ROUNDS } from "../../../src/log/thrift.ts";
 import { LogCluster } from "./support.ts";
 
-/** Who gets a stream of updates at once, and that nobody is forgotten. */
+/** Which node gets a stream of updates at once, and that no node is forgotten. */
 
 let cluster: LogCluster;
 let written: number;
 
-/** Node 2 is the quick one, and a stream has begun. Nobody lacks anything. */
+/** Node 2 is the quick one, and a stream has begun. No node lacks anything. */
 beforeEach(() => {
   cluster = new LogCluster(3, null, true);
   cluster.members(1, 2, 3);

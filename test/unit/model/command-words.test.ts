@@ -15,7 +15,7 @@ const types: KnownTypes = {
 };
 const read = (line: string): unknown[] => readCommands(line.split(" "), types);
 
-/** Code and field of a refusal, and what it says beside them. */
+/** The code, field and message of a refusal. */
 function refusal(work: () => unknown): { readonly code: string; readonly field: unknown; readonly text: string } {
   try {
     work();
@@ -75,7 +75,7 @@ test("values as people write them: words, lengths of time, yes and no", () => {
     ["AutoFailbackType=yes", 1],
     ["FailoverThreshold=unset", UNSET],
     ["AntiAffinityClassNames=a, b", ["a", "b"]],
-    // What is not understood goes on as it is: the cluster answers with what is allowed.
+    // What is not understood is passed through: the cluster answers with what is allowed.
     ["FailoverPeriod=soon", "soon"],
     ["FailoverPeriod=90min", "90min"],
   ];

@@ -98,7 +98,7 @@ describe("faults and new owners, at random", () => {
       if (fault === "kill service" || fault === "kill both") act(current.processId, "SIGKILL");
       if (fault === "kill role") act(role, "SIGKILL");
       await sleepMs(random(3) * 15);
-      // The others have excluded the owner: one of them is told to start, at once.
+      // The others have excluded the owner: one of them is ordered to start, at once.
       owner = 1 + ((owner - 1 + 1 + random(NODES - 1)) % NODES);
       const taker = await alive(owner);
       const next = await taker

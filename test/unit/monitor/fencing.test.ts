@@ -113,7 +113,7 @@ describe("nothing outlives its monitor", () => {
     const first = guardOf() ?? 0;
     process.kill(first, "SIGKILL");
     await until("another guard", () => (guardOf() ?? first) !== first);
-    // It is there before it has been told what to guard.
+    // It is there before it knows what to guard.
     await sleepMs(300);
     process.kill(made.monitorProcessId, "SIGKILL");
     made.child.kill("SIGKILL");
@@ -167,7 +167,7 @@ describe("nothing outlives its monitor", () => {
     const first = await old.online(bench.online(resource, 10));
     const taker = await service(2);
     for (const processId of [old.processId, old.monitorProcessId]) process.kill(processId, "SIGSTOP");
-    // The role's own process is stopped as well: it would go on writing when it is continued.
+    // The role's own process is stopped as well: it would keep writing when it is continued.
     process.kill(first, "SIGSTOP");
     const startedMs = monotonicMs();
     await taker.online(bench.online(address, 11));

@@ -150,7 +150,7 @@ export class Workbench {
     }
   }
 
-  /** Ends all, checks that nothing is left, and removes the directory. */
+  /** Stops everything, checks that nothing is left, and removes the directory. */
   async close(): Promise<void> {
     for (const host of this.hosts) await host.host.stop({ graceful: false, reason: "end of the test" });
     let left: number[] = [];

@@ -233,7 +233,7 @@ describe("the life of a resource", () => {
             return [];
           }
         });
-    // What whoever started the tests left open goes to every process.
+    // Every process inherits the descriptors that the parent of the tests left open.
     const inherited = links(process.pid).filter((link) => Number(link.split(" ")[0]) > 20);
     const own = (processId: number): string[] => links(processId).filter((link) => !inherited.includes(link));
     const [, output] = own(online.processId ?? 0);

@@ -143,7 +143,7 @@ describe("role locks", () => {
 
   test("what is not its own is refused after the time, with the processes named", async () => {
     const lock = await takeRoleLock(directory, record(1, "held"), 2000);
-    // This process holds it, and does not end itself.
+    // This process holds it, and does not kill itself.
     await assert.rejects(
       takeRoleLock(directory, record(2, "held"), 400),
       new RegExp(`earlier copy .* process ${process.pid} `),

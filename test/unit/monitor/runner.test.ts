@@ -11,7 +11,7 @@ import type { ResourceType } from "../../../src/monitor/resource-type.ts";
 import { OwnedAddresses } from "../../../src/monitor/runtime/owned-addresses.ts";
 import { ResourceRunner } from "../../../src/monitor/runtime/resource-runner.ts";
 
-/** The orders of one resource, with a type that takes its time to end. */
+/** The orders of one resource, with a type that is slow to stop. */
 
 const END_MS = 250;
 const RESOURCE: ResourceRecord = {

@@ -10,7 +10,7 @@ import type { TestHost } from "./helpers.ts";
 import { Workbench, runs, until, untilGone } from "./helpers.ts";
 import { ServiceProcess } from "./service.ts";
 
-/** Beside its program, a type that breaks its monitor when a file says how. */
+/** Beside its program, a type that breaks its monitor when a file specifies how. */
 const BRITTLE = (name: string): string => `
 import { existsSync } from "node:fs";
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -52,7 +52,7 @@ describe("separate monitors", () => {
         node.bringOnline(bench.online(bench.application(`h-${trouble}`, "sleep 1000"))),
         node.bringOnline(bench.online(resource(`s-${trouble}`, "Sound"))),
       ]);
-      // Never in a call when the other one breaks: then nobody could tell them apart.
+      // Never in a call when the other one breaks: then they could not be distinguished.
       const quiet = resource(`c-${trouble}`, "Brittle", { LooksAlivePollInterval: 3_600_000 });
       const companion = await node.bringOnline(bench.online(quiet));
       const broken = await node.bringOnline(bench.online(resource(`b-${trouble}`, "Brittle")));
@@ -120,11 +120,11 @@ describe("separate monitors", () => {
     };
     await until("the common one to tell", () => figures("Generic Application", "online"));
     node.host.send({ kind: "permit", untilMs: monotonicMs() + 3_600_000 });
-    // Its monitor is no longer needed before it would have told by itself.
+    // Its monitor is no longer needed before it would have reported by itself.
     await node.bringOnline(bench.online(resource("f1", "Sound", { SeparateMonitor: 1 }), 4));
     node.host.send({ kind: "offline", effect: bench.effect(), generation: 4, resource: "f1", reason: "test" });
     await until("the others to end", () => node.host.processIds().length === 1);
-    // A monitor leaves that list when it is told to end, which is before its last word.
+    // A monitor leaves that list when it is asked to exit, which is before its last message.
     await until("its last word", () => (figures("Sound", "online")?.[0] ?? 0) >= 5);
     assert.deepEqual(figures("Sound", "online"), [5, 0, 0]);
   });

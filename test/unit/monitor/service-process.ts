@@ -2,7 +2,7 @@ import type { MonitorOrder } from "../../../src/monitor/contract.ts";
 import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
 import { ProcessMonitorHost } from "../../../src/monitor/supervisor/host.ts";
 
-/** Stands for a node's service in tests that kill it: hosts a monitor, obeys and tells its parent over IPC. */
+/** Stands for a node's service in tests that kill it: hosts a monitor, obeys and reports to its parent over IPC. */
 const host = new ProcessMonitorHost(JSON.parse(process.argv[2] ?? "") as MonitorHostOptions);
 await host.start({ onReport: tell, onDied: (reason) => tell({ kind: "died", reason }) });
 tell({ kind: "started", monitorProcessId: host.processIds()[0] });

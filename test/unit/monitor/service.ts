@@ -58,7 +58,7 @@ export class ServiceProcess {
     return report.processId ?? 0;
   }
 
-  /** Ends it in good order, or by force. */
+  /** Stops the service gracefully, or kills it. */
   async end(): Promise<void> {
     if (!runs(this.processId)) return;
     this.child.kill("SIGCONT");

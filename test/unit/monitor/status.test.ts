@@ -8,7 +8,7 @@ import { Workbench, until } from "./helpers.ts";
 
 const example = fileURLToPath(new URL("../../../docs/examples/backup-lock.ts", import.meta.url));
 
-/** Says what stands in a file, one word per line: `locked`, `!locked`, `embedded REASON`, `well`, `nonsense`. */
+/** Reports the contents of a file, one word per line: `locked`, `!locked`, `embedded REASON`, `well`, `nonsense`. */
 const TELLER = `
 import { existsSync, readFileSync, rmSync } from "node:fs";
 

@@ -14,7 +14,7 @@ import { Workbench, runs, until } from "./helpers.ts";
 
 const example = fileURLToPath(new URL("../../../docs/examples/heartbeat-file.ts", import.meta.url));
 
-/** Modules as users write them: without any import. Each behaves as its one private property says. */
+/** Modules as users write them: without any import. Each behaves as its one private property specifies. */
 const PROBE = `
 export default {
   name: "Probe",

@@ -8,7 +8,7 @@ import { serve } from "./lab.ts";
 
 const PORT = 8_080;
 const clients: Socket[] = [];
-/** How the waiting of each client ended. */
+/** The outcome for each waiting client. */
 const ends: string[] = [];
 
 serve({

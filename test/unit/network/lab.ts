@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { whenInterrupted } from "../../support/interrupted.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
 
-/** Namespaces need root; without it these tests say that they did not run. */
+/** Namespaces need root; without it these tests are skipped. */
 export const CANNOT =
   process.getuid?.() === 0 && spawnSync("ip", ["netns", "list"]).status === 0
     ? false
@@ -16,7 +16,7 @@ const SOCKET_TABLE_SIZE = "/proc/sys/net/ipv4/tcp_ehash_entries";
 
 let counter = 0;
 
-/** Runs a program; its output in one text. @throws Error with what it said, unless `allowed` takes its code */
+/** Runs a program; its output in one text. @throws Error with its error output, unless `allowed` takes its code */
 export function run(
   words: readonly string[],
   allowed: (code: number | null) => boolean = (code) => code === 0,
@@ -46,7 +46,7 @@ export async function until<T>(
   }
 }
 
-/** Removes namespaces of tests, with all that runs in them. Their names say which process they belong to. */
+/** Removes namespaces of tests, with all that runs in them. Their names show which process they belong to. */
 export function removeOf(isOver: (owner: number) => boolean): void {
   for (const [namespace, owner] of run(["ip", "netns", "list"]).matchAll(/^mt(\d+)x\w+/gm)) {
     if (!isOver(Number(owner))) continue;
@@ -76,7 +76,7 @@ export class Lab {
 
   constructor(machines: number) {
     if (counter === 1) {
-      // Nobody else would ever remove those of a test that was killed.
+      // Nothing else would ever remove those of a test that was killed.
       removeOf((owner) => !existsSync(`/proc/${owner}`));
       whenInterrupted(() => removeOf((owner) => owner === process.pid));
     }
@@ -226,7 +226,7 @@ type Answer = { readonly number: number; readonly result?: unknown; readonly pro
 export class Remote {
   readonly child: ChildProcess;
   readonly exited: Promise<number | string | null>;
-  /** What the process told without being asked. */
+  /** Unsolicited messages from the process. */
   readonly told: { readonly kind: string; readonly [field: string]: unknown }[] = [];
   readonly #waiting = new Map<number, { resolve: (result: unknown) => void; reject: (error: Error) => void }>();
   #number = 0;
@@ -277,7 +277,7 @@ export class Remote {
   }
 }
 
-/** The process's side: answers what it is asked, and ends with the test. */
+/** The process's side: answers what it is asked, and exits with the test. */
 export function serve(verbs: Readonly<Record<string, (...words: never[]) => unknown>>): void {
   process.on("message", (question: { number: number; verb: string; words: never[] }) => {
     void (async () => {

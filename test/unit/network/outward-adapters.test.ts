@@ -4,7 +4,7 @@ import { describedAdapters, inwardAdapters } from "../../../src/network/outward-
 import type { AdapterDescription } from "../../../src/network/outward-adapters.ts";
 import { CANNOT, Lab } from "./lab.ts";
 
-/** As /sys/class/net shows them; what is not said is as with most. */
+/** As /sys/class/net shows them; omitted fields have typical values. */
 const made = (name: string, more: Partial<AdapterDescription> = {}): AdapterDescription => ({
   name,
   hasDevice: false,

@@ -24,7 +24,7 @@ const PLAN: FilterPlan = {
   filtersIcmp: false,
 };
 
-/** Tables that are always there, and a kernel that says no once to what begins like this. */
+/** Tables that are always there, and a kernel that rejects one command with this prefix. */
 function filterOf(t: TestContext, log: string[]): { readonly filter: EngineFilter; refuse: (start: string) => void } {
   let refused: string | null = null;
   const run = (commands: string): string => {

@@ -16,7 +16,7 @@ const CLUSTER_MAC = "03:bf:0a:4d:00:64";
 const PORT = 7_000;
 const SEED = 0xcafe;
 const HALF = Array.from({ length: BUCKETS / 2 }, (_, place) => place * 2);
-/** Nobody answers: a SYN that is dropped would be sent again after a second. */
+/** No host answers: a SYN that is dropped would be sent again after a second. */
 const REFUSED_AFTER_MS = 250;
 const LIMIT_MS = 30_000;
 const HOUR_MS = 3_600_000;

@@ -47,7 +47,7 @@ serve({
     }
   },
 
-  /** @returns whether somebody took the connection; with a name it is kept */
+  /** @returns whether a server accepted the connection; with a name it is kept */
   connect: (
     address: string,
     port: number,

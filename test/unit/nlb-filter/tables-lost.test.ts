@@ -4,7 +4,7 @@ import { CANNOT } from "../network/lab.ts";
 import { Tcp, tcpFrame } from "./xdp-frames.ts";
 import { ALL, CLUSTER_MAC, FilterLab, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
-/** Somebody takes the tables away, as reloading a firewall does. */
+/** Another program deletes the tables, as reloading a firewall does. */
 
 const HOUR_MS = 3_600_000;
 const frames = (clients: readonly string[]): Buffer[] =>

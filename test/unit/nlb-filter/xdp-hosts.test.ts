@@ -9,7 +9,7 @@ import type { Remote } from "../network/lab.ts";
 import { Lab, until } from "../network/lab.ts";
 import { SKIP } from "./xdp-support.ts";
 
-/** Hosts with both engines share a cluster: connections stay when buckets move, and nobody answers twice. */
+/** Hosts with both engines share a cluster: connections stay when buckets move, and no request is answered twice. */
 
 const VIRTUAL = "10.77.0.100";
 const HOSTS = [1, 2, 3] as const;

@@ -4,7 +4,7 @@ import type { FilterAction, FilterPlan, FilterRule } from "../../../src/nlb/core
 import { Tcp, icmpFrame, otherFrame, tcpFrame, udpFragments, udpFrame } from "./xdp-frames.ts";
 import { ALL, CLUSTER_MAC, FilterLab, SKIP, VIRTUAL, WAYS, plan, rule, share } from "./xdp-support.ts";
 
-/** Plans and frames that nobody thought of: `FROM=n PLANS=n` plays others. */
+/** Random plans and frames. `FROM=n PLANS=n` runs others. */
 
 const FROM = Number(process.env["FROM"] ?? 1);
 const PLANS = Number(process.env["PLANS"] ?? 10);

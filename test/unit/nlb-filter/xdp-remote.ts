@@ -135,7 +135,7 @@ serve({
     }
   },
 
-  /** Sends so many bytes a little at a time; with 0 it ends at once. */
+  /** Sends so many bytes a little at a time; with 0 it closes at once. */
   async slowServer(port: number, chunks: number, chunkBytes: number, pauseMs: number) {
     for (const host of ["0.0.0.0", "::"]) {
       const server = createServer((socket) => {
@@ -152,7 +152,7 @@ serve({
       servers.push(server);
     }
   },
-  /** Takes everything, and then says how much it was. */
+  /** Takes everything, and then reports how much it was. */
   async sink(port: number) {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       let bytes = 0;
@@ -173,7 +173,7 @@ serve({
       socket.on("end", () => resolve(Number(answer)));
       socket.end(Buffer.alloc(bytes));
     }),
-  /** Whether anybody answers within so long. */
+  /** Whether any host answers within the time limit. */
   tries: (address: string, port: number, limitMs: number) =>
     new Promise<boolean>((resolve) => {
       const socket = connect({ host: address, port, timeout: limitMs });

@@ -157,7 +157,7 @@ test("every kind of rule and packet is treated alike, whatever the plan and the 
       assert.deepEqual(xdp![name], nftables![name], name);
       assert.deepEqual(stack![name], nftables![name], `${name}, in the stack`);
     }
-    // That both say the same would not be enough.
+    // It is not enough that both engines agree.
     const member = xdp!["member"]!;
     for (const name of [
       "SYN 80 to 10.77.0.100",

@@ -89,10 +89,7 @@ export class FilterLab {
     await host.ask("make", engine, this.hardwareAddress, ++this.#incarnation);
   }
 
-  /**
-   * Makes the host's adapter anew: one whose peer has more queues than itself is what veth's driver takes no program
-   * for.
-   */
+  /** Recreates the host's adapter. The veth driver rejects a program if the peer has more queues than the adapter. */
   makeAdapter(takesPrograms: boolean): void {
     const { namespace, hardwareAddress, address, address6 } = this.lab.machine(1);
     const bridge = namespace.replace(/n1$/, "sw");

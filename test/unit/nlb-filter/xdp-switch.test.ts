@@ -251,7 +251,7 @@ test(
         await lab.host.ask("use", engine);
         assert.deepEqual(await lab.passes(frames), clients, engine);
       }
-      // A slot that ran out opens nothing, whoever asks; armed anew it does.
+      // An expired slot opens nothing until it is armed again.
       await lab.host.ask("lease", { do: "arm", slot: 5, lengthMs: 1 });
       await sleep(20);
       await lab.host.ask("lease", { do: "point", slot: 5 });
@@ -322,7 +322,7 @@ test("a later life finds what was left, closes it, and takes it away", { skip: S
       );
       await until("the client", async () => (await host.ask<string[]>("seen")).includes("10.1.0.1"));
       if (engine === "xdp") {
-        // Even when somebody has emptied nftables, the program says whose it is.
+        // The XDP program identifies its owner even after nftables was flushed.
         lab.lab.on(1, ["nft", "delete", "table", "inet", "muster_nlb_eth0"]);
         const look = lab.anotherLife();
         await look.ask("make", "nftables", lab.hardwareAddress, 99);

@@ -41,7 +41,7 @@ test("after an order that failed a plan counts as refused, and nothing is armed 
     });
   assert.deepEqual(fails("close"), [{ kind: "filterDone", done: { number: 7, problem: "an earlier order failed" } }]);
   assert.deepEqual(tried.splice(0), ["persist", "close", "close", "event", "persist", "answer"]);
-  // The plan that failed says so itself.
+  // The plan that failed reports that itself.
   assert.deepEqual(fails("program"), []);
   assert.deepEqual(tried.splice(0), ["persist", "close", "program", "close", "event", "persist", "answer"]);
   assert.deepEqual(fails("none"), []);

@@ -5,7 +5,7 @@ import type { HostView, NlbStatus, RuleView } from "../../../src/nlb/host/facade
 import { nlbHealth } from "../../../src/nlb/host/health.ts";
 import { cluster, rule } from "../nlb/support.ts";
 
-/** The first thing that people and monitoring look at. */
+/** The health summary of a load balancing cluster. */
 
 const well = (id: number, change: Partial<HostView> = {}): HostView => ({
   id,

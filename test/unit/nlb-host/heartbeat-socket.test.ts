@@ -72,7 +72,7 @@ test("a host that cannot send heartbeats takes no part, and comes back when it c
     const host = balancerOn(lab, 1);
     await host.ask("start", optionsOf(1));
     await until("the host to serve", async () => (await snapshotOf(host)).lease.isOpen);
-    // It has an address of IPv6 still, by which it would hear nobody.
+    // It has an address of IPv6 still, by which it would hear no peer.
     lab.on(1, ["ip", "addr", "del", "10.77.0.1/24", "dev", "eth0"]);
     await until("the host to let go", async () => {
       const { state, map, lease } = await snapshotOf(host);

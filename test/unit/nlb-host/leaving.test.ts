@@ -16,7 +16,7 @@ test(
       const heard = async () => (await snapshotOf(other)).peers.find(({ host }) => host === 1)?.heartbeat;
       await until("the other to hear it", async () => ((await heard())?.isEmpty === false ? true : null));
       await leaving.ask("stop");
-      // Nothing is sent any more: what it said last is what the other has, until it is missed.
+      // The host sends nothing more. Its peer keeps the last heartbeat until it times out.
       const last = await until("its last word", async () => {
         const heartbeat = await heard();
         return heartbeat === undefined || heartbeat.isEmpty ? { heartbeat } : null;

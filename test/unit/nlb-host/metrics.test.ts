@@ -13,7 +13,7 @@ import { cluster, host, rule } from "../nlb/support.ts";
 const CLUSTER = cluster([rule()]);
 const KEY = "tcp all:80-80";
 
-/** What host 1 says of a cluster of two, of which the other one converges. */
+/** What host 1 reports for a cluster of two, of which the other one converges. */
 function status(journal: Journal, peer = { isMutual: true, state: "converging" }): NlbStatus {
   const reports = [{ value: 255, capacity: 100, isHealthy: true, state: "enabled" }] as const;
   const map = proposeMap({

@@ -75,7 +75,7 @@ test("a command that does not end takes with it what it has started", async () =
   const path = join(directory, "process");
   const isThere = (): boolean => {
     try {
-      // Ended, and not yet waited for by whoever inherits it: gone as well.
+      // A zombie counts as gone too.
       return !readFileSync(`/proc/${readFileSync(path, "utf8").trim()}/stat`, "utf8").includes(") Z ");
     } catch {
       return false;
@@ -96,7 +96,7 @@ test("a command that does not end takes with it what it has started", async () =
     try {
       if (isThere()) process.kill(Number(readFileSync(path, "utf8")), "SIGKILL");
     } catch {
-      // It has ended.
+      // The process has exited.
     }
     rmSync(directory, { recursive: true });
   }

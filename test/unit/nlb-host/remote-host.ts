@@ -6,7 +6,7 @@ import type { BalancerOptions, FromBalancer } from "../../../src/nlb/host/messag
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { serve } from "../network/lab.ts";
 
-/** A machine's process for tests of balanced hosts: a balancer, and a web server that says which host it is. */
+/** A machine's process for tests of balanced hosts: a balancer, and a web server that reports which host it is. */
 
 let balancer: Balancer | null = null;
 const servers: Server[] = [];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Turns } from "../../../src/nlb/host/turns.ts";
 
-/** A host that tells others what it is changed to. */
+/** A host that sends its changes to the others. */
 class Told {
   readonly turns = new Turns();
   parameters = "";

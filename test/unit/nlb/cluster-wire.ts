@@ -8,7 +8,7 @@ import type { ClusterParameters, HostId, HostParameters } from "../../../src/nlb
 import { whyHost } from "../../../src/nlb/core/why.ts";
 import { cluster, host, rule } from "./support.ts";
 
-/** Hosts on a wire that loses nothing and takes a millisecond, with a kernel that does what it is told at once. */
+/** Hosts on a wire that loses nothing and takes a millisecond, with a kernel that applies changes at once. */
 export class Wire {
   nowMs = 0;
   readonly states = new Map<HostId, NlbState>();
@@ -27,7 +27,7 @@ export class Wire {
     this.give(one.id, { kind: "begin" });
   }
 
-  /** Carried out as {@link Effect} says, also when something fails. */
+  /** Carried out as {@link Effect} specifies, also when something fails. */
   give(to: HostId, given: Input): void {
     const state = this.states.get(to);
     if (state === undefined) return;

@@ -70,7 +70,7 @@ test(
   "the kernel computes the same for packets of 600 clients",
   { skip: canAskKernel ? false : "needs root, nftables and unshare" },
   () => {
-    // A network name space of its own, which ends with the process.
+    // A network name space of its own, which disappears with the process.
     const script = fileURLToPath(new URL("kernel-hash.ts", import.meta.url));
     const asked = spawnSync("unshare", ["--net", process.execPath, "--disable-warning=ExperimentalWarning", script], {
       encoding: "utf8",

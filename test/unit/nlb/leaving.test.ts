@@ -55,7 +55,7 @@ test("who drains beside a host that does not gives the default part away first",
 test("a host that stops says that it holds nothing in the very step in which its kernel has let go", () => {
   const wire = converged();
   const state = wire.states.get(3)!;
-  // Whatever it has just said to the others.
+  // Whatever it has just sent to the others.
   wire.command(3, { verb: "disable", rule: null });
   wire.run(12);
   wire.command(3, { verb: "stop" });

@@ -22,7 +22,7 @@ interface Step {
   readonly map: NlbMap;
 }
 
-/** @param report what a host says of a rule */
+/** @param report what a host reports for a rule */
 function next(
   rules: readonly PortRule[],
   base: Step | null = null,

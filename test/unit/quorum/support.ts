@@ -52,7 +52,7 @@ export class Votes {
     return [...nodes, ...((this.weights.witness?.votes ?? 0) > 0 ? ["w"] : [])].join(" ");
   }
 
-  /** Whether those that are left have quorum; if so, the votes are assigned anew. */
+  /** Whether those that are left have quorum; if so, the votes are assigned again. */
   lose(...nodes: number[]): boolean {
     this.rules = {
       ...this.rules,

@@ -16,7 +16,7 @@ import { Workbench, runs, until } from "../monitor/helpers.ts";
 
 const FAST_POLLS = { LooksAlivePollInterval: 100, IsAlivePollInterval: 150 };
 
-/** A server that answers slowly at first, and as the files "sick" and "mute" beside it say. */
+/** A server that answers slowly at first, and as the files "sick" and "mute" beside it specify. */
 const SERVER = `
 const fs = require("node:fs");
 console.log("starting");

@@ -165,7 +165,7 @@ export class NameServer {
   }
 }
 
-/** Free for TCP, and most likely for UDP; a server that finds it taken says so. */
+/** Free for TCP, and most likely for UDP; a server that finds it taken reports that. */
 async function freePort(): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

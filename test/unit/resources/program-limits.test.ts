@@ -65,7 +65,7 @@ describe("what a program may take", () => {
     const resource = bench.application("m3", line, { MemoryMax: 64 * MEBIBYTE }, { LooksAlivePollInterval: 50 });
     await node.bringOnline(bench.online(resource));
     await until("the line", () => /MemoryMax \(64M\) is reached: a process of it was killed/.test(bench.output("m3")));
-    // It ends later, for another reason.
+    // It exits later, for another reason.
     await new Promise((resolve) => setTimeout(resolve, 2_100));
     process.kill(Number(node.reports.findLast((report) => report.resource === "m3")?.processId), "SIGTERM");
     assert.equal((await node.reaches("m3", "failed")).exceeded, undefined);
@@ -88,7 +88,7 @@ describe("what a program may take", () => {
 
   test("CPUQuota leaves it its share of the processor's time", async (t) => {
     if (cannot("processorPercent") !== false) return t.skip(String(cannot("processorPercent")));
-    // It says how long a fifth of a second of the processor's time takes it.
+    // It prints how long a fifth of a second of the processor's time takes it.
     const line = `perl -MTime::HiRes=time -e '$s = time; 1 while (times)[0] < 0.2; print time - $s, "\\n"; sleep 1000'`;
     await node.bringOnline(
       bench.online(bench.application("c1", line.replace("-e '", "-e '$| = 1; "), { CPUQuota: 20 })),
@@ -124,7 +124,7 @@ describe("what a program may take", () => {
     guard.start();
     guard.expect("role", 0n);
     for (const directory of group.directories) guard.made("role", directory);
-    // Its pipe ends, as with the monitor.
+    // Its pipe closes, as with the monitor.
     await guard.stop();
     assert.deepEqual(
       group.directories.filter((directory) => existsSync(directory)),

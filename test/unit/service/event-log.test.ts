@@ -42,7 +42,7 @@ class Nodes {
   }
 }
 
-/** A cluster whose nodes are told of what they are there for. */
+/** A cluster whose nodes receive only the events that they were present for. */
 class Telling extends Driver {
   present: readonly EventLog[] = [];
   isReplayed = false;

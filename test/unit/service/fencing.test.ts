@@ -129,7 +129,7 @@ describe("a real agent", { skip: SKIP }, () => {
       this.driver.do({ verb: "node.set", node: "node3", properties });
     }
 
-    /** Time passes until something is said, or a while has gone by. */
+    /** Time passes until something is reported, or a while has gone by. */
     async pass(timeMs: number): Promise<void> {
       const lines = this.lines.length;
       const endMs = this.nowMs + timeMs;

@@ -4,7 +4,7 @@ import type { NodeFinding } from "../../../src/model/findings.ts";
 import { FindingsReport } from "../../../src/node/findings-report.ts";
 import { Driver } from "../core/driver.ts";
 
-/** When a node tells the others what it finds wrong with itself. */
+/** When a node reports its own problems to the others. */
 
 const finding = (text: string): NodeFinding => ({ code: "disk", text, command: null });
 

@@ -6,7 +6,7 @@ import { LateRenewals } from "../../../src/lease/rules/late-renewals.ts";
 import { isRealTime } from "../../../src/platform/real-time.ts";
 import { leaseFindings } from "../../../src/service/checks/lease-findings.ts";
 
-/** What a node says of its lease, word by word: it is read in `muster status`. */
+/** What a node reports about its lease, word by word: it is read in `muster status`. */
 
 const MINUTE_MS = 60_000;
 

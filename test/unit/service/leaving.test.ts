@@ -6,7 +6,7 @@ import type { ServiceFacade } from "../../../src/service/facade.ts";
 import { leaveInGoodOrder } from "../../../src/service/leaving.ts";
 import { Driver } from "../core/driver.ts";
 
-/** A cluster in which node1 owns a role that leaves only when the test says so. */
+/** A cluster in which node1 owns a role that leaves only when the test allows it. */
 function serviceOfNode1(driver: Driver, refuses = false): ServiceFacade {
   return {
     nodeName: "node1",

@@ -18,7 +18,7 @@ class Watching {
     this.driver.followVotes();
   }
 
-  /** @param lookMs what each look at the clock takes */
+  /** @param lookMs how long each clock read takes */
   pass(ms: number, lookMs = 0): void {
     for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; this.#nowMs += 50)
       this.#watch.tick(() => (this.#nowMs += lookMs));

@@ -10,7 +10,7 @@ import { ACCEPTED_MEMBERS_KEY } from "../../../src/node/recovery.ts";
 import { clusterPaths } from "../../../src/service/directory/cluster-files.ts";
 import { readOwnCopy } from "../../../src/service/directory/own-copy.ts";
 
-/** What a forced start is told beforehand of its data. */
+/** What a forced start reports about its data in advance. */
 
 const DAY_MS = 86_400_000;
 const CHANGED_MS = Date.UTC(2026, 4, 4, 2, 13);

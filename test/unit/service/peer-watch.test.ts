@@ -14,7 +14,7 @@ interface Watched {
   readonly heard: Set<number>;
 }
 
-/** Nodes 1 to n; what each sends arrives at the others unless `lost` says so. */
+/** Nodes 1 to n; what each sends arrives at the others unless `lost` drops it. */
 class Peers {
   readonly #nodes = new Map<number, Watched>();
   nowMs = 0;

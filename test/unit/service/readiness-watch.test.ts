@@ -8,7 +8,7 @@ import type { Examined, Proposal } from "../../../src/monitor/examine.ts";
 import { ReadinessWatch } from "../../../src/service/checks/readiness-watch.ts";
 import { Driver } from "../core/driver.ts";
 
-/** Node 1 of a cluster with the real core, a clock that the test moves, and a monitor that answers as told. */
+/** Node 1 of a cluster with the real core, a clock that the test moves, and a monitor that answers as scripted. */
 class Watched {
   readonly driver = Driver.started(1);
   /** By command line; absent = no problem. */

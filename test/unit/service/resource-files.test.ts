@@ -12,8 +12,8 @@ import type { Contents, Saved } from "../../../src/service/checkpoints/resource-
 import { Driver } from "../core/driver.ts";
 
 /**
- * Three nodes, one log, and a disk for each: the same paths, with the files of whoever acts. What one says takes effect
- * on all, in one order.
+ * Three nodes, one log, and a disk for each: the same paths, with the files of the acting node. What one sends takes
+ * effect on all, in one order.
  */
 
 let directory = "";

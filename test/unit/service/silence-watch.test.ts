@@ -30,7 +30,7 @@ test("who leads the new view knows for how long a lost node had been silent, and
   heard(3);
   nowMs = 1_100;
   told(forming);
-  // What comes while the view is forming says nothing of the time before.
+  // What comes while the view is forming proves nothing about the time before.
   heard(3);
   nowMs = 1_500;
   told(forming);

@@ -64,7 +64,7 @@ describe("the first copy of a node's database", () => {
     );
     await opened.database.close();
     const upgraded = await openStore(directory, configuration, "n2");
-    // An epoch had room for 2^24 entries in the first release.
+    // An epoch had space for 2^24 entries in the first release.
     assert.ok(generationAt(upgraded.durable.promised + 1, 0) > 7 * 2 ** 24 + 2 ** 24 - 1);
     await upgraded.database.close();
     const again = await openStore(directory, configuration, "n2");

@@ -8,7 +8,7 @@ import { readProcess } from "../../../src/platform/process-table.ts";
 import { UnitWatch } from "../../../src/service/checks/unit-watch.ts";
 import { Driver } from "../core/driver.ts";
 
-/** A cluster of two nodes, with the watch of node2 on a systemd that the test plays. */
+/** A cluster of two nodes, with the watch of node2 on a systemd that the test simulates. */
 class Bench {
   readonly driver = Driver.started(2);
   readonly running = new Set<string>();

@@ -7,7 +7,7 @@ import type { ServiceStatus } from "../../../src/service/facade.ts";
 import { sendCommand } from "../../../src/service/sending.ts";
 import { ViewWatch } from "../../../src/service/view-watch.ts";
 
-/** How long somebody waits who asks a node without a view. */
+/** How long a request waits on a node without a view. */
 
 const DETECTION_MS = 200;
 const ACTIVE: ServiceStatus = { phase: "active", epoch: 1, members: ["n1"], orderer: "n1" };

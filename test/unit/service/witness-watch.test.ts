@@ -4,7 +4,7 @@ import type { WitnessRecord } from "../../../src/model/objects.ts";
 import type { Witness, WitnessAnswer } from "../../../src/quorum/witness.ts";
 import { WitnessWatch } from "../../../src/service/checks/witness-watch.ts";
 
-/** Whether each node sees the witness that another one says works (Windows: witnesses). */
+/** Whether each node sees the witness that another one reports as working (Windows: witnesses). */
 
 const MINUTE_MS = 60_000;
 const SEEN: WitnessAnswer = {

@@ -73,7 +73,7 @@ describe("signing", () => {
   });
 });
 
-// ---- a store that does as each test says, where a real one would not -------------
+// ---- a store that does as each test specifies, where a real one would not -------------
 
 type Handler = (
   request: IncomingMessage,

@@ -16,7 +16,7 @@ import { PATIENCE_MS } from "../../support/patience.ts";
  */
 export interface ObjectStore {
   readonly endpoint: string;
-  /** With a certificate for "localhost" that nobody trusts unless told. */
+  /** With a certificate for "localhost" that is not trusted by default. */
   readonly secureEndpoint: string;
   readonly authority: string;
   readonly account: string;
@@ -73,7 +73,7 @@ async function start(directory: string, children: ChildProcess[], stop: () => Pr
   };
   const serve = (program: string, ...words: string[]): void => {
     const output = openSync(path(`${program}.out`), "a");
-    // Ended with this process, however it ends.
+    // Killed whenever this process exits.
     children.push(
       spawn("setpriv", ["--pdeathsig", "KILL", program, "--conf", path("ceph.conf"), "--foreground", ...words], {
         stdio: ["ignore", output, output],
@@ -175,7 +175,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** All of it is in memory and nobody else's: there is nothing to wait for. */
+/** All of it is in memory and private: there is nothing to wait for. */
 function ended(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
   return new Promise((resolve) => {

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import type { UpdateTask } from "../../../src/model/update-tasks.ts";
 import { createUpdatedMachine } from "../../../src/updating/machine.ts";
 
-/** Plays the service inside a test machine: one request for each connection to the socket that is its argument. */
+/** Simulates the service inside a test machine: one request for each connection to the socket that is its argument. */
 
 export type Request =
   | { readonly call: "run"; readonly task: UpdateTask; readonly waitMs?: number }

@@ -28,7 +28,7 @@ export interface StatusView {
   readonly cables: Awaited<ReturnType<Lab["damage"]>>["cables"];
 }
 
-/** Options of the commands that tell something. */
+/** Options of the commands that print a result. */
 export function common(command: Program): Program {
   return command.option("--name <name>", "the lab", "lab").option("--json", "print JSON");
 }

@@ -7,7 +7,7 @@ import { json, list, talk } from "../../output.ts";
 import { change, common, numberOf, open, scaled } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
 
-/** How a lab is broken and mended. */
+/** Commands that inject and remove faults in a lab. */
 
 interface CutCommandOptions extends LabCommandOptions {
   readonly network?: string;

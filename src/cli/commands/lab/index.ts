@@ -194,7 +194,7 @@ function kernelOf({ kernel, storage, disks }: UpOptions): KernelOptions | undefi
   return { storage, disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)), needsGate: true, progress: talk };
 }
 
-/** Runs with this terminal until the program ends; its exit code becomes this command's. */
+/** Runs with this terminal until the program exits; its exit code becomes this command's. */
 async function inside(host: LabHost, words: readonly string[]): Promise<void> {
   const child = host.spawn(words, { stdio: "inherit" });
   if (host.isPaused) talk(`The host '${host.name}' is paused: the program starts when it is resumed.`);

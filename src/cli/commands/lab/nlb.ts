@@ -125,7 +125,7 @@ async function form(lab: Lab, { mode, profile }: LabNlbOptions): Promise<readonl
   return addresses;
 }
 
-/** @throws MusterError with what the command said */
+/** @throws MusterError with the command's error output */
 async function nlb(host: LabHost, ...words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await host.run([`/etc/muster/${WRAPPER}`, ...words], {
     timeoutMs: COMMAND_LIMIT_MS,

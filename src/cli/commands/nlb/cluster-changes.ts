@@ -29,7 +29,7 @@ export async function changeCluster(
   talk(options.dryRun === true ? "Nothing was changed." : said);
 }
 
-/** Hosts that could not be told are named. */
+/** Names the hosts that could not be updated. */
 export async function sendChanges(
   options: NlbChangeOptions,
   changes: readonly ClusterChange[],

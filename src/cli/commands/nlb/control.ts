@@ -136,9 +136,9 @@ async function controlHosts(verb: HostVerb, words: readonly string[], options: H
 }
 
 /**
- * A host whose process does not run cannot be asked for anything: starting it begins with its process.
+ * Starts the process of this host if needed, because only a running process accepts commands.
  *
- * @returns false when only that can be said, as nothing is to be changed
+ * @returns false if a dry run stops here
  */
 async function hasProcess(names: readonly string[], options: HostControlOptions): Promise<boolean> {
   const { host } = balancedHost(options.directory);

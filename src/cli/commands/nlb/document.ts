@@ -15,7 +15,7 @@ import { ask, asksNlb, changesNlb, hostQuery, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { outcomeText } from "./rule-texts.ts";
 
-/** As `diff` says it. */
+/** The same as in `diff`. */
 const DIFFERS_EXIT_CODE = 1;
 const FILE = "a YAML file; - for standard input";
 
@@ -37,7 +37,7 @@ interface Now {
   readonly hosts: readonly HostParameters[];
 }
 
-/** Hosts that are not heard have nothing to say, and nothing can be said to them. */
+/** Unreachable hosts can be neither read nor changed. */
 async function look(options: NlbOptions): Promise<Now> {
   const status = await ask<NlbStatus>(options, "status");
   const heard = status.hosts.filter(({ state }) => state !== "notHeard");
@@ -98,7 +98,7 @@ async function apply(file: string, options: NlbChangeOptions): Promise<void> {
   // What a host would refuse is refused before the cluster is changed.
   for (const host of changed) validateHost(host, cluster);
   const outcomes = isSame ? [] : await sendChanges(options, [{ kind: "set", values }]);
-  // A dry run has made no rule of which hosts could say anything.
+  // A dry run creates no rule, so per-host settings cannot be applied to it.
   if (options.dryRun !== true || isSame)
     for (const { id, rules } of changed)
       await send<HostParameters>(options, "PATCH", "host", { rules }, hostQuery(id, status));

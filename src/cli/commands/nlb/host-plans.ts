@@ -9,7 +9,7 @@ import type { MachinePlan } from "../../machine-plan.ts";
 import { list } from "../../output.ts";
 import { ask } from "./common.ts";
 
-/** Dry runs of what makes this machine a host of a load balancing cluster, and of what ends that. */
+/** Dry runs of the commands that add this machine to a load balancing cluster or remove it. */
 
 /** @throws MusterError as the creation would */
 export function planCreate(

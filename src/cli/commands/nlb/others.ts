@@ -59,7 +59,7 @@ async function addHosts(machines: readonly string[], options: NewHostOptions & S
   }
 }
 
-/** Of the command on the machine that is told to join. */
+/** Arguments for the join command on the remote machine. */
 function joinWords({ adapter, id, name, dedicated, start }: NewHostOptions): string[] {
   const option = (word: string, value: string | undefined): string[] => (value === undefined ? [] : [word, value]);
   return [
@@ -75,7 +75,7 @@ function joinWords({ adapter, id, name, dedicated, start }: NewHostOptions): str
   ];
 }
 
-/** This host last: the others are told through it. */
+/** This host last: the others are contacted through it. */
 async function removeHosts(words: readonly string[], options: NlbChangeOptions): Promise<void> {
   const names = listOf(words);
   const { host: own, cluster } = balancedHost(options.directory);

@@ -4,7 +4,7 @@ import type { RuleWords } from "../../../nlb/core/rule-words.ts";
 import type { NlbChangeOptions } from "./common.ts";
 import { collect } from "./control.ts";
 
-/** What can be said about a port rule on the command line. */
+/** The command-line options of a port rule. */
 
 export interface RuleOptions extends NlbChangeOptions, RuleWords {
   readonly host?: readonly string[];

@@ -21,7 +21,7 @@ export function rulesTable(rules: readonly RuleView[]): string {
   );
 }
 
-/** One rule, with what each host says about it. */
+/** One rule, with its settings and state on each host. */
 export function ruleDetails({ key, rule, shares }: RuleView): string {
   const { probe, metric } = rule;
   const head = [

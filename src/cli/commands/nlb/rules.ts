@@ -73,12 +73,12 @@ async function createRule(options: RuleOptions): Promise<void> {
   const isHere = hosts.includes(status.self);
   const key = ruleKey(rule);
   await changeCluster(options, [[key, { kind: "addRule", rule, own: isHere ? own : {} }]], `Created: '${key}'.`);
-  // A dry run has made no rule of which other hosts could say anything.
+  // A dry run creates no rule, so settings of other hosts cannot be applied to it.
   if (options.dryRun !== true)
     for (const host of hosts) if (host !== status.self) await setOwn(options, status, host, [key], own);
 }
 
-/** First what is equal on all hosts, then what each host says about it. */
+/** Applies the cluster-wide settings first, then those of each host. */
 async function setRules(words: readonly string[], options: RuleOptions): Promise<void> {
   const status = await ask<NlbStatus>(options, "status");
   const rules = listOf(words).map((text) => ruleOf(text, status.cluster.rules));

@@ -67,7 +67,7 @@ async function useSerialPort(client: ClusterClient, name: string): Promise<void>
   talk(left.signal.aborted ? "" : `\nThe console was closed. See: muster vm show ${name}`);
 }
 
-/** @returns null if the user has left, or the machine does not run any more */
+/** @returns null if the user has left, or the machine has stopped */
 async function reopen(open: () => Promise<Duplex>, left: AbortSignal): Promise<Duplex | null> {
   for (const untilMs = monotonicMs() + FOLLOW_MS; !left.aborted && monotonicMs() < untilMs;) {
     await sleepMs(RETRY_MS);

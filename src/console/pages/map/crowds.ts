@@ -1,4 +1,4 @@
-/** More equal squares on one node say no more than their number, and hide the few that differ. */
+/** More equal squares on one node show no more than their number, and hide the few that differ. */
 const ALIKE_MAX = 32;
 
 interface Look {

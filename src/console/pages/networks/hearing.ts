@@ -1,10 +1,10 @@
 import type { NetworkInterfaceView } from "../../../model/views.ts";
 
-/** What one node says of hearing another one on a network. */
+/** Whether one node reports hearing another on a network. */
 export type Hearing =
   | "hears"
   | "silent"
-  /** Nobody says: its node is down, or has not reported yet. */
+  /** Unknown: its node is down, or has not reported yet. */
   | "unknown"
   /** One of the two has no adapter there. */
   | "apart";

@@ -46,7 +46,7 @@ function Lines({ title, look, lines }: { title: string; look: Look; lines: reado
 function Problem({ line: { text, command, accept } }: { readonly line: Line }) {
   const [, noun, name = "", rest] = /^(Role|Node) (.+?) is (.+)$/s.exec(text) ?? [];
   const about = (noun === "Role" ? roles : nodes).value.find((one) => one.name === name);
-  // Its log says why it failed. With that fixed, it has to be started.
+  // Its log shows why it failed. With that fixed, it has to be started.
   const needsStart = noun === "Role" && about?.state === "Failed" && command?.startsWith("muster role start") !== true;
   return (
     <div>

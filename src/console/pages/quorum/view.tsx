@@ -141,7 +141,7 @@ interface Leased {
   readonly lease: LeaseView | null;
 }
 
-/** Nodes of one machine need no leases: a cluster that has said so is not asked again. */
+/** Nodes of one machine need no leases: a cluster that has reported that is not asked again. */
 let hasLease = true;
 
 function readLease(): Promise<LeaseView | null> {
@@ -156,7 +156,7 @@ async function readLeases(): Promise<Leased> {
   return { nodes: await ask("node list"), lease: await lease };
 }
 
-/** For how long each node may run its roles if it heard nobody from now on. */
+/** For how long each node may run its roles if it lost contact now. */
 function Leases() {
   const answer = useFresh(readLeases, "leases", { everyMs: LEASE_EVERY_MS });
   if (answer.value === null) return <Waiting of={answer} />;

@@ -2,7 +2,7 @@ import { writeList } from "../../../model/property-lists.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import type { Fact } from "../../parts/Card.tsx";
 
-/** The properties that say what a resource is, with their labels. */
+/** The properties that identify a resource, with their labels. */
 const ESSENTIALS = {
   Address: "Address",
   DnsName: "DNS name",

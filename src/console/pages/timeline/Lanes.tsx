@@ -14,7 +14,7 @@ interface Props {
   readonly lanes: readonly Lane[];
   readonly pieces: readonly Piece[];
   readonly failovers: readonly Failover[];
-  /** The moment that is looked at; null = none is. */
+  /** The selected time, or null. */
   readonly atMs: number | null;
   /** When something changed. */
   readonly moments: readonly number[];
@@ -149,7 +149,7 @@ function labelsOf(pieces: readonly Piece[]): Label[] {
   return labels;
 }
 
-/** A gap says for how long nothing happened. */
+/** A gap shows for how long nothing happened. */
 function Scale({ pieces }: { readonly pieces: readonly Piece[] }) {
   return (
     <div class="lane scale" aria-hidden="true">

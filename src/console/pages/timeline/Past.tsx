@@ -55,7 +55,7 @@ export function Past({ atMs, events }: { readonly atMs: number; readonly events:
   );
 }
 
-/** What is told of the seconds before and after it. */
+/** Events within this time of the selected moment are shown. */
 function Around({ atMs, events }: { readonly atMs: number; readonly events: readonly ClusterEvent[] }) {
   const near = events.filter(({ wallTimeMs }) => Math.abs(wallTimeMs - atMs) <= AROUND_MS);
   const first = near.findIndex(({ wallTimeMs }) => wallTimeMs >= atMs);

@@ -2,7 +2,7 @@ import { EventCatalogue } from "../../../model/events.ts";
 import type { ClusterEvent, EventName } from "../../../model/events.ts";
 import type { PastView } from "../../../model/history.ts";
 
-/** How each node and role was over a time, from what was said of them. */
+/** Reconstructs the states of each node and role over time from events. */
 
 export interface Stretch {
   readonly fromMs: number;
@@ -58,7 +58,7 @@ function byCode(states: Partial<Record<EventName, string>>): ReadonlyMap<number,
 const nodeCodes = byCode(nodeStates);
 const roleCodes = byCode(roleStates);
 
-/** All changes of the configuration are one kind of event, so only their text says what became of a role. */
+/** All changes of the configuration are one kind of event, so only their text shows what became of a role. */
 const CHANGED = EventCatalogue.ConfigurationChanged.code;
 const ROLE_CHANGE = /^Role '(.+?)' was (created|changed|deleted)\./;
 

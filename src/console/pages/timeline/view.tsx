@@ -34,8 +34,7 @@ interface Story {
 }
 
 /**
- * Reads it again and again. Its beginning stays where it is while somebody looks: how it was then has to be worked out,
- * and that once is enough.
+ * Polls the timeline. Its start stays fixed while the page is open, so that the initial state is computed only once.
  */
 function reader(): () => Promise<Story> {
   const { fromMs } = chosenRange(nowOfCluster(), "1d");

@@ -10,7 +10,7 @@ import type { View } from "./view.ts";
 
 interface RuleView extends View {
   readonly rule: PortRule;
-  /** What the host that answers has to say about it. */
+  /** The responding host's settings for the rule. */
   readonly own: HostRule;
 }
 
@@ -38,7 +38,7 @@ function shared(given: PropertyBag): Readonly<Record<string, unknown>> {
   });
 }
 
-/** What each host says for itself. */
+/** Per-host settings. */
 function ofHost(given: PropertyBag): Readonly<Record<string, unknown>> {
   const isEqual = given["EqualLoad"] === true;
   return some({ weight: isEqual ? null : given["LoadWeight"], handlingPriority: given["Priority"] });

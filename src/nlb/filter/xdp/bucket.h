@@ -28,7 +28,7 @@ static __always_inline __u32 finish(__u32 a, __u32 b, __u32 c)
 }
 
 /*
- * Not static: the kernel's verifier looks at it once, not at each call and after each path to it. The argument is never
+ * Not static: the kernel's verifier checks it once, not at each call and after each path to it. The argument is never
  * NULL, which the verifier wants to see.
  */
 __attribute__((noinline)) __u32 bucket_of(const struct packet *packet, __u32 affinity, __u32 seed)

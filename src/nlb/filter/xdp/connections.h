@@ -10,7 +10,7 @@
 #include "packet.h"
 
 #define SECOND 1000000000ULL
-/* As long as the kernel keeps connections that nobody says anything on, and those that are over. */
+/* As long as the kernel keeps idle and closed connections. */
 #define IDLE_NS (432000 * SECOND)
 #define CLOSED_NS (120 * SECOND)
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT OR GPL-2.0-only */
 /*
- * What the program and src/nlb/filter/xdp-layout.ts agree on. Numbers are in the order of the machine unless said
+ * What the program and src/nlb/filter/xdp-layout.ts agree on. Numbers are in the order of the machine unless noted
  * otherwise; an IPv4 address is written as ::ffff:a.b.c.d, so that both families fit one key.
  */
 #ifndef MUSTER_NLB_LAYOUT

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT OR GPL-2.0-only */
-/* What the program remembers, and what it is told; src/nlb/filter/xdp-front.ts is on the other side. */
+/* The state and configuration of the program; src/nlb/filter/xdp-front.ts is on the other side. */
 #ifndef MUSTER_NLB_MAPS
 #define MUSTER_NLB_MAPS
 
@@ -7,7 +7,7 @@
 #include <bpf/bpf_helpers.h>
 #include "layout.h"
 
-/* Two configurations, of which `active` tells the one in force: a change is one word. */
+/* Two configurations, of which `active` selects the one in force: a change is one word. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 2);
@@ -30,7 +30,7 @@ struct {
 	__type(value, __u32);
 } addresses SEC(".maps");
 
-/* Ends of the slots on CLOCK_MONOTONIC; which one is pointed at, from 1, 0 = none; the life that loaded this. */
+/* Slot expiry times on CLOCK_MONOTONIC; the current slot, from 1, 0 = none; the incarnation that loaded this. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, LEASE_PLACES);
@@ -47,7 +47,7 @@ struct {
 
 /*
  * Since when a part of a rule may have connections here; 0 = since the program came. What was opened before is over: it
- * was a while in which nobody looked at the SYNs of that part, and another host may have the same ports by now.
+ * was a while in which nothing checked the SYNs of that part, and another host may have the same ports by now.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -172,7 +172,7 @@ static __always_inline void fragments_of(const struct packet *packet, struct fra
 	key->client = packet->client;
 	key->server = packet->server;
 	key->identification = packet->identification;
-	/* In IPv6 the later ones tell only the first of the protocols that follow. */
+	/* In IPv6 the later ones name only the first of the protocols that follow. */
 	key->protocol = packet->is_six ? 0 : packet->protocol;
 }
 
@@ -224,7 +224,7 @@ static __always_inline int filter(struct xdp_md *context)
 	return passes ? XDP_PASS : XDP_DROP;
 }
 
-/* "frags": frames may be larger than a page; what is looked at is always in the first one. Linux 5.18. */
+/* "frags": frames may be larger than a page; what is read is always in the first one. Linux 5.18. */
 SEC("xdp.frags")
 int muster_nlb(struct xdp_md *context)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT OR GPL-2.0-only */
-/* What a frame says that the decision needs. */
+/* The fields of a frame that the decision needs. */
 #ifndef MUSTER_NLB_PACKET
 #define MUSTER_NLB_PACKET
 

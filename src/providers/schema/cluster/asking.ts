@@ -4,7 +4,7 @@ import type { Command } from "../../../model/commands/index.ts";
 import { requestOf } from "../../../model/commands/request.ts";
 import type { Read, Request } from "../definition.ts";
 
-/** The questions and commands that everybody has, as classes use them. */
+/** The standard queries and commands, wrapped for CIM classes. */
 
 /** @param about the name of what the question is about; none for a list */
 export function ask<Name extends QueryName>(read: Read, question: Name, about?: string): Promise<AnswerOf<Name>> {

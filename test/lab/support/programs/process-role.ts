@@ -2,8 +2,7 @@ import { appendFileSync } from "node:fs";
 import { hostname } from "node:os";
 
 /**
- * The program of a role without an address: says in a file that all hosts see that it runs, 50 times a second.
- * FILE
+ * The program of a role without an address: records in a file that all hosts see that it runs, 50 times a second. FILE
  */
 const BEAT_MS = 20;
 const [file = ""] = process.argv.slice(2);

@@ -2,10 +2,9 @@ import { connect } from "node:net";
 import type { Socket } from "node:net";
 
 /**
- * The client of a clustered role: asks every few milliseconds over a connection of its own, and over one that it
- * keeps as long as it lives, and says on stdout what became of each request:
- * [kind, connection, begun, sent, received, node, generation], times in milliseconds of CLOCK_MONOTONIC, null = never.
- * ADDRESS PORT EVERY_MS LIMIT_MS
+ * The client of a clustered role: asks every few milliseconds over a connection of its own, and over one that it keeps
+ * as long as it lives, and prints on stdout what became of each request: [kind, connection, begun, sent, received,
+ * node, generation], times in milliseconds of CLOCK_MONOTONIC, null = never. ADDRESS PORT EVERY_MS LIMIT_MS
  */
 type Record = readonly [
   kind: "own" | "kept",
@@ -52,7 +51,7 @@ function askOnce(): void {
   const end = (reply: Reply | null): void => {
     if (socket.destroyed) return;
     clearTimeout(timer);
-    // No trace of it shall stay in the table of connections: there are hundreds a second.
+    // Leave no entry in the connection table: there are hundreds of connections per second.
     socket.resetAndDestroy();
     records.push([
       "own",

@@ -2,18 +2,17 @@ import { createConnection } from "node:net";
 import { nowMs } from "../clock.ts";
 
 /**
- * Clients that have sent their request and wait for the answer, which never comes: a line without its end,
- * for a server of HTTP as well.
- * ADDRESS PORT COUNT
+ * Clients that have sent their request and wait for the answer, which never comes: a line without its end, for a server
+ * of HTTP as well. ADDRESS PORT COUNT
  *
- * It says how many there are, and of each when its waiting ended and how.
+ * It prints how many there are, and of each when it stopped waiting and how.
  */
 const [host = "", port = "", count = ""] = process.argv.slice(2);
 const AGAIN_MS = 200;
 let waiting = 0;
 for (let number = 0; number < Number(count); number++) begin();
 
-/** Who finds nobody, because the role is just moving, tries again as any client does. */
+/** Retry like a real client if the connection fails while the role is moving. */
 function begin(): void {
   const socket = createConnection({ host, port: Number(port) });
   let how = "end";

@@ -9,7 +9,7 @@ import {
 } from "../../../../src/engine/corosync/connectivity.ts";
 import type { Row } from "../../../../src/engine/corosync/connectivity.ts";
 
-/** Everybody hears everybody, but for these pairs; `oneWay`: the first hears the second, not the other way round. */
+/** All nodes hear each other, except for these pairs; `oneWay`: the first hears the second, not the other way round. */
 function rowsOf(
   count: number,
   cut: readonly (readonly [number, number])[],
@@ -57,7 +57,7 @@ describe("who stands aside", () => {
   ];
   for (const [name, rows, expected] of cases) {
     test(name, () => {
-      // Whoever is on some way connected to the same nodes comes to the same answer.
+      // All nodes of a connected component reach the same answer.
       const answers = rows.filter((row) => row.heard.length > 0).map((row) => whoStandsAside(row.node, rows));
       for (const answer of answers) assert.deepEqual(answer, expected);
     });

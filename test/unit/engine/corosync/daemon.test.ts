@@ -113,7 +113,7 @@ test("a configuration that corosync does not accept is not kept", { skip }, asyn
 });
 
 test("a reload that corosync does not answer ends in time", { skip }, async () => {
-  // SIGSTOP of a corosync that somebody else watches: reload of a node whose corosync stands still.
+  // SIGSTOP of a corosync that another process watches: reload of a node whose corosync stands still.
   const supervisor = supervisors[3] as TestProcess;
   const pid = machines[3]!.corosyncPid()!;
   const mark = supervisor.mark;

@@ -150,7 +150,7 @@ describe("datagrams on the wire", () => {
   test("the longest arrives; one that is longer is not sent", async () => {
     other.send(new DatagramCipher("c", ONE, KEY).seal(Buffer.alloc(DATAGRAM_BYTES_MAX, "x")), port, "127.0.0.1");
     await until(() => received.length === 1);
-    // To itself, so to say: member 1 has the same address and port.
+    // Effectively a loopback: member 1 has the same address and port.
     two.send(Buffer.alloc(DATAGRAM_BYTES_MAX + 1));
     two.send(Buffer.from("short"));
     await sleep(100);

@@ -53,7 +53,7 @@ async function loses(breaks: () => void, mends: () => void): Promise<void> {
   const marks = members.map((member) => member.mark);
   breaks();
   await untilConnected("01");
-  // The token is lost sooner than the link is told as down.
+  // The token is lost sooner than the link is reported as down.
   await pause(1_000);
   mends();
   await untilConnected("11");

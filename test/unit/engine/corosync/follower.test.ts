@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, mock, test } from "node:test";
 import { ConfigurationFollower } from "../../../../src/engine/corosync/follower.ts";
 
-/** Lets everything go on that waits for nothing but promises. */
+/** Lets pending promises settle. */
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("corosync follows the configuration", () => {

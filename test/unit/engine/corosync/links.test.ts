@@ -124,7 +124,7 @@ for (const [name, breaks, mends] of REFUSALS) {
       void execFileSync("ip", ["-n", machines[1]!.namespace, ...words]);
     onSecond(...breaks);
     await untilLinks(members[1]!, (all) => all.some((link) => !link.isConnected));
-    // The token is lost sooner than the link is told as down.
+    // The token is lost sooner than the link is reported as down.
     await pause(1_000);
     onSecond(...mends);
     await untilLinks(members[1]!, (all) => all.every((link) => link.isConnected));

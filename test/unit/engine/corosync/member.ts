@@ -47,7 +47,7 @@ function describe(error: unknown): Record<string, unknown> {
   };
 }
 
-/** In a flood, messages are only counted; otherwise each is told. */
+/** In a flood, messages are only counted; otherwise each is reported. */
 let isQuiet = false;
 let seen = 0;
 let expected = 0;

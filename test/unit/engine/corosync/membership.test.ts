@@ -300,7 +300,7 @@ test("a newer incarnation of a node replaces the older one, which is told", { sk
   members[2] = startMember(three.machine);
   const lost = await three.event((event) => event.event === "lost");
   assert.match(String(lost["reason"]), /incarnation/);
-  // The older one may be told before the newer one has seen anybody.
+  // The older one may be notified before the newer one has seen a peer.
   await members[2].membership(ALL);
   const newer = incarnationOf(members[2]);
   await one.event(

@@ -221,7 +221,7 @@ export class TestMachine {
     return this.corosync;
   }
 
-  /** The corosync that runs here, whoever started it. */
+  /** The corosync that runs here, whichever process started it. */
   corosyncPid(): number | null {
     try {
       const pid = Number(readFileSync(join(this.directory, "run", "corosync.pid"), "utf8"));
@@ -233,7 +233,7 @@ export class TestMachine {
 
   killAll(): void {
     for (const child of this.#children.keys()) child.kill("SIGKILL");
-    // One whose supervisor was killed is nobody's child any more.
+    // One whose supervisor was killed is an orphan.
     const pid = this.corosyncPid();
     if (pid !== null) process.kill(pid, "SIGKILL");
   }

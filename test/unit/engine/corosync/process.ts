@@ -18,7 +18,7 @@ export interface ProcessEvent {
   readonly [more: string]: unknown;
 }
 
-/** Of each corosync's log, so much is told when something did not come. */
+/** How much of each corosync log is printed after a timeout. */
 const LOG_LENGTH = 6_000;
 
 export function clock(): number {
@@ -106,7 +106,7 @@ export class TestProcess {
     return this.#until(() => this.events.slice(from).find(matches), "an event", waitMs);
   }
 
-  /** Waits until the newest membership has exactly these nodes. @returns the event that told it */
+  /** Waits until the newest membership has exactly these nodes. @returns the event that reported it */
   membership(nodes: readonly number[], from = 0, waitMs = PATIENCE_MS): Promise<ProcessEvent> {
     return this.#until(
       () => {

@@ -57,9 +57,9 @@ test("who leaves and joins in one change must say who it is again", () => {
   assert.deepEqual(roster.change([ME, TWO], [TWO], [TWO]), { isChanged: true, hasNew: true });
   assert.equal(roster.memberOf(2, 200), null);
   assert.deepEqual(roster.hear(2, 200, hello(2, 7)), { kind: "members" });
-  // The same when corosync tells the joining only.
+  // The same when corosync reports the joining only.
   assert.deepEqual(roster.change([ME, TWO], [], [TWO]), { isChanged: true, hasNew: true });
-  // Saying it twice changes nothing.
+  // Reporting it twice changes nothing.
   roster.hear(2, 200, hello(2, 7));
   assert.deepEqual(roster.hear(2, 200, hello(2, 7)), { kind: "nothing" });
 });

@@ -10,7 +10,7 @@ import { TestAuthority } from "./certificates.ts";
 import type { Credentials } from "./certificates.ts";
 import { whyNot } from "./network.ts";
 
-/** Bulk transfer over loopback addresses, each of which plays a machine. Needs openssl only. */
+/** Bulk transfer over loopback addresses, each of which represents a machine. Needs openssl only. */
 
 const skip = String(whyNot()).includes("openssl") ? whyNot() : false;
 const authority = skip === false ? new TestAuthority() : null;
@@ -168,7 +168,7 @@ test("the certificate of another cluster is refused by both sides, in clear word
       code: "MUSTER_NOT_REACHABLE",
       message: /certificate/,
     });
-    // One that trusts us and is not trusted is told by the other side.
+    // One that trusts us and is not trusted is rejected by the other side.
     const both = { ...stranger!.issue("two"), authority: authority!.issue("x").authority };
     const three = transfer(TWO, both, { addresses: ["127.8.0.3"] });
     await three.listen(answer);
