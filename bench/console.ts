@@ -42,7 +42,7 @@ const node = fork(new URL("./support/console-node.ts", import.meta.url), [String
   execArgv: [...LEAN_NODE_OPTIONS],
 });
 node.on("exit", (code) => {
-  if (code !== 0) throw new Error("The node has ended.");
+  if (code !== 0) throw new Error("The node has exited.");
 });
 const [url] = (await once(node, "message")) as [string];
 const browser = await openBrowser();
@@ -139,7 +139,7 @@ const results = [
   summarize("baseline, an answer without a page", "ms", nothings),
   update,
   summarize(`${label}: memory of the page`, "MiB", [heapBefore, heapAfter]),
-  summarize("the node when nobody looks, one change a second", "% of a core", [alone]),
+  summarize("the node without a console, one change a second", "% of a core", [alone]),
   summarize(`the same with ${CONSOLES} consoles`, "% of a core", [watched]),
 ];
 const goals = [

@@ -79,7 +79,7 @@ function measure(build: Build, size: number): number {
   results.push(summarize(`${label}: memory of the state`, "MiB", [(heapBytes() - heldBytes) / 1_048_576]));
   results.push(
     summarize(
-      `${label}: baseline, one look at every record`,
+      `${label}: baseline, one read of every record`,
       "ms",
       repeat(trials, () => void build.core.recomputedHashes(driver.state)),
     ),

@@ -37,7 +37,7 @@ function wordsOf(method: Method, none: string): string {
   const { words, command, fields } = method;
   const declaration = requestNamed(command);
   const about = fields.map((field) => ` \`${field}\`: ${declaration.fields[field]!.words}.`).join("");
-  const waiting = ` Waits up to \`timeout\` seconds, and returns ${none} when it still goes on then.`;
+  const waiting = ` Waits up to \`timeout\` seconds, and returns ${none} if it is still pending.`;
   return `${words ?? declaration.words}.${about}${waits(method) ? waiting : ""}`;
 }
 

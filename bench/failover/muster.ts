@@ -111,7 +111,7 @@ export class Muster implements Contender {
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
-      await until("the service has ended", WHOLE_LIMIT_MS, async () => host.processId(SERVICE) === null);
+      await until("the service has exited", WHOLE_LIMIT_MS, async () => host.processId(SERVICE) === null);
     if (fault === "node killed" || fault === "service crashed" || fault === "clean stop")
       await muster(this.#lab, node, "node", "start");
   }

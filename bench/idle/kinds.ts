@@ -51,7 +51,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
   },
   {
     name: "keepalived",
-    setup: "keepalived with one address on one link, an advertisement every second, and a program to look at",
+    setup: "keepalived with one address on one link, an advertisement every second, and a program to monitor",
     start: async (lab) => {
       const keepalived = new Keepalived(lab, { advertisementSeconds: 1 });
       await keepalived.start();

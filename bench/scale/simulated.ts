@@ -39,7 +39,7 @@ export function measureSimulated(nodes: number, roles: number, seed: number): Si
   const coldStartMs = cluster.until("all nodes are in one view", () => cluster.isWhole());
   const lost = world.slots[Math.floor(nodes / 2)]!;
   world.crash(lost);
-  cluster.until("the others go on without one node", () => cluster.activeCount() === nodes - 1);
+  cluster.until("the others continue without one node", () => cluster.activeCount() === nodes - 1);
   world.start(lost);
   const joinMs = cluster.until("the node is back", () => cluster.isWhole());
 

@@ -10,7 +10,7 @@ export async function succeed(
   const { code, signal, stdout, stderr } = await host.run(argv, { timeoutMs, input });
   if (code !== 0)
     throw new Error(
-      `${host.name}$ ${argv.join(" ").slice(0, 200)}: ended with ${signal ?? code}: ` +
+      `${host.name}$ ${argv.join(" ").slice(0, 200)}: exited with ${signal ?? code}: ` +
         `${(stderr || stdout).trim().slice(-1_000)}`,
     );
   return stdout;

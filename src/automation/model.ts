@@ -168,12 +168,12 @@ export interface Node {
   Pause(): Promise<void>;
   /**
    * Move all roles off a node, and pause it. `target`: the preferred target node. Waits up to `timeout` seconds, and
-   * returns true when it still goes on then.
+   * returns true if it is still pending.
    */
   Drain(target?: string | Node, timeout?: number): Promise<boolean>;
   /**
    * Let a node host roles again. `failback`: whether the roles that were drained come back. Waits up to `timeout`
-   * seconds, and returns true when it still goes on then.
+   * seconds, and returns true if it is still pending.
    */
   Resume(failback?: FieldsOf<"node resume">["failback"], timeout?: number): Promise<boolean>;
   /** Remove a node from the cluster, with its vote and owner list entries. `force`: even if it is not drained. */
@@ -230,15 +230,15 @@ export interface ResourceGroup {
   /** The nodes it prefers, best first. */
   readonly PreferredOwnerNodes: Collection<Node> & Changes<Node> & Indexed<Node>;
   /**
-   * Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout` seconds, and returns true when
-   * it still goes on then.
+   * Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout` seconds, and returns true if it
+   * is still pending.
    */
   Online(node?: string | Node, timeout?: number): Promise<boolean>;
-  /** Take a role offline. Waits up to `timeout` seconds, and returns true when it still goes on then. */
+  /** Take a role offline. Waits up to `timeout` seconds, and returns true if it is still pending. */
   Offline(timeout?: number): Promise<boolean>;
   /**
    * Move a role to another node. `node`: the target node; default: the best other node. Waits up to `timeout` seconds,
-   * and returns true when it still goes on then.
+   * and returns true if it is still pending.
    */
   Move(node?: string | Node, timeout?: number): Promise<boolean>;
   /** Delete a role and its resources. `force`: even if it is online. */
@@ -285,13 +285,13 @@ export interface Resource {
   /** The nodes that may run it. */
   readonly PossibleOwnerNodes: Collection<Node> & Changes<Node> & Indexed<Node>;
   /**
-   * Bring a resource online, with what it depends on. Waits up to `timeout` seconds, and returns true when it still
-   * goes on then.
+   * Bring a resource online, with what it depends on. Waits up to `timeout` seconds, and returns true if it is still
+   * pending.
    */
   Online(timeout?: number): Promise<boolean>;
   /**
-   * Take a resource offline, with what depends on it. Waits up to `timeout` seconds, and returns true when it still
-   * goes on then.
+   * Take a resource offline, with what depends on it. Waits up to `timeout` seconds, and returns true if it is still
+   * pending.
    */
   Offline(timeout?: number): Promise<boolean>;
   /** Simulate a failure; it counts like a real one. */
@@ -411,8 +411,8 @@ export interface FileServer {
    * Share a directory of a file server. `share`: the share. `write`: who may change files. SMB: users, @groups or
    * everyone. NFS: addresses or subnets. `read`: who may only read. `comment`: shown to clients that list the shares.
    * `rootAccess`: NFS: root on a client is root on the share. `protocol`: default: smb. `path`: on the role's disk or
-   * volume; default: a directory with the share's name. Waits up to `timeout` seconds, and returns true when it still
-   * goes on then.
+   * volume; default: a directory with the share's name. Waits up to `timeout` seconds, and returns true if it is still
+   * pending.
    */
   AddShare(
     share: FieldsOf<"share add">["share"],
@@ -427,8 +427,8 @@ export interface FileServer {
   /**
    * Change who may use a share. `share`: the share. `write`: who may change files. SMB: users, @groups or everyone.
    * NFS: addresses or subnets. `read`: who may only read. `comment`: shown to clients that list the shares.
-   * `rootAccess`: NFS: root on a client is root on the share. Waits up to `timeout` seconds, and returns true when it
-   * still goes on then.
+   * `rootAccess`: NFS: root on a client is root on the share. Waits up to `timeout` seconds, and returns true if it is
+   * still pending.
    */
   SetShare(
     share: FieldsOf<"share set">["share"],
@@ -440,12 +440,12 @@ export interface FileServer {
   ): Promise<boolean>;
   /**
    * Stop sharing a directory. Its files are kept. `share`: the share. Waits up to `timeout` seconds, and returns true
-   * when it still goes on then.
+   * if it is still pending.
    */
   RemoveShare(share: FieldsOf<"share remove">["share"], timeout?: number): Promise<boolean>;
   /**
    * Add a local user to a file server. `user`: the user. `password`: only its NT hash is sent. `groups`: the user's
-   * groups; a new one is created. Waits up to `timeout` seconds, and returns true when it still goes on then.
+   * groups; a new one is created. Waits up to `timeout` seconds, and returns true if it is still pending.
    */
   AddUser(
     user: FieldsOf<"share user add">["user"],
@@ -455,8 +455,8 @@ export interface FileServer {
   ): Promise<boolean>;
   /**
    * Change the password or the groups of a file server's local user. `user`: the user. `password`: only its NT hash is
-   * sent. `groups`: the user's groups; a new one is created. Waits up to `timeout` seconds, and returns true when it
-   * still goes on then.
+   * sent. `groups`: the user's groups; a new one is created. Waits up to `timeout` seconds, and returns true if it is
+   * still pending.
    */
   SetUser(
     user: FieldsOf<"share user set">["user"],
@@ -466,7 +466,7 @@ export interface FileServer {
   ): Promise<boolean>;
   /**
    * Remove a local user from a file server and its shares. The user's files are kept. `user`: the user. Waits up to
-   * `timeout` seconds, and returns true when it still goes on then.
+   * `timeout` seconds, and returns true if it is still pending.
    */
   RemoveUser(user: FieldsOf<"share user remove">["user"], timeout?: number): Promise<boolean>;
   /**
@@ -521,7 +521,7 @@ export interface IscsiTarget {
   /**
    * Change who may log in to an iSCSI target. `addInitiators`: initiators that may log in from now on.
    * `removeInitiators`: initiators that lose their sessions and reservations. Waits up to `timeout` seconds, and
-   * returns true when it still goes on then.
+   * returns true if it is still pending.
    */
   ChangeInitiators(
     addInitiators?: FieldsOf<"iscsi target set">["addInitiators"],
@@ -531,7 +531,7 @@ export interface IscsiTarget {
   /**
    * Require CHAP, or turn it off. `chapUser`: initiators log in with this name and chapSecret; empty = no CHAP.
    * `chapSecret`: 12 to 255 characters. `mutualUser`: the target answers with this name and mutualSecret; empty = no.
-   * `mutualSecret`: 12 to 255 characters. Waits up to `timeout` seconds, and returns true when it still goes on then.
+   * `mutualSecret`: 12 to 255 characters. Waits up to `timeout` seconds, and returns true if it is still pending.
    */
   SetChap(
     chapUser?: FieldsOf<"iscsi target set">["chapUser"],
@@ -543,7 +543,7 @@ export interface IscsiTarget {
   /**
    * Add a virtual disk to an iSCSI target. It is a file on the role's disk. `disk`: the virtual disk. `size`: such as
    * 20G. `thin`: allocate its space only when it is written. `lun`: default: the lowest that is free. Waits up to
-   * `timeout` seconds, and returns true when it still goes on then.
+   * `timeout` seconds, and returns true if it is still pending.
    */
   AddDisk(
     disk: FieldsOf<"iscsi disk add">["disk"],
@@ -554,7 +554,7 @@ export interface IscsiTarget {
   ): Promise<boolean>;
   /**
    * Enlarge a virtual disk. `disk`: the virtual disk. `size`: such as 20G. Waits up to `timeout` seconds, and returns
-   * true when it still goes on then.
+   * true if it is still pending.
    */
   GrowDisk(
     disk: FieldsOf<"iscsi disk grow">["disk"],
@@ -563,7 +563,7 @@ export interface IscsiTarget {
   ): Promise<boolean>;
   /**
    * Remove a virtual disk from its target. Its file is kept. `disk`: the virtual disk. Waits up to `timeout` seconds,
-   * and returns true when it still goes on then.
+   * and returns true if it is still pending.
    */
   RemoveDisk(disk: FieldsOf<"iscsi disk remove">["disk"], timeout?: number): Promise<boolean>;
   /** Remove an iSCSI target that has no virtual disks. */
@@ -591,19 +591,19 @@ export interface VirtualMachine {
   /** Its resource, which has all its settings. */
   readonly Resource: Promise<Resource>;
   /**
-   * Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout` seconds, and returns true when
-   * it still goes on then.
+   * Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout` seconds, and returns true if it
+   * is still pending.
    */
   Start(node?: string | Node, timeout?: number): Promise<boolean>;
   /**
    * Take a role offline. `mode`: how a virtual machine is stopped, instead of by its OfflineAction. Waits up to
-   * `timeout` seconds, and returns true when it still goes on then.
+   * `timeout` seconds, and returns true if it is still pending.
    */
   Stop(mode?: FieldsOf<"role stop">["mode"], timeout?: number): Promise<boolean>;
   /**
    * Move a role to another node. `node`: the target node; default: the best other node. `migration`: how a virtual
-   * machine moves; without it, live where that is possible. Waits up to `timeout` seconds, and returns true when it
-   * still goes on then.
+   * machine moves; without it, live where that is possible. Waits up to `timeout` seconds, and returns true if it is
+   * still pending.
    */
   Move(node?: string | Node, migration?: FieldsOf<"role move">["migration"], timeout?: number): Promise<boolean>;
   /**

@@ -71,8 +71,8 @@ test("each event arrives once, although the receiver is away for a while and who
   const page = await sandbox.muster(["alert", "add", "--level", "error", ...directory, "--", program, "a word"]);
   assert.equal(page.exitCode, 0, page.stderr);
   const list = await launcher.muster("alert", "list");
-  assert.match(list.stdout, /ops +http:\/\/127\.0\.0\.1:\d+\/… +information and above\n/);
-  assert.match(list.stdout, /tell +\/.*\/tell … +error and above\n/);
+  assert.match(list.stdout, /ops +http:\/\/127\.0\.0\.1:\d+\/… +information and worse\n/);
+  assert.match(list.stdout, /tell +\/.*\/tell … +error and worse\n/);
   assert.doesNotMatch(list.stdout, /secret|a word/);
 
   for (const words of ["events --level audit", "history list", "cluster export"]) {
@@ -94,7 +94,7 @@ test("each event arrives once, although the receiver is away for a while and who
   await until("the events so far", () => receiver.ids().includes(beginning));
   receiver.messages.splice(0);
 
-  // The receiver is down while the program of the role is killed a few times.
+  // Nobody listens while the program of the role is killed a few times.
   receiver.close();
   const running = async (but: number): Promise<{ name: string; processId: number } | undefined> =>
     (await launcher.get<{ name: string; processId: number; state: string }[]>("/v1/resources")).find(

@@ -242,7 +242,7 @@ class Node(Thing):
 
     def Drain(self, target=None, timeout=60):
         """Move all roles off a node, and pause it. `target`: the preferred target node. Waits up
-        to `timeout` seconds, and returns True when it still goes on then."""
+        to `timeout` seconds, and returns True if it is still pending."""
         return self._call(
             "node drain",
             {"target": target},
@@ -252,7 +252,7 @@ class Node(Thing):
 
     def Resume(self, failback=None, timeout=60):
         """Let a node host roles again. `failback`: whether the roles that were drained come
-        back. Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        back. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._call(
             "node resume",
             {"failback": failback},
@@ -346,7 +346,7 @@ class ResourceGroup(Thing):
 
     def Online(self, node=None, timeout=60):
         """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
-        seconds, and returns True when it still goes on then."""
+        seconds, and returns True if it is still pending."""
         return self._call(
             "role start",
             {"node": node},
@@ -355,8 +355,8 @@ class ResourceGroup(Thing):
         )
 
     def Offline(self, timeout=60):
-        """Take a role offline. Waits up to `timeout` seconds, and returns True when it still
-        goes on then."""
+        """Take a role offline. Waits up to `timeout` seconds, and returns True if it is still
+        pending."""
         return self._call(
             "role stop",
             {},
@@ -366,7 +366,7 @@ class ResourceGroup(Thing):
 
     def Move(self, node=None, timeout=60):
         """Move a role to another node. `node`: the target node; default: the best other node.
-        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._call(
             "role move",
             {"node": node},
@@ -472,7 +472,7 @@ class Resource(Thing):
 
     def Online(self, timeout=60):
         """Bring a resource online, with what it depends on. Waits up to `timeout` seconds, and
-        returns True when it still goes on then."""
+        returns True if it is still pending."""
         return self._call(
             "resource start",
             {},
@@ -482,7 +482,7 @@ class Resource(Thing):
 
     def Offline(self, timeout=60):
         """Take a resource offline, with what depends on it. Waits up to `timeout` seconds, and
-        returns True when it still goes on then."""
+        returns True if it is still pending."""
         return self._call(
             "resource stop",
             {},
@@ -739,7 +739,7 @@ class FileServer(Thing):
         `comment`: shown to clients that list the shares. `rootAccess`: NFS: root on a client is
         root on the share. `protocol`: default: smb. `path`: on the role's disk or volume;
         default: a directory with the share's name. Waits up to `timeout` seconds, and returns
-        True when it still goes on then."""
+        True if it is still pending."""
         return self._confirm(
             "share add",
             {"share": share, "write": write, "read": read, "comment": comment, "rootAccess": rootAccess, "protocol": protocol, "path": path},
@@ -751,8 +751,8 @@ class FileServer(Thing):
         """Change who may use a share. `share`: the share. `write`: who may change files. SMB:
         users, @groups or everyone. NFS: addresses or subnets. `read`: who may only read.
         `comment`: shown to clients that list the shares. `rootAccess`: NFS: root on a client is
-        root on the share. Waits up to `timeout` seconds, and returns True when it still goes on
-        then."""
+        root on the share. Waits up to `timeout` seconds, and returns True if it is still
+        pending."""
         return self._confirm(
             "share set",
             {"share": share, "write": write, "read": read, "comment": comment, "rootAccess": rootAccess},
@@ -762,13 +762,13 @@ class FileServer(Thing):
 
     def RemoveShare(self, share, timeout=60):
         """Stop sharing a directory. Its files are kept. `share`: the share. Waits up to
-        `timeout` seconds, and returns True when it still goes on then."""
+        `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("share remove", {"share": share}, timeout, [])
 
     def AddUser(self, user, password, groups=None, timeout=60):
         """Add a local user to a file server. `user`: the user. `password`: only its NT hash is
         sent. `groups`: the user's groups; a new one is created. Waits up to `timeout` seconds,
-        and returns True when it still goes on then."""
+        and returns True if it is still pending."""
         return self._confirm(
             "share user add",
             {"user": user, "password": password, "groups": groups},
@@ -779,7 +779,7 @@ class FileServer(Thing):
     def SetUser(self, user, password=None, groups=None, timeout=60):
         """Change the password or the groups of a file server's local user. `user`: the user.
         `password`: only its NT hash is sent. `groups`: the user's groups; a new one is created.
-        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm(
             "share user set",
             {"user": user, "password": password, "groups": groups},
@@ -789,8 +789,7 @@ class FileServer(Thing):
 
     def RemoveUser(self, user, timeout=60):
         """Remove a local user from a file server and its shares. The user's files are kept.
-        `user`: the user. Waits up to `timeout` seconds, and returns True when it still goes on
-        then."""
+        `user`: the user. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("share user remove", {"user": user}, timeout, [])
 
     def GetSessions(self, file=None, user=None, client=None, share=None):
@@ -879,7 +878,7 @@ class IscsiTarget(Thing):
     def ChangeInitiators(self, addInitiators=None, removeInitiators=None, timeout=60):
         """Change who may log in to an iSCSI target. `addInitiators`: initiators that may log in
         from now on. `removeInitiators`: initiators that lose their sessions and reservations.
-        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm(
             "iscsi target set",
             {"addInitiators": addInitiators, "removeInitiators": removeInitiators},
@@ -891,7 +890,7 @@ class IscsiTarget(Thing):
         """Require CHAP, or turn it off. `chapUser`: initiators log in with this name and
         chapSecret; empty = no CHAP. `chapSecret`: 12 to 255 characters. `mutualUser`: the target
         answers with this name and mutualSecret; empty = no. `mutualSecret`: 12 to 255
-        characters. Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        characters. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm(
             "iscsi target set",
             {"chapUser": chapUser, "chapSecret": chapSecret, "mutualUser": mutualUser, "mutualSecret": mutualSecret},
@@ -903,7 +902,7 @@ class IscsiTarget(Thing):
         """Add a virtual disk to an iSCSI target. It is a file on the role's disk. `disk`: the
         virtual disk. `size`: such as 20G. `thin`: allocate its space only when it is written.
         `lun`: default: the lowest that is free. Waits up to `timeout` seconds, and returns True
-        when it still goes on then."""
+        if it is still pending."""
         return self._confirm(
             "iscsi disk add",
             {"disk": disk, "size": size, "thin": thin, "lun": lun},
@@ -913,7 +912,7 @@ class IscsiTarget(Thing):
 
     def GrowDisk(self, disk, size, timeout=60):
         """Enlarge a virtual disk. `disk`: the virtual disk. `size`: such as 20G. Waits up to
-        `timeout` seconds, and returns True when it still goes on then."""
+        `timeout` seconds, and returns True if it is still pending."""
         return self._confirm(
             "iscsi disk grow",
             {"disk": disk, "size": size},
@@ -923,7 +922,7 @@ class IscsiTarget(Thing):
 
     def RemoveDisk(self, disk, timeout=60):
         """Remove a virtual disk from its target. Its file is kept. `disk`: the virtual disk.
-        Waits up to `timeout` seconds, and returns True when it still goes on then."""
+        Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("iscsi disk remove", {"disk": disk}, timeout, [])
 
     def Delete(self):
@@ -980,7 +979,7 @@ class VirtualMachine(Thing):
 
     def Start(self, node=None, timeout=60):
         """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
-        seconds, and returns True when it still goes on then."""
+        seconds, and returns True if it is still pending."""
         return self._call(
             "role start",
             {"node": node},
@@ -990,8 +989,7 @@ class VirtualMachine(Thing):
 
     def Stop(self, mode=None, timeout=60):
         """Take a role offline. `mode`: how a virtual machine is stopped, instead of by its
-        OfflineAction. Waits up to `timeout` seconds, and returns True when it still goes on
-        then."""
+        OfflineAction. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._call(
             "role stop",
             {"mode": mode},
@@ -1002,7 +1000,7 @@ class VirtualMachine(Thing):
     def Move(self, node=None, migration=None, timeout=60):
         """Move a role to another node. `node`: the target node; default: the best other node.
         `migration`: how a virtual machine moves; without it, live where that is possible. Waits
-        up to `timeout` seconds, and returns True when it still goes on then."""
+        up to `timeout` seconds, and returns True if it is still pending."""
         return self._call(
             "role move",
             {"node": node, "migration": migration},

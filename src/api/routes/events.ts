@@ -23,7 +23,7 @@ const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-
 const Name = Type.Optional(Type.String({ maxLength: 64 }));
 const Filter = Type.Object({
   after: Id("Only events after the one with this id; the oldest of them."),
-  level: Type.Optional(choice(EVENT_LEVELS, "This level and above.")),
+  level: Type.Optional(choice(EVENT_LEVELS, "This level and worse.")),
   group: Name,
   node: Name,
   resource: Name,

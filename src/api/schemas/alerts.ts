@@ -22,7 +22,7 @@ export const AlertSchema = component(
     id: Type.String(),
     name: Type.String(),
     to: text("The host or the program; the rest may hold a secret."),
-    level: choice(EVENT_LEVELS, "This level and above."),
+    level: choice(EVENT_LEVELS, "This level and worse."),
     subscription: orNull(SubscriptionSchema),
   }),
 );

@@ -43,7 +43,7 @@ export function alertCommands(program: Program): void {
       .usage("<address> [options]\n       muster alert add [options] -- PROGRAM ARGUMENT...")
       .description(create.declaration.words),
   )
-    .option("--level <word>", "events of this level and above: critical, error, warning (default), information, audit")
+    .option("--level <word>", "events of this level and worse: critical, error, warning (default), information, audit")
     .option("--name <name>", "its name; default: the host or the program")
     .option("--to <text>", "the destination, if the argument is the name of the alert")
     .action(add);

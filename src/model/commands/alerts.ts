@@ -10,7 +10,7 @@ const alert = name("the alert");
 const to = secret(
   text("where events go: an address such as https://HOST/PATH, or a program with its arguments", TO_MAX),
 );
-const level = optional(choice("events of this level and above; default warning", EVENT_LEVELS));
+const level = optional(choice("events of this level and worse; default warning", EVENT_LEVELS));
 
 const SUBSCRIPTION_TEXT_MAX = 8_192;
 const part = { type: "string", minLength: 1, maxLength: SUBSCRIPTION_TEXT_MAX };
