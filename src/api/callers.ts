@@ -9,7 +9,7 @@ import { hashOfToken } from "../security/user-token.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { QueryBudget } from "./query-budget.ts";
 
-/** Who calls the API, what the caller may do, and how much time the caller's queries may take. */
+/** Identifies API callers, checks their permissions, and limits the time that their queries take. */
 
 declare module "fastify" {
   interface FastifyInstance {

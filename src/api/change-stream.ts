@@ -95,7 +95,7 @@ export class ChangeStream {
   }
 }
 
-/** What a filter lets through, as server-sent events; empty = nothing. */
+/** The changes that match a filter, as server-sent events; empty = nothing. */
 function textOf(changes: readonly ClusterChange[], filter: ChangeFilter): string {
   return changes
     .map((one) => ({ ...one, changes: filterChanges(one.changes, filter) }))

@@ -16,7 +16,7 @@ import type { ViewFigures } from "./view-metrics.ts";
 
 export interface ClusterFigures {
   readonly cluster: string;
-  /** Who answers. */
+  /** The responding node. */
   readonly node: string;
   readonly version: string;
   readonly status: ServiceStatus;
@@ -24,7 +24,7 @@ export interface ClusterFigures {
   readonly isLeased: boolean;
   /** null = there is none at the moment. */
   readonly lease: LeaseView | null;
-  /** Of the engine, to the other nodes; null = it has none. */
+  /** The engine's links to the other nodes; null = it has none. */
   readonly links: readonly LinkView[] | null;
   /** As `muster status` has it. */
   readonly level: HealthLevel;
@@ -32,13 +32,13 @@ export interface ClusterFigures {
   readonly calls: readonly CallFigures[];
   /** Events that it has seen since its service was started. */
   readonly events: ReadonlyMap<EventLevel, number>;
-  /** What it finds wrong with itself. */
+  /** Problems that the node has detected with itself. */
   readonly findings: readonly FindingCode[];
   /** Age of its oldest readiness check; null = it has no result yet. */
   readonly readinessAgeMs: number | null;
   /** The newest report that it has kept; null = it has none. */
   readonly validation: ValidationSummary | null;
-  /** Of its service. */
+  /** Figures of the service process. */
   readonly process: { readonly memoryBytes: number; readonly processorS: number; readonly startedAtS: number };
   /** Where its files lie; null = not known. */
   readonly disk: { readonly freeBytes: number; readonly sizeBytes: number } | null;

@@ -25,7 +25,7 @@ import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
 import { createApi } from "./server.ts";
 
-/** Who wants to know how it goes: what supervises the process. It throws nothing. */
+/** Reports progress to the process supervisor. Never throws. */
 export interface NodeObserver {
   /** The API answers. */
   ready(service: Pick<ServiceFacade, "status" | "onChange">): void;

@@ -83,7 +83,7 @@ export class OverviewStream {
     this.#soon(0);
   }
 
-  /** What is due earlier is not kept waiting by what is due later: a change by the health, for example. */
+  /** An earlier deadline replaces a later one, so that a change does not wait for a health refresh. */
   #soon(afterMs: number): void {
     const dueMs = performance.now() + afterMs;
     if (this.#timer !== null) {

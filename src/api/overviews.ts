@@ -13,7 +13,7 @@ const CHECKING_MS = 1_000;
 
 interface Health {
   readonly view: HealthView;
-  /** Of what it was worked out. */
+  /** The state that this was computed from. */
   readonly of: string;
   readonly againFromMs: number;
 }

@@ -54,7 +54,7 @@ const PHASE_HEADER = "muster-phase";
 const REVOKE_TIMEOUT_MS = 5_000;
 
 export interface ApiOptions {
-  /** What a caller over TCP must show; a Unix socket is protected by its file's mode. */
+  /** The token that TCP callers must present; a Unix socket is protected by its file's mode. */
   readonly token: string | (() => string);
 }
 

@@ -4,7 +4,7 @@ import { same } from "../model/identifiers.ts";
 import type { Collection } from "./declaration.ts";
 import type { CommandName } from "./requests.ts";
 
-/** What a collection needs of the object that it belongs to. */
+/** The interface that a collection needs from its parent object. */
 export interface Owner<One> {
   readonly client: ClusterClient;
   name(): Promise<string>;

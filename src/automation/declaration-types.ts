@@ -3,7 +3,7 @@ import type { ErrorCode } from "../model/errors.ts";
 import type { ReasonRule } from "../model/reasons.ts";
 import type { CommandName } from "./requests.ts";
 
-/** What the declaration of the object model (declaration.ts) is made of. */
+/** Types for the declaration of the object model (declaration.ts). */
 
 export type ObjectName =
   | "Cluster"
@@ -25,7 +25,7 @@ export interface Change {
   readonly field: string;
 }
 
-/** What is asked for each time it is read. */
+/** A value that is queried on every read. */
 export interface Value {
   readonly words: string;
   /** Where it stands in the answer: "answeredBy.version". */
@@ -61,7 +61,7 @@ export interface Collection {
   readonly creates?: Creation;
   /** The method of one that deletes it. */
   readonly deletes?: string;
-  /** Who is in it can be changed: the command takes all their names. */
+  /** Members can be changed. The command takes the complete list of names. */
   readonly changes?: Change;
 }
 
@@ -113,7 +113,7 @@ export interface ObjectDeclaration {
   readonly field: string | null;
   /** The field of commands for the name of its role. */
   readonly roleField?: string;
-  /** What is thrown when it has failed at the end of what was asked. */
+  /** The error thrown if the object is Failed after the operation. */
   readonly failure: ErrorCode;
   readonly values: Readonly<Record<string, Value>>;
   readonly bags: Readonly<Record<string, Bag>>;

@@ -22,7 +22,7 @@ const ASK_EVERY_MS = 100;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What an object stands for. It keeps nothing but the name: what is read is asked for. */
+/** The cluster object behind a script object. It stores only the name, and queries on every read. */
 interface Place {
   readonly client: ClusterClient;
   readonly cluster: object;

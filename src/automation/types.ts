@@ -3,7 +3,7 @@ import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Properties } from "./properties.ts";
 import type { CommandName, FieldsOf } from "./requests.ts";
 
-/** What the generated classes of `model.ts` are made of. */
+/** Base types of the generated classes in `model.ts`. */
 
 export type { Properties };
 
@@ -23,7 +23,7 @@ export interface Deletes {
   DeleteItem(which: string | number): Promise<void>;
 }
 
-/** Who is in it can be changed, one by one and at once. */
+/** A collection whose members can be added and removed, with immediate effect. */
 export interface Changes<One> {
   AddItem(item: string | One): Promise<void>;
   /** @param place from 0 on */
@@ -34,7 +34,7 @@ export interface Changes<One> {
 /** `groups["web"]`, `groups[0]`. */
 export type Indexed<One> = Readonly<Record<string, One>>;
 
-/** What the objects have no word for: all questions and commands of the command line. */
+/** Direct access to all queries and commands, for anything that the object model lacks. */
 export interface Everything {
   /** @param about the name of what the question is about; none for a list */
   Ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;

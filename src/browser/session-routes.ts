@@ -26,7 +26,7 @@ export const SessionSchema = component(
   }),
 );
 
-/** What differs from server to server. */
+/** Server-specific settings. */
 interface SessionOptions {
   readonly sessions: ConsoleSessions;
   /** The cluster's own. */
@@ -38,7 +38,7 @@ interface SessionOptions {
 
 const about = (summary: string, operationId: string) => ({ operationId, tags: ["console"], summary });
 
-/** Who came through a listener that needs no token may do everything, as the cluster's own token does. */
+/** Callers on a listener that needs no token have full access, like the root token. */
 function shownBy({ caller, shown }: FastifyRequest, token: () => string): Shown {
   return shown !== null && (caller !== null || shown.browser !== undefined)
     ? shown
@@ -125,7 +125,7 @@ function codeRoutes(server: ApiServer, { sessions, token, url: urlOf }: SessionO
           problem: "this machine has no address that a browser can open",
         });
       const { code, untilWallMs } = sessions.lend(shownBy(request, token));
-      // What follows the # stays in the browser: no log and no other site sees it.
+      // The URL fragment stays in the browser: no log and no other site sees it.
       return { url: `${url}/#${code}`, code, untilWallMs } satisfies ConsoleLink;
     },
   );

@@ -44,7 +44,7 @@ export function withLine(text: string, error: unknown): unknown {
   return new MusterError(error.code, { ...error.details, field: `${field} (line ${line})` }, { cause: error });
 }
 
-/** Of the deepest key on the path. Names may contain dots, so the path cannot be split beforehand. */
+/** Locates the deepest key on the path. Names may contain dots, so the path cannot be split beforehand. */
 function offsetOf(node: unknown, path: string): number | null {
   for (const { key, value } of isMap(node) ? node.items : []) {
     if (!isScalar(key) || !`${path}.`.startsWith(`${String(key.value)}.`)) continue;
@@ -53,7 +53,7 @@ function offsetOf(node: unknown, path: string): number | null {
   return null;
 }
 
-/** Of a few lines they can make more than a machine holds. */
+/** YAML aliases can expand a few lines beyond the available memory. */
 const ALIASES_MAX = 100;
 
 type Values = Readonly<Record<string, unknown>>;

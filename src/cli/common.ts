@@ -6,7 +6,7 @@ import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
 import { data, duration, json, list, table, talk } from "./output.ts";
 
-/** What commands have in common: how they find the cluster, print and wait. */
+/** Helpers shared by all commands: how they find the cluster, print and wait. */
 
 export interface CommonOptions extends ConnectOptions {
   readonly json?: boolean;
@@ -64,7 +64,7 @@ export function waiting(command: Program): Program {
     .addOption(common("--no-wait", "return as soon as the cluster accepts the command"));
 }
 
-/** Of `muster status` and `muster nlb status`. */
+/** The --check option of `muster status` and `muster nlb status`. */
 export function checkOption(): Option {
   return new Option("--check [level]", "exit 1 if the cluster is not healthy; with --check=risk, also if it is at risk")
     .choices(["broken", "risk"])
@@ -144,7 +144,7 @@ export async function until<Value>(
   }
 }
 
-/** What follows "--" is the program; null = nothing does. */
+/** The program after "--", or null. */
 export function wordsAfterDashes(command: Program): readonly string[] | null {
   let root = command;
   while (root.parent !== null) root = root.parent;

@@ -157,7 +157,7 @@ export function commandsFor(
   return commandsOf(one, { names, pairs: words.filter(isPair), options: optionsOf(one, options) }, types);
 }
 
-/** Those that were given, by their names on the command line. */
+/** The options that were given, by their names on the command line. */
 function optionsOf(one: NamedCommand, options: Options): ReadonlyMap<string, string | true> {
   const given = new Map<string, string | true>();
   for (const [name, field] of optionFields(one))
@@ -173,7 +173,7 @@ function camelCase(option: string): string {
 }
 
 /**
- * What only the cluster knows of resources and their types.
+ * Fetches resources and their types from the cluster.
  *
  * @param wanted a type that may be an OCF agent's which no resource has used yet
  */
@@ -290,7 +290,7 @@ async function finish(
     if (done.changes !== undefined) await reportChanges(client, command, done, said);
     else if (done.note !== null || ended === "") talk(done.note ?? said);
   }
-  // Who does not wait is answered with what the cluster did; the object is still on its way.
+  // With --no-wait, return the command's result, because the object is still changing.
   if (isGone(declaration.api) || options.wait === false) return done;
   return (await viewOf(client, noun, String(values["name"] ?? name))) ?? done;
 }
@@ -312,7 +312,7 @@ function isGone(api: string | null): boolean {
   return api?.startsWith("DELETE ") === true;
 }
 
-/** What `show` answers; null for a noun that has none. */
+/** The result of `show`; null for a noun that has none. */
 async function viewOf(client: ClusterClient, noun: string, name: string): Promise<unknown> {
   const question = `${noun} show`;
   return question in queries ? client.ask(question as QueryName, name) : null;

@@ -9,7 +9,7 @@ import { printPlan, timeoutMs, until } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { talk } from "./output.ts";
 
-/** What the commands for shares and their users have in common. */
+/** Helpers shared by the commands for shares and share users. */
 
 export interface ServerOptions extends ChangeOptions {
   readonly role?: string;

@@ -59,7 +59,7 @@ function isQuestion(command: Program): boolean {
   return asksCluster && (timeout === undefined || dryRun === true);
 }
 
-/** What a command alone has comes first. */
+/** Lists a command's own options before the common ones. */
 function commonLast<Item extends Program | Option>(
   all: readonly Item[],
   visible: readonly Item[],

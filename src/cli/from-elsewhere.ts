@@ -1,12 +1,12 @@
 /**
- * What administrators know from other clusters, and the commands that do it here: `muster help Move-ClusterGroup`. The
- * table of the docs is made from it, and a test checks that every command exists.
+ * Muster equivalents of the commands of other cluster products: `muster help Move-ClusterGroup`. The table of the docs
+ * is made from it, and a test checks that every command exists.
  */
 
 export interface Known {
-  /** What is typed there. */
+  /** The command in the other product. */
   readonly words: string;
-  /** What does it here; empty = nothing. */
+  /** The equivalent Muster commands, if any. */
   readonly commands: readonly string[];
   /** What is different, or why there is none. */
   readonly note: string;
@@ -438,10 +438,7 @@ crm_simulate | what-if
   ),
 ];
 
-/**
- * What was meant by words from elsewhere: what has just these words, or else what begins with them or has them inside.
- * Words of ours give none.
- */
+/** Finds commands of other products by exact match, or else by prefix or substring. Muster commands match nothing. */
 export function findElsewhere(typed: string): readonly Known[] {
   const fold = (text: string): string => text.toLowerCase().replace(/\s+/g, " ").trim();
   const wanted = fold(typed);

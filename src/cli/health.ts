@@ -1,6 +1,6 @@
 import type { HealthLevel } from "../model/health.ts";
 
-/** What `muster status` and `muster nlb status` have in common: levels in words, what helps, exit codes. */
+/** Health wording, advice and exit codes shared by `muster status` and `muster nlb status`. */
 
 export type CheckLevel = "broken" | "risk";
 

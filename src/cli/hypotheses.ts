@@ -9,7 +9,7 @@ import { withClient } from "./connect.ts";
 import { todaysWords } from "./former-words.ts";
 import { run } from "./run.ts";
 
-/** What may be assumed, in the words of the command line; several follow each other with "then". */
+/** The syntax of what-if scenarios. Several are joined with "then". */
 export const HYPOTHESES: readonly (readonly [string, string])[] = [
   ["node NODE[,NODE…] down | up", "the nodes are lost at the same moment, or are back"],
   ["node NODE[,NODE…] cut", "the network is cut between them and all others"],
@@ -18,11 +18,11 @@ export const HYPOTHESES: readonly (readonly [string, string])[] = [
   ["any command, for example: role move web --to n2", "an administrator runs it"],
 ];
 
-/** What a command is run with. */
+/** The context for running a command as a what-if step. */
 export interface Rehearsing {
   /** Creates the muster command: its own parser reads each step. */
   readonly create: () => Program;
-  /** Those of `what-if` itself, such as which cluster to ask. */
+  /** The options of `what-if` itself, such as which cluster to ask. */
   readonly options: object;
 }
 

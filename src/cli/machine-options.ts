@@ -16,7 +16,7 @@ export interface MachineChangeOptions extends MachineOptions {
   readonly dryRun?: boolean;
 }
 
-/** Of a machine that becomes a node. */
+/** Options for a machine that becomes a node. */
 export interface MemberOptions extends MachineChangeOptions {
   readonly node?: string;
   readonly network?: string[];
@@ -63,7 +63,7 @@ export function addressesOf({ network }: MemberOptions): LinkAddresses {
   return { addresses: network, leftOut: [] };
 }
 
-/** What to know of adapters that are not used by themselves; empty = there are none. */
+/** Notes about adapters that are not used by default, if any. */
 export function leftOutNotes({ leftOut }: LinkAddresses): string[] {
   return leftOut.length === 0 ? [] : [`${leftOutText(leftOut)}. To use one, list all addresses with --network.`];
 }

@@ -6,7 +6,7 @@ export interface MachinePlan {
   readonly facts: Readonly<Record<string, unknown>>;
   /** In order, each a whole sentence. */
   readonly steps: readonly string[];
-  /** What only the doing can show, and what would be refused. */
+  /** Things that a dry run cannot check, and expected refusals. */
   readonly notes?: readonly string[];
   /** For people, below it all; programs have it among the facts. */
   readonly detail?: string;

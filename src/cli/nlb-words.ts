@@ -27,7 +27,7 @@ export function nlbWords(verb: string, rest: Words): string[] {
     case "suspend":
     case "resume":
     case "drainstop":
-      // What followed "--hosts" were the hosts. These commands did not wait.
+      // The old commands took their hosts after "--hosts", and did not wait.
       return ["nlb", "host", verb === "drainstop" ? "drain" : verb, ...withoutHosts(rest), "--no-wait"];
     case "enable":
     case "disable":

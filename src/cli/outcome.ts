@@ -7,8 +7,8 @@ import { list } from "./output.ts";
 import { nodesOf, whereIs } from "./where.ts";
 
 /**
- * What came of a command, by what is seen now: nothing here asks or waits. The rule is one for all verbs: it is what
- * was asked, or something else happened instead, or it is still on its way.
+ * Derives the outcome of a command from the current state, without I/O. For every verb, the outcome is done, something
+ * else happened instead, or still pending.
  */
 export interface Outcome {
   readonly kind: "done" | "failed" | "instead" | "pending";
@@ -124,7 +124,7 @@ export function resourceOutcome(settled: Settled, one: ResourceView, moves: bool
     if (state === "Offline" || state === "Failed") return done(`${name} is offline`);
     return pending(`${name} is not offline yet: ${waitingFor(one, nowMs)}`);
   }
-  // What is online and is to be restarted is not done yet.
+  // An online object with a pending restart is not done yet.
   const isRestarting = reason.rule === "restart";
   if (state === "Online" && !isRestarting && !mayBeShortLived(one)) return done(where);
   if (state === "Failed" && !isRestarting && !moves) return failed(reason.text);

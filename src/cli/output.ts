@@ -38,7 +38,7 @@ export function clock(wallTimeMs: number): string {
   return new Date(wallTimeMs).toISOString().slice(11, 23);
 }
 
-/** Of this machine's day and time, "2026-05-04 02:13:00.123"; in UTC it ends in Z. */
+/** Formats a local date and time: "2026-05-04 02:13:00.123"; in UTC it ends in Z. */
 export function moment(wallTimeMs: number, isUtc = false): string {
   const offsetMs = isUtc ? 0 : new Date(wallTimeMs).getTimezoneOffset() * 60_000;
   const text = new Date(wallTimeMs - offsetMs).toISOString().slice(0, 23).replace("T", " ");

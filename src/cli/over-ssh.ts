@@ -17,7 +17,7 @@ export interface JoinOverSsh {
   readonly host: string;
   /** Sent on ssh's standard input, to keep it out of the process list. */
   readonly token: string;
-  /** Of the muster command there; it reads the token from its standard input. */
+  /** Arguments of the remote muster command; it reads the token from its standard input. */
   readonly words: readonly string[];
   /** For people: the command that the same is done with on the machine itself. */
   readonly byHand: string;
@@ -41,7 +41,7 @@ export function runOverSsh(host: string, words: readonly string[], options: SshO
 }
 
 /**
- * What the machine prints is printed here.
+ * Runs the join command over ssh, and passes its output through.
  *
  * @throws MusterError MUSTER_PROGRAM_MISSING, or that the machine did not join
  */

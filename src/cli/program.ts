@@ -41,7 +41,7 @@ import { exitCodesText } from "./exit-codes.ts";
 import { createFrame, inheritSettings } from "./frame.ts";
 import { data } from "./output.ts";
 
-/** What the first help screen is divided into. */
+/** The sections of the top-level help. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
   [
     "Monitor:",

@@ -11,14 +11,14 @@ import type { PropertyBag } from "../model/property-definition.ts";
 import { serviceTemplateOf } from "../model/service-templates.ts";
 import { commandsFor, knownTypes } from "./declared.ts";
 
-/** What a new role runs beside its address: by the words of `role create`. */
+/** Parses the workload of a new role from the arguments of `role create`. */
 
 export interface PartOptions {
   readonly type?: string;
   readonly unit?: string;
   readonly agent?: string;
   readonly script?: string;
-  /** Of a program or a script. */
+  /** Applies to a program or a script. */
   readonly user?: string | undefined;
   readonly port?: string;
 }
@@ -50,7 +50,7 @@ type Kind = keyof typeof KINDS;
 const create = namedCommands.get("resource create")!;
 
 /**
- * What is to run, before its properties are read; null = nothing yet. Asks at a terminal for what is missing.
+ * The workload, before its properties are read; null = nothing yet. Asks at a terminal for what is missing.
  *
  * @param program what follows "--"
  * @throws MusterError naming the option

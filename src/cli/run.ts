@@ -92,7 +92,7 @@ function typedCommand(program: Program, words: readonly string[]): string {
   return names.join(" ");
 }
 
-/** What a value must be stands in the help of its command, where the error itself has no better advice. */
+/** Points to the command's help if the error has no better advice. */
 function withHelp(error: MusterError, command: string): MusterError {
   const { code, details } = error;
   if (code !== "MUSTER_INVALID_ARGUMENT" || "next" in details) return error;

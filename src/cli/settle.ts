@@ -23,7 +23,7 @@ import { duration } from "./output.ts";
 /** A sent command, with the context needed to determine its outcome. */
 export interface Sent {
   readonly settled: Settled;
-  /** What it is about: role, resource, node or cluster. */
+  /** The kind of object: role, resource, node or cluster. */
   readonly noun: string;
   readonly name: string;
   /** The node that was named for a role; null = none was. */
@@ -36,7 +36,7 @@ export interface Sent {
 }
 
 const ASK_EVERY_MS = 40;
-/** Who waits for long wants to know how far it is. */
+/** The interval of progress messages during a long wait. */
 const TELL_EVERY_MS = 10_000;
 const FAILURES_EVERY_MS = 1_000;
 /** A hold begins on each node by itself, a moment later. */

@@ -18,7 +18,7 @@ import { stateWord, whereIs } from "./where.ts";
 /** A node that is down may still report a reason. */
 type AskedNode = NodeAnswer & { readonly says: string | null };
 
-/** What a single loss would do is worked out after each change: how long that is waited for. */
+/** How long to wait for the risk check that follows each change. */
 const CHECKED_MS = { shown: 2_000, needed: 30_000 } as const;
 const ASK_AGAIN_MS = 200;
 
@@ -28,7 +28,7 @@ type StatusOptions = CommonOptions & {
   readonly dryRun?: boolean;
 };
 
-/** What `muster status` does. @throws MusterError */
+/** Runs `muster status`. @throws MusterError */
 export async function showStatus(options: StatusOptions): Promise<void> {
   const { client, view } = await connectAndSee(options);
   if (options.fix === true) return (await import("./unit-fix.ts")).fix(client, options);

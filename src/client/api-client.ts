@@ -51,7 +51,7 @@ export class ApiClient {
   }
 
   /**
-   * What all nodes know together, as far as they answer.
+   * Gets the merged result of all reachable nodes.
    *
    * @returns also the nodes whose part is missing
    */
@@ -81,7 +81,7 @@ export class ApiClient {
     return this.stream("/v1/events/stream", query, signal);
   }
 
-  /** What a stream of server-sent events carries, parsed. */
+  /** Yields the parsed items of a server-sent event stream. */
   async *stream<Data>(
     path: string,
     query: Readonly<Record<string, string | undefined>>,

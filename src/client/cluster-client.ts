@@ -102,7 +102,7 @@ export class ClusterClient extends ApiClient {
     return followChanges([this], filter, options);
   }
 
-  /** What would happen, from the code that decides. */
+  /** Simulates the steps with the cluster's own decision code. */
   whatIf(steps: readonly Hypothesis[]): Promise<Plan> {
     return this.send<Plan>("POST", "/v1/what-if", { body: { steps } });
   }

@@ -28,7 +28,7 @@ export function sharedDisks(nodes: readonly DisksOfNode[]): SharedDisk[] {
   return [...Map.groupBy(sightings, ({ id }) => id)].map(([id, own]) => ({ id, sightings: own }));
 }
 
-/** Those that are neither a cluster disk nor a copy of one. */
+/** The devices that are neither a cluster disk nor a copy of one. */
 export function unusedDisks(nodes: readonly DisksOfNode[], taken: readonly DiskView[]): SharedDisk[] {
   // A path is no id for the whole cluster: another node may have a free device with it.
   const isCopy = ({ copies }: DiskView, id: string): boolean =>

@@ -1,5 +1,5 @@
 /**
- * What other programs use: `import { ClusterClient } from "muster-cluster/client"`. The questions and commands are
+ * The public client entry point: `import { ClusterClient } from "muster-cluster/client"`. The queries and commands are
  * those of the command line; docs/reference.md lists them.
  */
 export { ClusterClient } from "./cluster-client.ts";

@@ -43,11 +43,11 @@ export type ClusterAnswer = ClusterView & {
 /** A node, with what its own service reports; null = it does not answer. */
 export type NodeAnswer = NodeView & { readonly information: NodeInformation | null };
 
-/** What can be asked, declared once: the API's route, the typed client and the reference follow from it. */
+/** All queries, declared once: the API's route, the typed client and the reference follow from it. */
 export interface Query<Answer = unknown> {
   /** Below /v1; a part with a colon is a name. */
   readonly path: string;
-  /** What it answers: "All roles". */
+  /** Its summary: "All roles". */
   readonly words: string;
   /** For the compiler alone: there is no such value. */
   readonly Answer?: Answer;

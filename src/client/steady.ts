@@ -3,7 +3,7 @@ import type { ResourceView } from "../model/views.ts";
 /** A program without a health check is online as soon as it runs. A broken one exits within this time. */
 export const STEADY_MS = 2_000;
 
-/** One that has passed a health check may have answered once and exited, as a daemon does that forks. */
+/** A program that has passed a health check may have answered once and exited, as a daemon does that forks. */
 export const CHECKED_STEADY_MS = 500;
 
 /** Whether a program has only just been started. After a recent failure, a passed check does not shorten the wait. */

@@ -44,7 +44,7 @@ export interface NewHost {
 
 export type Ports = Pick<BalancedHost, "apiPort" | "heartbeatPort">;
 
-/** What a new cluster would be; nothing is written. @throws MusterError that names the field, MUSTER_NLB_HOST_EXISTS */
+/** Plans a new cluster; nothing is written. @throws MusterError that names the field, MUSTER_NLB_HOST_EXISTS */
 export function newBalancingCluster(
   host: NewHost,
   given: ClusterParameters,

@@ -22,7 +22,7 @@ export interface NewCluster {
   readonly directory: string;
   readonly clusterName: string;
   readonly node: string;
-  /** Of this machine, one in each network that joins the nodes. */
+  /** This machine's addresses, one in each network that joins the nodes. */
   readonly addresses: readonly string[];
   readonly profile: Profile;
 }

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 import { clusterPaths, DIRECTORY_DEFAULT, readCluster, readMembers } from "../service/directory/cluster-files.ts";
 
-/** What this machine, being a node, can show the API of other nodes. */
+/** The credentials that this node can present to the API of other nodes. */
 
 export { PUBLIC_SOCKET } from "../service/directory/cluster-files.ts";
 

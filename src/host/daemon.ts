@@ -61,7 +61,7 @@ export class Daemon {
     if (await this.isRunning()) throw this.#runs();
   }
 
-  /** What systemd has for it; null = nothing, it is a process of its own then. */
+  /** The systemd unit; null = it runs as a standalone process. */
   get unit(): string | null {
     return this.#isUnitInstalled() ? this.#plan.unit : null;
   }

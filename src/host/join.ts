@@ -14,7 +14,7 @@ export interface JoinOptions {
   readonly directory: string;
   readonly token: string;
   readonly node: string;
-  /** Of this machine, one in each of the cluster's links. */
+  /** This machine's addresses, one in each of the cluster's links. */
   readonly addresses: readonly string[];
   readonly onNotice: (text: string) => void;
 }

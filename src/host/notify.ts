@@ -36,7 +36,7 @@ export function takeSupervisor(environment: NodeJS.ProcessEnv, processId: number
   return { socket, watchdogMs: isWatched ? Number(period) / 1_000 : null };
 }
 
-/** What the Cluster Service calls as it continues; null when this process is not supervised, or cannot report. */
+/** The notifier of the Cluster Service; null when this process is not supervised, or cannot report. */
 export async function observeForSupervisor(
   environment: NodeJS.ProcessEnv,
   log: (line: string) => void,
@@ -45,7 +45,7 @@ export async function observeForSupervisor(
   return teller === null ? null : observerOf(teller);
 }
 
-/** What any program calls that systemd started; null as above. */
+/** The notifier of any program that systemd started; null as above. */
 export async function openTeller(environment: NodeJS.ProcessEnv, log: (line: string) => void): Promise<Teller | null> {
   const supervisor = takeSupervisor(environment, process.pid);
   if (supervisor === null) return null;

@@ -74,7 +74,7 @@ function missingAddress({ node }: HostSettings, addresses: readonly string[]): M
     checkOwnAddresses(addresses);
     return null;
   } catch (error) {
-    // What helps someone who creates or joins a cluster does not help here.
+    // The advice for creating or joining a cluster does not apply here.
     if (!(error instanceof MusterError) || error.code !== "MUSTER_NOT_OWN_ADDRESS") throw error;
     return new MusterError("MUSTER_NODE_ADDRESS_MISSING", { ...error.details, node });
   }

@@ -8,7 +8,7 @@ import type { Adapter } from "../network/adapters.ts";
 import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
 import type { AdapterDescription } from "../network/outward-adapters.ts";
 
-/** What a machine that becomes a node decides for itself. */
+/** The local settings of a machine that becomes a node. */
 
 export { DIRECTORY_DEFAULT } from "../service/directory/cluster-files.ts";
 

@@ -6,7 +6,7 @@ import type { TSchema } from "typebox";
 import { version } from "../model/version.ts";
 import { compilers } from "./validation.ts";
 
-/** What the description of an API is made from. */
+/** The input for the description of an API. */
 export interface ApiOutline {
   readonly title: string;
   readonly description: string;

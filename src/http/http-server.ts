@@ -25,10 +25,7 @@ import { allowWhile } from "./event-stream.ts";
 import { ErrorSchema } from "./schemas.ts";
 import { compilers } from "./validation.ts";
 
-/**
- * What the APIs of both kinds of cluster have in common: who may ask, what an error looks like, and the description at
- * /openapi.json.
- */
+/** The HTTP server shared by both kinds of cluster: authentication, error format, and /openapi.json. */
 export type ApiServer = FastifyInstance<
   RawServerDefault,
   RawRequestDefaultExpression,
@@ -41,7 +38,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 /** Local users cannot use up the service's file descriptors. Root has a socket of its own. */
 const PUBLIC_CONNECTIONS_MAX = 1_024;
 
-/** What a caller shows to be known. */
+/** The credentials of a caller. */
 export interface Shown {
   /** "" = none. */
   readonly token: string;
@@ -53,7 +50,7 @@ export interface Shown {
   readonly browser?: BrowserLogin;
 }
 
-/** Who asks, and what that one may. */
+/** A caller and its permissions. */
 export interface Caller {
   readonly name: string;
   readonly isAdministrator: boolean;
@@ -69,7 +66,7 @@ declare module "fastify" {
     describe(): Promise<object>;
   }
   interface FastifyContextConfig {
-    /** What a caller must be allowed to; default Read for GET, Full for all else. */
+    /** The required access level; default Read for GET, Full for all else. */
     readonly needs?: Access;
     /** For tools that know passwords only: the token is the password, and the name is ignored. */
     readonly takesPassword?: boolean;
@@ -86,11 +83,11 @@ declare module "fastify" {
   }
 }
 
-/** What browsers are given instead of a token. */
+/** Sessions, which browsers use instead of a token. */
 export interface Sessions {
-  /** What was shown at the login; null = no session is among the cookies, or its time is over. */
+  /** The credentials of the login; null = no session cookie, or an expired one. */
   read(cookies: string): Shown | null;
-  /** What a code stands for that counts once; null = it is none, or was used. */
+  /** The credentials behind a single-use code; null = unknown or already used. */
   redeem(code: string): Shown | null;
   /** Whether it comes from a browser that has logged out since. */
   isRevoked(shown: Shown): boolean;
@@ -99,14 +96,14 @@ export interface Sessions {
 /** Other sites can make a browser ask, but not with this header. */
 export const PAGE_HEADER = "muster-console";
 
-/** What a request that this server sends to itself comes from, and its answer. */
+/** The origin of an internal request, and its response. */
 interface Behind {
   readonly request: FastifyRequest;
   answer: unknown;
 }
 
 export interface HttpServerOptions {
-  /** What a caller over TCP must show, as it is now; a Unix socket is protected by its file's mode. */
+  /** The current token for TCP callers; a Unix socket is protected by its file's mode. */
   readonly token: () => string;
   /** Identifies other callers; null = the credentials match no user. */
   readonly callerOf?: (shown: Shown) => Caller | null;
@@ -303,7 +300,7 @@ function isStillAllowed(request: FastifyRequest, options: HttpServerOptions, tok
   }
 }
 
-/** What the browser has logged in with; null = it has not, or shows something else. */
+/** The credentials of the browser's session; null = it has none, or presents others. */
 function sessionOf(request: FastifyRequest, { sessions }: HttpServerOptions): Shown | null {
   const given = tokenOf(request);
   if (given !== "") return sessions?.redeem(given) ?? null;

@@ -6,8 +6,8 @@ type Compilers = NonNullable<NonNullable<FastifyServerOptions["schemaController"
 type Check = (value: unknown) => true | { readonly error: unknown };
 
 /**
- * What Fastify makes of the schemas of routes. A check is compiled for the first request that needs it: most routes of
- * a node are never asked, and each check takes memory. Answers are written as they are.
+ * The schema compilers for Fastify. A check is compiled for the first request that needs it: most routes of a node are
+ * never asked, and each check takes memory. Answers are written as they are.
  */
 export const compilers = {
   buildValidator: (named: Readonly<Record<string, AnySchema>>) => {

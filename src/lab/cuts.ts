@@ -20,7 +20,7 @@ export interface Drop {
   readonly receiver: string | null;
 }
 
-/** What must be dropped for a cut. @throws MusterError for a host or network that does not exist */
+/** The drop rules for a cut. @throws MusterError for a host or network that does not exist */
 export function dropsOf(hosts: readonly HostPlan[], name: string, options: CutOptions): readonly Drop[] {
   const host = findHost(hosts, name);
   const { from = null, direction = "both" } = options;

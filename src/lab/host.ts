@@ -237,7 +237,7 @@ export class LabHost {
 
   protected async freeze(): Promise<void> {
     await this.#signalAll("STOP");
-    // One that waits for a disk takes its signal when the disk has answered.
+    // A process that is blocked on a disk receives its signal only when the I/O completes.
     await until(
       () => this.processes().every((processId) => "TtZXD".includes(processState(processId) ?? "X")),
       SIGNAL_LIMIT_MS,

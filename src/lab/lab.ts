@@ -423,7 +423,7 @@ async function settleAll(actions: readonly Promise<void>[]): Promise<void> {
 /** Where this very code lies, which hosts must see to run it. */
 function installation(): string {
   let directory = dirname(fileURLToPath(import.meta.url));
-  // What is built lies in a directory of its own below it.
+  // The build output is in a subdirectory.
   while (!existsSync(join(directory, "bin", "muster.js")) && directory !== "/") directory = dirname(directory);
   return directory;
 }

@@ -17,10 +17,7 @@ import type { HostPlan, NetworkOptions } from "./plan.ts";
 import { isAlive } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
 
-/**
- * What is written down about labs, so that any process can continue with one. Cuts are not: the switch itself knows
- * them.
- */
+/** The stored records of labs, so that any process can manage one. Cuts are read from the switch instead. */
 
 export interface LabRecord {
   readonly name: string;

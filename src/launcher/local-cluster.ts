@@ -140,7 +140,7 @@ export class LocalCluster {
       endWithParent: true,
     };
     const main = programPath("nodeProcess");
-    // What was built starts quickly without the cache, which would stay in memory.
+    // The built code starts quickly without the cache, which would stay in memory.
     const preloads = isSource ? ["--import", packageUrl("bin/compile-cache.js").href] : [];
     const log = openSync(clusterPaths.serviceLog(this.directory, node.name), "a", 0o600);
     // A session of its own: Ctrl-C reaches this process, which stops the nodes in order.

@@ -5,7 +5,7 @@ import { event as eventClass } from "./schema/cluster/events.ts";
 import type { CimClass } from "./schema/definition.ts";
 
 /**
- * What a listener of CIM-XML is sent of an event (DSP0200, ExportIndication).
+ * The message that a CIM-XML listener receives for an event (DSP0200, ExportIndication).
  *
  * @param query in WQL, as its subscription has it
  * @returns null = the query does not pick this event

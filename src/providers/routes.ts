@@ -11,7 +11,7 @@ import type { Lists } from "./ws-management/lists.ts";
 
 /** More than any tool sends: one object with all its properties. */
 const REQUEST_BYTES_MAX = 512 * 1_024;
-/** What is longer is made while it is sent. */
+/** Longer responses are streamed. */
 const PIECE_LENGTH = 64 * 1_024;
 
 export interface ToolOptions {

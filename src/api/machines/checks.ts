@@ -10,9 +10,9 @@ import { volumesNamedIn } from "../../model/volumes.ts";
 import { refused } from "./work.ts";
 import type { MachineWork, ValidMachine } from "./work.ts";
 
-/** What is checked before a machine is created or changed. All of them throw MusterError. */
+/** Checks that run before a machine is created or changed. All of them throw MusterError. */
 
-/** What the nodes that have QEMU can run. */
+/** The capabilities of the nodes that have QEMU. */
 export async function supportOfNodes(work: MachineWork): Promise<MachineSupport[]> {
   const answers = await Promise.all(
     work.nodes.map(async (node) => ({ node, ...(await work.tryOn(node, "support", {})) })),

@@ -10,7 +10,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { requesterOf } from "../audit.ts";
 import { checkEffects, runnerOf } from "../callers.ts";
 
-/** What all routes have in common. */
+/** Helpers shared by all routes. */
 
 const TIMEOUT_DEFAULT_MS = 15_000;
 

@@ -12,7 +12,7 @@ import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, inWords } from "./document.ts";
 
 const CHECK_LIMIT_MS = 10_000;
 
-/** What the cluster keeps, and the way back to it. Only for those who may do everything: it holds all secrets. */
+/** Backup and restore routes. They need full access, because a backup holds all secrets. */
 export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/backup",

@@ -11,7 +11,7 @@ const Several = (words: readonly string[], description: string) =>
   Type.Optional(
     Type.String({ pattern: `^(${words.join("|")})(,(${words.join("|")}))*$`, maxLength: 200, description }),
   );
-/** Of an entry in the log. */
+/** The position of an entry in the log. */
 export const PLACE = "^[0-9]{1,16}\\.[0-9]{1,16}$";
 
 /** Notifications (Windows: notification ports): what changed, for programs. */

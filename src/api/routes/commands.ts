@@ -19,11 +19,11 @@ type Values = Readonly<Record<string, unknown>>;
 interface Route {
   readonly method: "POST" | "PUT" | "PATCH" | "DELETE";
   readonly url: string;
-  /** Of the names people use: "role move" is `roleMove`. */
+  /** Derived from the command name: "role move" is `roleMove`. */
   readonly operationId: string;
   readonly tag: string;
   readonly inPath: readonly string[];
-  /** What is deleted is named by its path and has no body; "force" is in the query. */
+  /** A DELETE names its object in the path and has no body; "force" is in the query. */
   readonly inBody: readonly string[];
 }
 

@@ -14,7 +14,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
 import { EventSchema } from "../schemas/events.ts";
 
-/** Of one answer; who wants more asks for what is before or after it. */
+/** The limit for one response. Clients page with `before` and `after`. */
 const EVENTS_MAX = 1_000;
 
 const Id = (description: string) =>

@@ -20,7 +20,7 @@ const Query = Type.Object({
   ),
 });
 
-/** What took the time of each failover and move. */
+/** The timing of each failover and move. */
 export function failoverRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
     "/failovers",

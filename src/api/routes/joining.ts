@@ -12,7 +12,7 @@ import {
 
 const HOUR_MS = 3_600_000;
 
-/** What a machine asks that is no node yet: it has no token of the API, and shows the join token instead. */
+/** Routes for a joining machine. It has no API token yet, and presents the join token instead. */
 export const JOIN_PATH = "/v1/join";
 export const READY_PATH = "/v1/ready";
 

@@ -95,7 +95,7 @@ const one = <Answer>(schema: TSchema, read: (state: ClusterState, name: string) 
   answer: (facade, name) => read(facade.state(), name),
 });
 
-/** Who answers each query; the compiler asks for all of them. */
+/** The handler of each query. The compiler checks that none is missing. */
 const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "cluster show": { schema: ref(ClusterAnswerSchema), answer: clusterAnswer },
   "cluster export": {
@@ -235,7 +235,7 @@ export function clusterAnswer(facade: ServiceFacade): ClusterAnswer {
   };
 }
 
-/** What a node outside of the view knows may be out of date: who reads it must not take it for the truth. */
+/** Marks the answer of a node outside the view as possibly stale. */
 function outside(facade: ServiceFacade): HealthLine[] {
   const { status, nodeName } = facade;
   const reason = status.phase === "active" ? "" : status.reason;

@@ -2,7 +2,7 @@ import * as Type from "typebox";
 import type { Mutable } from "../../http/answers.ts";
 import { closed, component, number, orNull, text } from "../../http/schemas.ts";
 
-/** What many answers are made of. */
+/** Schemas shared by many responses. */
 
 export const NameSchema = Type.String({ minLength: 1, maxLength: 64, description: "Name or id." });
 

@@ -150,7 +150,7 @@ export const HypothesesSchema = component(
   ),
 );
 
-/** What a changing verb answers: where in the log it stands; or, with dryRun, what it would do. */
+/** The response to a command: its log position or, with dryRun, its plan. */
 export const DoneSchema = component(
   "Done",
   Type.Object({

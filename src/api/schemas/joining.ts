@@ -2,7 +2,7 @@ import * as Type from "typebox";
 import { closed } from "../../http/schemas.ts";
 import { LINKS_MAX } from "../../model/identifiers.ts";
 
-/** What crosses the API when a machine becomes a node. */
+/** Schemas for joining a cluster. */
 
 const MINUTE_MS = 60_000;
 const WEEK_MS = 7 * 24 * 60 * MINUTE_MS;

@@ -6,7 +6,7 @@ import { GroupState, NodeDrainStatus, NodeState } from "../../model/states.ts";
 import { HealthSchema, HoldSchema } from "./cluster.ts";
 import type { Same } from "./common.ts";
 
-/** What the console shows at one glance, and who looks. */
+/** Schemas for the console's overview and session. */
 
 const Wanted = Type.Unsafe<"Online" | "Offline">({ type: "string", enum: ["Online", "Offline"] });
 

@@ -5,7 +5,7 @@ import { AffinityRuleType, FaultDomainType } from "../../model/states.ts";
 import type { AffinityRuleView, FaultDomainView } from "../../model/views.ts";
 import type { Same } from "./common.ts";
 
-/** What placement goes by, as it crosses the API. */
+/** Schemas for placement constraints. */
 
 export const FaultDomainSchema = component(
   "Site",

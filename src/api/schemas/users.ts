@@ -5,7 +5,7 @@ import { Access } from "../../model/states.ts";
 import type { UserView } from "../../model/users.ts";
 import type { Same } from "./common.ts";
 
-/** Who may use the cluster, as it crosses the API. */
+/** Schemas for users. */
 
 const MINUTE_MS = 60_000;
 const YEAR_MS = 366 * 24 * 60 * MINUTE_MS;

@@ -15,7 +15,7 @@ import type { DeleteOptions } from "./cluster-document.ts";
 /** The nodes examine every resource of the backup first. */
 const PLAN_LIMIT_MS = 1_800_000;
 
-/** What is kept in the Cluster Database, in a file, and back. */
+/** `cluster backup` and `cluster restore`. */
 export function backupCommands(cluster: Program): void {
   asking(cluster.command("backup").argument("<file>", "the file to write or overwrite; - for standard output"))
     .description("back up roles, settings, users and the database; secrets are encrypted")

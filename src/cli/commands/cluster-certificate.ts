@@ -13,7 +13,7 @@ interface CertificateOptions extends ChangeOptions {
   readonly remove?: boolean;
 }
 
-/** What browsers and tools see of the API. */
+/** `cluster certificate`: sets the certificate that the API presents to browsers and tools. */
 export function certificateCommand(cluster: Program): void {
   changing(cluster.command("certificate").argument("[files...]", "the certificate with its chain, and the key: PEM"))
     .description("set or renew the certificate that browsers and tools trust, on all nodes, without a restart")

@@ -139,7 +139,7 @@ async function carryOut(
 ): Promise<void> {
   const { commands } = changes;
   talkOfOthers(changes, options);
-  // What would be refused is refused before anything is changed.
+  // Check all commands before changing anything.
   const plan =
     commands.length === 0 || commands.length > REHEARSED_MAX
       ? null

@@ -17,7 +17,7 @@ export const AFTER_ROTATION = [
   "Browsers must log in again, and unused join tokens expire.",
 ].join("\n");
 
-/** What a client on another machine gets when its credentials have been replaced. */
+/** The errors that a client on another machine gets when its credentials have been replaced. */
 const LOCKED_OUT: readonly string[] = ["MUSTER_UNAUTHORIZED", "MUSTER_OTHER_CLUSTER"];
 
 export function rotateKeysCommand(cluster: Program): void {

@@ -39,12 +39,12 @@ export function completionCommands(program: Program): void {
     });
 }
 
-/** What may come next, and fits to what is typed. */
+/** The completions that match the typed prefix. */
 async function fitting(program: Program, typed: readonly string[]): Promise<string[]> {
   const { words, nouns } = completions(program, typed);
   const names = nouns.length === 0 ? [] : await namesOf(nouns);
   const last = typed.at(-1) ?? "";
-  // Of a list with commas only the last name is being typed.
+  // In a comma-separated list, only the last name is being typed.
   const before = last.slice(0, last.lastIndexOf(",") + 1);
   const isOpen = (word: string): boolean => word.toLowerCase().startsWith(last.toLowerCase());
   return [...new Set([...words, ...names.map((name) => `${before}${name}`)])].filter(isOpen);
@@ -57,7 +57,7 @@ interface Completions {
 }
 
 /**
- * What may come next, whatever is typed of it.
+ * All candidates for the next word, not yet filtered by prefix.
  *
  * @param typed the last word is being typed
  */

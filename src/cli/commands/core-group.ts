@@ -14,7 +14,7 @@ const CLUSTER_GROUP_TYPE = 1;
 
 export interface CoreGroup {
   readonly address: { readonly type: "IP Address" | "IPv6 Address"; readonly properties: PropertyBag };
-  /** Of its Network Name; null = it is in no DNS. */
+  /** The properties of its Network Name; null = no DNS registration. */
   readonly name: PropertyBag | null;
 }
 

@@ -9,7 +9,7 @@ import type { ChangeOptions } from "../common.ts";
 import { talk } from "../output.ts";
 import { settle } from "../settle.ts";
 
-/** What `disk add` and `disk create` have in common. */
+/** Code shared by `disk add` and `disk create`. */
 
 type Adding = CommandOf<"disk.add" | "disk.create">;
 

@@ -79,7 +79,7 @@ async function showEvents(options: EventOptions): Promise<void> {
   );
 }
 
-/** Who asks for a length of time takes what is shown for all of it. */
+/** A user who asks for a period would assume that the output covers all of it. */
 function talkOfMore(events: readonly ClusterEvent[], limit: string, { after, before, since }: EventOptions): void {
   if (events.length < Number(limit) || (after ?? before ?? since) === undefined) return;
   const next = after === undefined ? `--before ${events[0]!.id}` : `--after ${events.at(-1)!.id}`;

@@ -44,7 +44,7 @@ function gateText(gate: LeaseView["gate"]): string {
   return gate.open ? `its gate is open for another ${gate.leftMs} ms` : "its gate is closed";
 }
 
-/** What is not as it always is. */
+/** Notes about unusual conditions. */
 function changes(view: LeaseView): string[] {
   const { margin } = view;
   const lines: string[] = [];

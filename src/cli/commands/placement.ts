@@ -4,7 +4,7 @@ import { declaredCommands } from "../declared.ts";
 import { listCommand, showCommand } from "../looking.ts";
 import { list } from "../output.ts";
 
-/** What placement goes by: what starts after what, which roles belong together or apart, where nodes are. */
+/** The placement commands: `start-order`, `affinity` and `site`. */
 export function placementCommands(program: Program): void {
   orderCommands(program.command("start-order").description("start orders: which roles start after which"));
   ruleCommands(program.command("affinity").description("affinity rules: keep roles together or apart"));

@@ -70,7 +70,7 @@ function lineOf({ step, tookMs, problem }: TrialStep): string {
   return problem === null ? `ok    ${line}` : `FAIL  ${line}: ${problem}`;
 }
 
-/** Of a module, of Muster itself, or of a cluster that knows it. */
+/** Finds the type in a module, among the built-in types, or in the cluster. */
 async function typeOf(
   options: TestOptions,
 ): Promise<{ readonly record: ResourceTypeRecord; readonly module: string | null }> {

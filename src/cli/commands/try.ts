@@ -31,7 +31,7 @@ interface TryOptions {
 
 interface Role {
   readonly group: string;
-  /** What the last release called it: a cluster that is kept may have it under this name. */
+  /** The name in the previous release, which a persistent demo cluster may still use. */
   readonly formerGroup?: string;
   readonly part: RolePart;
   readonly address: string;
@@ -147,7 +147,7 @@ function own(words: readonly string[], options: TryOptions): Role {
   };
 }
 
-/** What people call a program: of `python3 shop.py` it is "shop". */
+/** Derives a name from a command line: `python3 shop.py` gives "shop". */
 function nameOf([program = "", ...words]: readonly string[]): string {
   const name = basename(program);
   const script = /^(python|node|ruby|perl|php|sh|bash|dash)[\d.]*$/.test(name)

@@ -9,7 +9,7 @@ import { declaredCommands } from "../declared.ts";
 import { listCommand, showCommand } from "../looking.ts";
 import { data, json, list, moment, talk } from "../output.ts";
 
-/** Who may use the cluster without being root on a node. */
+/** `muster user`: manages access for users other than root on a node. */
 export function userCommands(program: Program): void {
   const user = program.command("user").description("users and their permissions");
   listCommand(user, "user", "all users and their permissions", {

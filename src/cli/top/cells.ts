@@ -1,6 +1,6 @@
 /** Text in the cells of a terminal: as wide as it may be, and never a command to the terminal. */
 
-/** What it means, not how it looks: a terminal without colours shows the mark in front. */
+/** A semantic style: a terminal without colours shows the mark in front. */
 export type Tone = "plain" | "strong" | "dim" | "bad" | "warning" | "moving" | "good";
 
 export interface Span {

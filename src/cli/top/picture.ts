@@ -8,7 +8,7 @@ import { stateWord, whereIs } from "../where.ts";
 import { cell, span } from "./cells.ts";
 import type { Line, Tone } from "./cells.ts";
 
-/** What `muster top` shows, from what it knows: worst first, as many lines as there is space for. */
+/** Renders `muster top`: worst first, as many lines as there is space for. */
 
 export interface Known {
   readonly cluster: ClusterAnswer;
@@ -94,7 +94,7 @@ function headline({ cluster, atMs }: Known, columns: number): Line {
   return [span(left, tone), span(counts), span(" ".repeat(gap)), span(right, "dim")];
 }
 
-/** What is wrong, and at the right what to type. */
+/** Problems, with the suggested command on the right. */
 function worriesOf({ cluster }: Known, columns: number): Line[] {
   const { broken, risks, maintenance = [] } = cluster.health;
   const line =

@@ -13,7 +13,7 @@ export interface Action {
   readonly name: string;
   /** On its button: "Move", "Create role". */
   readonly label: string;
-  /** What it does, without a full stop. */
+  /** The description of the action, without a full stop. */
   readonly about: string;
   readonly kind: Kind;
   /** How many existing objects of its kind it is done to. With "none", it is offered on the page of the list. */
@@ -67,7 +67,7 @@ export interface Request {
   readonly subjects: readonly string[];
   /** The first of them; "" = there is none. */
   readonly subject: string;
-  /** What has been entered. */
+  /** The values entered in the form. */
   readonly values: Values;
 }
 
@@ -114,7 +114,7 @@ export interface Input {
   readonly written?: "option" | "repeated" | "argument" | "property" | "program" | "none";
   /** How things are now. Only another value is sent. */
   readonly current?: string | undefined;
-  /** What another user has changed it to, after this one began to edit it. */
+  /** The value that another user saved while this one was editing. */
   readonly changedTo?: string | undefined;
   /** Filled in at first, and sent. */
   readonly preset?: string | undefined;
@@ -123,7 +123,7 @@ export interface Input {
   readonly isRequired?: boolean;
   /** It is folded away under this heading. */
   readonly group?: string | undefined;
-  /** What the API calls it in errors, if not by its name. */
+  /** The field name in API errors, if it differs. */
   readonly field?: string;
   /** The option that turns a flag off. */
   readonly opposite?: string | undefined;

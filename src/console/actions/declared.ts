@@ -122,7 +122,7 @@ class DeclaredForm {
           return { ...input, label: "Name", hint: undefined, control: "text", options: undefined, written: "argument" };
         if (name === "type" && field.written === "text")
           return { ...input, control: "select", options: await typeNames(api) };
-        // What the command requires is sent even if it stays as it is.
+        // A required field is sent even if it stays as it is.
         return field.isOptional ? input : { ...input, current: undefined, preset: input.current };
       }),
     );
@@ -186,7 +186,7 @@ class DeclaredForm {
     return subjects.map((subject) => ({ ...command, [this.subjectField!]: subject }) as Command);
   }
 
-  /** What is created or renamed is shown. */
+  /** Navigates to a created or renamed object. */
   #hrefAfter({ given }: Filled, values: Readonly<Record<string, string>>): string | undefined {
     const kind = this.#kind;
     if (given["rename"] !== undefined) return pathOf(kind, given["rename"], "settings");
@@ -200,7 +200,7 @@ class DeclaredForm {
   }
 }
 
-/** One that is refused does not keep the others from being done. */
+/** Runs each command, and continues after a refusal. */
 async function performEach({ api, subjects, report }: Filled, all: readonly Command[]): Promise<Outcome> {
   const warnings: string[] = [];
   for (const [at, command] of all.entries()) {

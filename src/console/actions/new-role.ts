@@ -24,7 +24,7 @@ import { encoded, planOf, SLOW } from "./steps.ts";
 
 interface Runs {
   readonly label: string;
-  /** Of the resource; absent = there is none, or the user chooses it. */
+  /** The resource type; absent = there is none, or the user chooses it. */
   readonly type?: string;
   /** Its properties that other inputs set. */
   readonly sets?: readonly string[];

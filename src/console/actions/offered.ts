@@ -5,7 +5,7 @@ import type { Kind } from "./kinds.ts";
 
 /** Which actions are offered where. The preview shows whether the cluster would accept one. */
 
-/** What is known of an object, or of the cluster. What is absent rules nothing out. */
+/** The known state of an object or the cluster. An absent field rules out no action. */
 export interface Condition {
   readonly state?: string;
   /** The role that it is or belongs to, for operators who may operate some roles only. */

@@ -20,7 +20,7 @@ function changed(inputs: readonly Input[], changes: Readonly<Record<string, Part
   return inputs.flatMap((one) => (changes[one.name] === null ? [] : [{ ...one, ...changes[one.name] }]));
 }
 
-/** What exists already has its server. */
+/** An existing object already belongs to a server. */
 function roleChoice(options: readonly Option[], { subject, values }: Request): Partial<Input> {
   const control = subject !== "" && "role" in values ? "hidden" : "select";
   return { control, options, preset: options[0]?.value, hint: options.length === 0 ? NO_SERVER : undefined };

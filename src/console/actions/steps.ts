@@ -3,7 +3,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
 import type { Api, CallOptions, Filled, Outcome } from "./action.ts";
 
-/** What actions of several steps have in common. */
+/** Helpers for actions with several steps. */
 
 /** For requests that make the nodes run programs, such as a scan of their devices. */
 export const SLOW: CallOptions = { timeoutMs: 900_000 };

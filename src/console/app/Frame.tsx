@@ -28,7 +28,7 @@ const CREATED = {
   "alert add": "Alert",
 };
 
-/** What surrounds every page: the navigation, the user, and whether what is shown is current. */
+/** The frame around every page: the navigation, the user, and whether what is shown is current. */
 export function Frame() {
   const who = session.value;
   if (who === undefined) return <Banner />;

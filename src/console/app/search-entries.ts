@@ -20,7 +20,7 @@ export interface Thing extends Condition {
 
 export interface Entry {
   readonly title: string;
-  /** What it is: "Role", "Page". */
+  /** The kind of result: "Role", "Page". */
   readonly note: string;
   readonly state?: string | undefined;
   readonly target: { readonly href: string } | { readonly choice: Choice };

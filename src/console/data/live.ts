@@ -11,7 +11,7 @@ export type Connection =
   /** Nothing has been heard yet. */
   | { readonly kind: "opening" }
   | { readonly kind: "live" }
-  /** What is shown is as old as the silence. */
+  /** The displayed data dates from the start of the silence. */
   | { readonly kind: "lost"; readonly sinceMs: number };
 
 export const connection = signal<Connection>({ kind: "opening" });

@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 
-/** What came of the last action. */
+/** The result of the last action. */
 export const notice = signal<{ readonly text: string; readonly isFailure: boolean } | null>(null);
 
 const SHOWN_MS = 6_000;

@@ -2,7 +2,9 @@ import { signal } from "@preact/signals";
 import type { SessionView } from "../../model/session.ts";
 import { call, Refusal } from "./api.ts";
 
-/** Who looks. What one may do the cluster decides with every request; here it decides only what is offered. */
+/**
+ * The current user. The cluster authorizes every request; the console uses this only to choose which actions to offer.
+ */
 
 /** undefined = not known yet, null = not logged in. */
 export const session = signal<SessionView | null | undefined>(undefined);
@@ -11,7 +13,7 @@ export const session = signal<SessionView | null | undefined>(undefined);
 const otherTabs = new BroadcastChannel("muster session");
 otherTabs.addEventListener("message", () => location.reload());
 
-/** What follows the # of a link that logs in. */
+/** The URL fragment of a login link. */
 const CODE = /^#(muster-(?:once|pass)-[\w-]+)$/;
 
 /** @throws Refusal when no node answers */

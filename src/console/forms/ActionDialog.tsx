@@ -39,7 +39,7 @@ function Opened({ choice }: { readonly choice: Choice }) {
         <OutcomeView outcome={step.outcome} />
       </Dialog>
     );
-  // What a fix has filled in is not folded away.
+  // Keep fields visible that a suggested fix has filled in.
   const isFilled = (input: Input): boolean => keyOf(input) in values;
   const groups = Map.groupBy(inputs ?? [], (input) => (isFilled(input) ? "" : (input.group ?? "")));
   const summary = (

@@ -8,7 +8,7 @@ import type { Form } from "./use-form.ts";
 
 const LINES_MAX = 50;
 
-/** What the form would do, how far it is, or why it cannot be done. */
+/** Shows the preview, progress or error of a form. */
 export function Preview({ form }: { readonly form: Form }) {
   return (
     <div class="preview" aria-live="polite">

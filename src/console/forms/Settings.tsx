@@ -25,7 +25,7 @@ export function Settings({ choice }: { readonly choice: Choice }) {
 
 const COMPATIBILITY = "Kept for compatibility with Windows; they have no effect";
 
-/** What differs from its default comes first. An edit does not move a field. */
+/** Changed settings come first. An edit does not move a field. */
 function sectionOf({ property, current, group }: Input): string {
   if (property === undefined) return "General";
   if (!OF_THE_MOMENT.includes(property.name) && current !== propertyText(property.default, property))

@@ -44,7 +44,7 @@ export function ActionButton({ choice, look = "", text, role }: ButtonProps) {
 interface GroupProps {
   readonly all: readonly Action[];
   readonly choiceOf: (action: Action) => Choice;
-  /** Of the menu, for screen readers. */
+  /** The label of the menu, for screen readers. */
   readonly name: string;
   /** So many get a button. */
   readonly most?: number;
@@ -91,7 +91,7 @@ interface Props {
   readonly inRow?: number;
 }
 
-/** What can be done with one object, or with several at once. */
+/** The actions for one object or a selection. */
 export function Actions({ kind, subjects, inRow }: Props) {
   // Where there is a page, its settings are a tab of it.
   const all = actionsOn(session.value!, kind, subjects).filter(({ name }) => !hasPage(kind) || !isSettings(name));

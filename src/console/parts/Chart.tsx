@@ -6,7 +6,7 @@ import { minuteText } from "./moments.ts";
 Drawing.register(Filler, LinearScale, LineController, LineElement, PointElement, Tooltip);
 
 export interface ChartProps {
-  /** What it shows, for those who cannot see it. */
+  /** The description for screen readers. */
   readonly name: string;
   /** x is the wall time; a null y is a gap. */
   readonly points: readonly { readonly x: number; readonly y: number | null }[];

@@ -6,7 +6,7 @@ import { ActionButton } from "./Actions.tsx";
 interface Props {
   readonly icon: LucideIcon;
   readonly title: string;
-  /** What such a thing is for. */
+  /** Explains the purpose of this kind of object. */
   readonly children: ComponentChildren;
   /** The first step. */
   readonly next?: Choice | undefined;

@@ -23,7 +23,7 @@ export interface EventScope {
 }
 
 const PAGE = 200;
-/** Of one answer. */
+/** The limit for one response. */
 const EVENTS_MAX = 1_000;
 
 /** Newest first. */

@@ -64,7 +64,7 @@ function useOutput(role: string): { readonly lines: readonly LogLine[]; readonly
 }
 
 interface Props {
-  /** Of the downloaded file. */
+  /** The name of the downloaded file. */
   readonly name: string;
   readonly lines: readonly LogLine[];
   /** What is missing, and why. */

@@ -4,7 +4,7 @@ import { StateMark } from "./StateMark.tsx";
 /** Limits the preview to a readable length. */
 const ROLES_MAX = 12;
 
-/** What would happen, the worst first. */
+/** Shows a plan, worst effects first. */
 export function PlanView({ plan }: { readonly plan: Plan }) {
   const { stopped, notes } = plan;
   const groups = plan.groups.filter(({ isAnyway }) => isAnyway !== true);

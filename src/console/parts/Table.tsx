@@ -10,9 +10,9 @@ import { Find, isFound } from "./Find.tsx";
 
 export interface Column<Row> {
   readonly name: string;
-  /** What it is sorted and found by. */
+  /** The value used for sorting and filtering. */
   readonly value: (row: Row) => string | number;
-  /** What is shown; default: the value. */
+  /** The content of the cell; default: the value. */
   readonly cell?: (row: Row) => ComponentChildren;
   /** Phones have no space for it. */
   readonly isMinor?: boolean;
@@ -61,7 +61,7 @@ export function Table<Row>({ name, rows, keyOf, columns, empty, objects, isPart 
   const isFiltered = !isPart && "find" in place.value.query;
   const found = isFiltered ? rows.filter((row) => isFound(columns.map(({ value }) => String(value(row))))) : rows;
   const all = by === undefined ? found : sortedBy(found, by, sort.startsWith("-"));
-  // What the filter hides is not acted on.
+  // Actions do not apply to rows that the filter hides.
   const selected = keys.size === 0 ? [] : all.filter((row) => keys.has(keyOf(row)));
   const isSelectable = !isPart && objects !== undefined && actionsOn(session.value!, objects.kind, [{}, {}]).length > 0;
   const shown = [

@@ -21,7 +21,7 @@ interface Graph {
   readonly title: string;
   readonly figure: Figure;
   readonly write: (value: number) => string;
-  /** What there is of it; null = a role has no limit. */
+  /** The capacity; null = a role has no limit. */
   readonly capacity: number | null;
   /** The least top of the scale, so that noise does not look like load. */
   readonly least: number;

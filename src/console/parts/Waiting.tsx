@@ -4,7 +4,7 @@ interface Props {
   readonly of: { readonly refusal: { readonly message: string; readonly next: string } | null };
 }
 
-/** What stands where an answer will be: that it is being loaded, or why there is none. */
+/** A placeholder that shows loading progress or an error. */
 export function Waiting({ of: { refusal } }: Props) {
   if (refusal === null) return <p class="quiet">Loading…</p>;
   return (

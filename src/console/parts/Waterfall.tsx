@@ -17,7 +17,7 @@ export function totalText(failover: Failover): string {
   return `more than ${spanText(failover.onlineMs - failover.decidedMs)}`;
 }
 
-/** What took the time: each step as long as it was, below the one before. */
+/** A waterfall chart of the steps of a failover. */
 export function Waterfall({ failover }: { readonly failover: Failover }) {
   const { steps, decidedMs, onlineMs } = failover;
   const known = [decidedMs, onlineMs, ...steps.flatMap(({ fromMs, untilMs }) => [fromMs, untilMs])];

@@ -6,7 +6,7 @@ import { CEPH_PACKAGES } from "./ceph.ts";
 import { prepareKit } from "./kit.ts";
 import type { KitOptions } from "./kit.ts";
 
-/** What a lab whose hosts have their own kernel is created with. */
+/** Options for a lab whose hosts have their own kernel. */
 
 export interface KernelOptions extends KitOptions {
   /** Of each host. */

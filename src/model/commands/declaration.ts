@@ -2,7 +2,7 @@ import type { Fields, JsonSchema } from "./field.ts";
 
 type Method = "POST" | "PUT" | "PATCH" | "DELETE";
 
-/** What is to be seen when a command is done; who waits, waits for it. */
+/** The state that a waiting client expects when a command is done. */
 export type Settled =
   | "online"
   | "offline"
@@ -26,12 +26,12 @@ export interface Declaration {
   readonly names: readonly CommandName[];
   /** Method and path; a part of the path with a colon is a field. null = not by the API. */
   readonly api: `${Method} /${string}` | null;
-  /** What it does: "Move a role to another node". */
+  /** The description: "Move a role to another node". */
   readonly words: string;
   /** In the order in which people are asked for them. */
   readonly fields: Fields;
   readonly settles?: Settled;
-  /** Who may operate a role may ask for it: it changes what runs, and nothing that is configured. */
+  /** Operators may run this command: it changes what runs, and nothing that is configured. */
   readonly isOperation?: true;
   /** It is tried out before it is sent: the service that is asked has a way to prove it. */
   readonly isProved?: true;

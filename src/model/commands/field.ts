@@ -35,11 +35,11 @@ export interface Field<Value = unknown, IsOptional extends boolean = boolean> {
   /** For help, the API's description and the reference: what it is, without a full stop. */
   readonly words: string;
   readonly written: Written;
-  /** Of the command line, when it is not the field's own name. */
+  /** The command-line option, when it is not the field's own name. */
   readonly option?: string;
   /** The option that negates a flag. */
   readonly opposite?: string;
-  /** What is in it is never shown, also not in the history. */
+  /** The value is never shown, not even in the history. */
   readonly isSecret?: true;
   /** For the compiler alone: there is no such value. */
   readonly Value?: Value;

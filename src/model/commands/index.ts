@@ -38,7 +38,7 @@ export type Verb = keyof typeof commands;
 
 type Flat<Value> = { [Key in keyof Value]: Value[Key] };
 
-/** What one command carries through the log. Objects are named by name or id; the core resolves them. */
+/** The payload of a command in the log. Objects are named by name or id; the core resolves them. */
 export type CommandOf<Of extends Verb> = {
   [One in Of]: Flat<{ readonly verb: One } & ValuesOf<(typeof commands)[One]["fields"]>>;
 }[Of];
@@ -56,5 +56,5 @@ export type FieldsOf<Name extends NameOfCommand> = {
 /** How a move is carried out (Windows: moving groups). */
 export type MoveFlags = Omit<CommandOf<"group.move">, "verb" | "group" | "node">;
 
-/** What an administrator can ask, and what services send. */
+/** Any command from an administrator or a service. */
 export type Command = CommandOf<Verb>;

@@ -145,7 +145,7 @@ export type ReadPairs = (
   values: Readonly<Record<string, unknown>>,
 ) => object;
 
-/** What a whole line means, one command for each name that it names. @throws MusterError naming what is wrong */
+/** Parses a command line into one command per object name. @throws MusterError naming what is wrong */
 export function readLine(words: readonly string[], readPairs: ReadPairs): Command[] {
   const [noun = "", verb = "", ...rest] = words;
   const found = namedCommands.get(apiName(`${noun} ${verb}`));

@@ -24,7 +24,7 @@ const ofSite = {
   description: optional(text("a free-form description", TEXT_MAX)),
 };
 
-/** What placement goes by: what starts after what, which roles belong together or apart, where nodes are. */
+/** The placement commands: `start-order`, `affinity` and `site`. */
 export const placementCommands = {
   "groupset.create": command({
     names: [{ name: "order create", said: "Created order '{name}'." }],

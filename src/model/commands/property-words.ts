@@ -97,7 +97,7 @@ export function unknownProperty(name: string, table: PropertyTable, object: stri
 function readValue(text: string, definition: PropertyDefinition): PropertyValue {
   switch (definition.type) {
     case "number":
-      // What is not understood is passed on as text: the cluster answers with what is allowed.
+      // An unrecognized value is passed on as text: the cluster answers with what is allowed.
       return readNumber(text, definition) ?? text;
     case "boolean":
       return YES.includes(text.toLowerCase()) ? true : NO.includes(text.toLowerCase()) ? false : text;

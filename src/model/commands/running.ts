@@ -6,7 +6,7 @@ const role = name("the role");
 const resource = name("the resource");
 const ignoreLocked = optional(flag("also stop locked resources"));
 
-/** What runs and what does not: the same verbs for roles and for single resources. */
+/** Commands that start and stop: the same verbs for roles and for single resources. */
 export const runningCommands = {
   "group.online": command({
     names: [{ name: "role start", said: "Role '{group}' is online." }],

@@ -18,7 +18,7 @@ const rights = {
   login: optional(orNone(text("the login name with which the user needs no token on a node; none to clear", 32))),
 };
 
-/** Who may use the cluster without being root on a node (Windows: access rights). */
+/** Commands for users other than root on a node (Windows: access rights). */
 export const userCommands = {
   "user.create": command({
     names: [

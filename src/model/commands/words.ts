@@ -31,7 +31,7 @@ export interface KnownTypes {
 /** For commands that are about no resource. */
 export const NO_TYPES: KnownTypes = { privateProperties: () => undefined, typeOf: () => undefined };
 
-/** What a whole line means, one command for each name that it names. @throws MusterError naming what is wrong */
+/** Parses a command line into one command per object name. @throws MusterError naming what is wrong */
 export function readCommands(words: readonly string[], types: KnownTypes): Command[] {
   return readLine(words, pairReader(types));
 }

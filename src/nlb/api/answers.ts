@@ -5,7 +5,7 @@ import { HOST_STATES, OUT_REASONS } from "../core/states.ts";
 import type { CauseName } from "../core/states.ts";
 import { ClusterSchema, HostRuleSchema, RuleSchema } from "./schemas.ts";
 
-/** What the API of a load balancing host answers. The compiler compares it with src/nlb/host/facade.ts. */
+/** Response schemas of the load balancing API. The compiler compares them with src/nlb/host/facade.ts. */
 
 const HostId = Type.Integer({ description: "Id of a host." });
 const Count = Type.Integer();
@@ -230,7 +230,7 @@ export const AdmissionSchema = component(
   }),
 );
 
-/** Those that are used by others, or by routes. */
+/** Schemas that are used by others, or by routes. */
 export const answerComponents = [
   HostParametersSchema,
   ConfigurationSchema,

@@ -30,7 +30,7 @@ import {
 export const JOIN_PATH = "/join";
 const VALID_MAX_MS = 30 * 86_400_000;
 
-/** What administrators ask for. */
+/** Routes for administrative changes. */
 export const changingRoutes: readonly Route[] = [
   route({
     method: "POST",

@@ -10,7 +10,7 @@ import { NlbAgent } from "../host/agent.ts";
 import { balancedHost, hostPaths, peerToken, readIdentity, readSecrets } from "../host/files.ts";
 import { createNlbApi } from "./server.ts";
 
-/** Who wants to know how it goes: what supervises the process. */
+/** Reports progress to the process supervisor. */
 export interface NlbObserver {
   ready(status: string): void;
   say(status: string): void;

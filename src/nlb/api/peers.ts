@@ -12,7 +12,7 @@ import { ClusterSchema, CommandSchema } from "./schemas.ts";
 
 const ClusterId = Type.String({ maxLength: 64 });
 
-/** What hosts ask of each other. */
+/** Routes that hosts call on each other. */
 export const peerRoutes: readonly Route[] = [
   route({
     method: "POST",

@@ -3,7 +3,7 @@ import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { NlbFacade } from "../host/facade.ts";
 
-/** What can be asked of a load balancing host, as tables of routes. */
+/** The route tables of the load balancing API. */
 
 export const PREFIX = "/v1/nlb";
 

@@ -2,8 +2,8 @@ import * as Type from "typebox";
 import { choice, closed, component, ref } from "../../http/schemas.ts";
 
 /**
- * What the API of a load balancing host takes. What is in range, and what fits together, is checked where it is used,
- * which names the field.
+ * Request schemas of the load balancing API. Ranges and consistency are checked at the point of use, which names the
+ * field.
  */
 
 const Text = (description: string) => Type.String({ minLength: 1, maxLength: 1_024, description });
@@ -71,7 +71,10 @@ const hostRuleFields = {
 export const HostRuleSchema = Type.Object(hostRuleFields, closed);
 const HostRuleChangeSchema = Type.Partial(HostRuleSchema, closed);
 
-/** What can be changed of a cluster: its primary address, by which hosts and switches know it, cannot. */
+/**
+ * The changeable cluster parameters. The primary address is fixed, because hosts and switches identify the cluster by
+ * it.
+ */
 const changeableFields = {
   subnetMask: Type.Union([Text("Of an IPv4 primary address."), Type.Null()]),
   name: Text("The full Internet name."),

@@ -85,8 +85,9 @@ export function adopt(turn: Turn, map: NlbMap): void {
 }
 
 /**
- * What is let go has no owner until another host takes it. So of planned changes it is let go when all members have
- * adopted the map, and who takes is waiting for that alone; after a period in any case. To let go late is always safe.
+ * A released bucket has no owner until another host takes it. So a planned change releases it once all members have
+ * adopted the map and the taker waits for nothing else, or after one period at the latest. Releasing late is always
+ * safe.
  */
 export function releaseWhenDue(turn: Turn): void {
   const { state, nowMs } = turn;

@@ -2,8 +2,8 @@ import type { HostId, PortRule } from "./parameters.ts";
 import { EQUAL_WEIGHT, isTied, partsOf } from "./parameters.ts";
 
 /**
- * Who owns what of a rule: a pure function of who owned it before, of the members, and of what
- * they report. The same on every host, although only one of them uses it and the others adopt.
+ * Assigns the parts of a rule to hosts: a pure function of who owned it before, of the members, and of what they
+ * report. The same on every host, although only one of them uses it and the others adopt.
  */
 
 /** 0 = no host. */

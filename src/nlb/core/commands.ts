@@ -5,7 +5,7 @@ import { isRunning } from "./convergence-state.ts";
 import type { Command, Mode } from "./inputs.ts";
 import { ReturnCode } from "./states.ts";
 
-/** What an administrator asks of a host, with the answers of Windows (reference: NLB 15.3). */
+/** Host commands, with the return codes of Windows (reference: NLB 15.3). */
 
 export function obey(turn: Turn, request: number, command: Command): void {
   turn.effects.push({ do: "answer", request, code: carryOut(turn, command) });
@@ -109,7 +109,7 @@ function controlRules(turn: Turn, verb: "enable" | "disable" | "drain", rule: st
   }
   state.isStale = true;
   state.sendSoon = true;
-  // What is dropped at once, or let through again, does not wait for a new map.
+  // Dropping traffic, or passing it again, does not wait for a new map.
   state.isPlanStale = true;
   return ReturnCode.ok;
 }

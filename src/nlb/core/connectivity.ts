@@ -8,7 +8,7 @@ import type { HostId } from "./parameters.ts";
  * the fewest mutual links withdraws; of equals, the one with the highest id.
  */
 
-/** Who has to withdraw so that the rest hear each other. */
+/** Decides which hosts have to withdraw so that the rest hear each other. */
 export function whoStandsAside(hosts: readonly HostId[], isLinked: (a: HostId, b: HostId) => boolean): HostId[] {
   let left = [...hosts].sort((a, b) => a - b);
   const aside: HostId[] = [];

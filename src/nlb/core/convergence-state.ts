@@ -181,7 +181,7 @@ export function configurationOf(cluster: ClusterParameters, host: HostParameters
 }
 
 /**
- * What a host does when it comes up (reference: NLB 6).
+ * The initial mode of a host (reference: NLB 6).
  *
  * @param persisted what it did when it went down; null = unknown
  */

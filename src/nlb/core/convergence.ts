@@ -66,7 +66,7 @@ function receive(turn: Turn, input: Input): void {
       return;
     case "configuration":
       state.wanted = configurationOf(input.cluster, input.host);
-      // Those that are known were counted by other rules.
+      // The existing counts were made under other rules.
       state.countsSinceLoss = 0;
       state.isStale = true;
       state.sendSoon = true;
@@ -92,7 +92,7 @@ function receive(turn: Turn, input: Input): void {
     case "link":
       if (input.isUp === state.isLinkUp) return;
       state.isLinkUp = input.isUp;
-      // What is not heard may be owned by others; who cannot be heard owns nothing.
+      // Unheard peers may own any share, and a host that cannot be heard owns none.
       return input.isUp ? listen(turn) : giveUp(turn);
   }
 }

@@ -4,8 +4,8 @@ import type { ClusterParameters, HostParameters, HostRule, PortRule } from "./pa
 import { DEFAULT_RULE, defaultHostRule, HEARTBEAT_PROFILES, ruleKey } from "./parameters.ts";
 
 /**
- * What an administrator sets, as people keep it in a file: by names, and only what differs from the defaults. The
- * primary address identifies the cluster and cannot be changed.
+ * The configuration file format: by names, and only what differs from the defaults. The primary address identifies the
+ * cluster and cannot be changed.
  */
 export interface NlbDocument extends Partial<Omit<ClusterParameters, "primaryAddress" | "rules">> {
   readonly primaryAddress: string;
@@ -91,7 +91,7 @@ export function hostRulesOf(
   return Object.fromEntries(keys.map((key) => [key, { ...defaultHostRule(id), ...given.get(key) }]));
 }
 
-/** What differs, a line each: "rules.tcp all:80-80.affinity: single -> none". */
+/** One line per difference: "rules.tcp all:80-80.affinity: single -> none". */
 export function differences(before: unknown, after: unknown, path = ""): readonly string[] {
   if (JSON.stringify(before) === JSON.stringify(after)) return [];
   if (!isBag(before) || !isBag(after)) return [`${path}: ${written(before)} -> ${written(after)}`];

@@ -120,7 +120,7 @@ export interface FilterDone {
   readonly problem: string | null;
 }
 
-/** What a new life finds and must do before its first heartbeat: `close`, then an empty plan of its own. */
+/** What a new incarnation finds and must do before its first heartbeat: `close`, then an empty plan of its own. */
 export interface FilterLeftover {
   /**
    * The life that loaded what was found; null = nothing was found. The filter keeps it in the kernel beside the rules.

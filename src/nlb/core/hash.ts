@@ -66,9 +66,8 @@ export function scale(hash: number, buckets: number = BUCKETS): number {
 }
 
 /**
- * What is hashed, as nftables lays it out: `ip saddr . th sport` (the port padded to four bytes),
- * `ip saddr`, `@nh,96,24` (the upper 24 bits) and for IPv6 `ip6 saddr . th sport`, `ip6 saddr`,
- * `@nh,64,64` (the upper 64 bits).
+ * The hash input, as nftables lays it out: `ip saddr . th sport` (the port padded to four bytes), `ip saddr`,
+ * `@nh,96,24` (the upper 24 bits) and for IPv6 `ip6 saddr . th sport`, `ip6 saddr`, `@nh,64,64` (the upper 64 bits).
  *
  * @param client 4 or 16 bytes
  * @param port needed for affinity none only

@@ -6,7 +6,7 @@ import type { Heartbeat } from "./heartbeat.ts";
 import type { HostLifecycle } from "./map.ts";
 import { isMember, sameIncarnation, sameIncarnations, sameMap } from "./map.ts";
 
-/** Who is heard, who hears back, and with whom this host would be in a map. */
+/** Tracks which peers this host hears, which hear it, and which it would share a map with. */
 
 /** A heartbeat that the receiver let through. */
 export function hear(turn: Turn, heartbeat: Heartbeat): void {
@@ -29,7 +29,7 @@ export function hear(turn: Turn, heartbeat: Heartbeat): void {
     if (!isSuccessor && !isGone) return;
     state.peers.set(heartbeat.host, newPeer(heartbeat, nowMs));
   }
-  // What has been cleared or let go serves nothing, so no host has to wait for it.
+  // A cleared or released incarnation serves nothing, so no host has to wait for it.
   state.holds = state.holds.filter(
     (hold) =>
       hold.host !== heartbeat.host ||
@@ -109,7 +109,7 @@ export function losesToRival(state: NlbState): boolean {
   const hasMap = theirs.proposer !== 0;
   if ((map !== null) !== hasMap) return hasMap;
   if (map !== null && theirs.proposer !== map.id.proposer) return theirs.proposer < map.id.proposer;
-  // Who gave way already does not come back against it.
+  // A host that has already yielded does not come back against it.
   if (isRunning(state) && state.out.reason === "none" && rival.heartbeat.reason === "duplicateHost") return false;
   return rival.incarnation < state.self.incarnation;
 }

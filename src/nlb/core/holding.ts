@@ -23,7 +23,7 @@ export function givenBy(map: NlbMap, configuration: Configuration, host: number)
   return given;
 }
 
-/** What is in both. */
+/** The intersection of two holdings. */
 export function intersection(a: Holdings, b: Holdings): Holdings {
   return combine(a, b, (left, right) => left & right);
 }

@@ -6,9 +6,8 @@ import type { ClusterParameters, HostId, HostParameters } from "./parameters.ts"
 import type { CauseName } from "./states.ts";
 
 /**
- * What comes to the convergence of a host, and what it asks for. Every input brings the time: the
- * monotonic clock of the host, read after the input came (a packet received before the clock was
- * read is never taken for younger than it is).
+ * Inputs and effects of a host's convergence. Every input brings the time: the monotonic clock of the host, read after
+ * the input came (a packet received before the clock was read is never taken for younger than it is).
  */
 export type Input =
   /** Before anything else: what a former life left in the kernel has to go. */

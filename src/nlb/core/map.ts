@@ -27,7 +27,7 @@ export interface NlbMap {
   readonly id: MapId;
   /** Hash of the map that this one continues from; {@link NO_DIGEST} = none. */
   readonly predecessor: Digest;
-  /** Of the parameters that it is made for. */
+  /** The digest of the parameters that it is made for. */
   readonly parameters: Digest;
   /** By ascending host. */
   readonly members: readonly HostLifecycle[];

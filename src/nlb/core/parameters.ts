@@ -1,14 +1,14 @@
 import type { Affinity, OperationMode, RuleProtocol } from "./filter-contract.ts";
 import { jhash } from "./hash.ts";
 
-/** What an administrator sets (reference: NLB 5 to 7): for the cluster, equal on all hosts, and for each host. */
+/** The configurable parameters (reference: NLB 5 to 7): for the cluster, equal on all hosts, and for each host. */
 
 export const HOSTS_MAX = 64;
 export const RULES_MAX = 64;
-/** Of virtual addresses, the primary one included. */
+/** The maximum number of virtual addresses, the primary one included. */
 export const ADDRESSES_MAX = 64;
 export const WEIGHT_MAX = 100;
-/** What counts as the weight of a host that takes an equal share. */
+/** The weight of a host that takes an equal share. */
 export const EQUAL_WEIGHT = 50;
 export const TIMEOUT_MINUTES_MAX = 240;
 

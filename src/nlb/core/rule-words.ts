@@ -28,7 +28,7 @@ const EVERY_MAX_S = 3_600;
 const PORT_MAX = 65_535;
 const PRIORITY_MAX = 64;
 
-/** What is equal on all hosts. @throws MusterError that names the option */
+/** Parses the cluster-wide settings. @throws MusterError that names the option */
 export function fieldsOf(options: RuleWords): Partial<PortRule> {
   const { address, protocol, mode, affinity, affinityScope, affinityTimeout, probe, metric } = options;
   const ports = options.ports === undefined ? undefined : portsOf(options.ports, "--ports");

@@ -111,7 +111,7 @@ function reportOn(turn: Turn, peer: Peer): PeerReport {
   };
 }
 
-/** Of lives that are not in the map, the longest; null = none. */
+/** The longest wait for an incarnation outside the map; null = none. */
 function holdLeft({ state, nowMs }: Turn, host: number): number | null {
   const left = state.holds
     .filter((one) => one.host === host && !isInMap(state, one))

@@ -50,7 +50,7 @@ export const OUT_REASONS = [
 ] as const;
 export type OutReason = (typeof OUT_REASONS)[number];
 
-/** What set a convergence off, with Windows' numbers (NLB_EVENT_CONVERGING_…). */
+/** The causes of a convergence, with Windows' numbers (NLB_EVENT_CONVERGING_…). */
 export const ConvergingCause = {
   badConfig: 1,
   newMember: 2,

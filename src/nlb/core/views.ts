@@ -2,14 +2,14 @@ import type { EventLevel } from "../../model/events.ts";
 import type { ClusterParameters, HostId, PortRule } from "./parameters.ts";
 import type { CauseName, HostState, OutReason } from "./states.ts";
 
-/** What people see of load balancing: on a command line, and in the console. */
+/** Load balancing views for the command line and the console. */
 
-/** What a probe found of a rule on one host. */
+/** The probe result of a rule on one host. */
 export interface Health {
   readonly isHealthy: boolean;
   /** How much of its weight the host can carry, 0 to 100. */
   readonly capacity: number;
-  /** Of what is not healthy; null = all is. */
+  /** The reason for being unhealthy; null = healthy. */
   readonly reason: string | null;
 }
 
@@ -84,7 +84,7 @@ export interface NlbEvent {
 /** What commands would change in the map, by the code that makes maps. */
 export interface Forecast {
   readonly rules: readonly RuleForecast[];
-  /** Who takes what no rule covers; 0 = no host. */
+  /** The host for traffic that no rule covers; 0 = no host. */
   readonly defaultHost: { readonly before: HostId; readonly after: HostId };
 }
 

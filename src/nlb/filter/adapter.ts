@@ -15,7 +15,7 @@ const RETRY_MS = 1_000;
 /** Requests of ARP never come from a virtual address, whatever a program binds to. */
 const ANNOUNCE_BEST = "2";
 
-/** What of a plan is for the adapter. */
+/** The part of a plan that concerns the adapter. */
 export type AdapterPlan = Pick<FilterPlan, "virtualAddresses" | "operationMode" | "hardwareAddress" | "multicastGroup">;
 
 /**
@@ -145,7 +145,7 @@ export class ClusterAdapter {
     return this.#ownAddresses().map(({ address }) => ({ address, family: address.includes(":") ? 6 : 4 }));
   }
 
-  /** What was asked for has been tried. */
+  /** Resolves when all requested changes have been attempted. */
   settled(): Promise<void> {
     return this.#changing;
   }
@@ -174,7 +174,7 @@ export class ClusterAdapter {
     });
   }
 
-  /** What failed may succeed later without any notice. */
+  /** A failed step may succeed later without any notice. */
   #settle(problem: string): void {
     if (problem !== "" && problem !== this.#problem) this.#log(`the adapter ${this.name}: ${problem}`);
     this.#problem = problem;

@@ -22,7 +22,7 @@ export type TakenCounts = Readonly<Record<string, number>>;
 export interface KernelFilter {
   /** `nftables` or `XDP …`, and why that: for people. */
   readonly name: string;
-  /** What a former life left. */
+  /** The state left by a previous incarnation. */
   leftover(): FilterLeftover;
   /** Carries a plan out: all of it, or nothing. The first one of a life replaces whatever a former life left. */
   apply(plan: FilterPlan): void;

@@ -3,9 +3,9 @@ import { dispatchChains, familiesOf, portsOf } from "./dispatch.ts";
 import { foreignTest } from "./rule-lines.ts";
 
 /**
- * What is certainly another host's goes no further than the hook ingress: pure. This only saves time, as what passes is
- * decided behind connection tracking. Fragments pass: only the first has ports, and the kernel would wait for it with
- * the others for half a minute.
+ * Drops packets that certainly belong to another host at the ingress hook: pure. This only saves time, as what passes
+ * is decided behind connection tracking. Fragments pass: only the first has ports, and the kernel would wait for it
+ * with the others for half a minute.
  */
 export interface EarlyDrop {
   /** For the hook. */
@@ -67,7 +67,7 @@ function linesOf(rule: FilterRule): string[] {
   });
 }
 
-/** What no rule covers. */
+/** Traffic that no rule covers. */
 function isRestForeign({ isMember, isDefaultHost, wasDefaultHost }: FilterPlan): boolean {
   return isMember && !isDefaultHost && !wasDefaultHost;
 }

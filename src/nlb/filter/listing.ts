@@ -2,7 +2,7 @@ import { addressBytes, normalizeAddress } from "../../model/addresses.ts";
 import { durationMs } from "../../network/gate-state.ts";
 import type { AffinityEntry } from "./contract.ts";
 
-/** What nftables lists, read back: pure. */
+/** Parses nftables listings. Pure. */
 
 /** The life kept by `lifeText`; null = none. */
 export function parseLife(text: string): number | null {

@@ -213,7 +213,7 @@ export class NftFilter implements KernelFilter {
     for (const key of this.#numbers.keys()) if (!rules.some((rule) => rule.key === key)) this.#numbers.delete(key);
   }
 
-  /** What is new first, then the chains that differ, then what is no longer pointed at. */
+  /** Adds new objects, then updates changed chains, then deletes unreferenced objects. */
   #change(before: Ruleset, after: Ruleset): string[] {
     const lines: string[] = [];
     for (const [name, body] of after.kept) {

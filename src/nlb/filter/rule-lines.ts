@@ -10,7 +10,7 @@ type Share = Extract<FilterAction, { kind: "share" }>;
 /** Clients of a rule whose hosts are remembered; beyond, a client goes by its bucket. */
 const CLIENTS_MAX = 65_536;
 
-/** What becomes of a new connection, or of a datagram. */
+/** The verdict for a new connection or a datagram. */
 export function ruleLines({ action }: FilterRule, number: number): readonly string[] {
   if (action.kind === "drop") return ["counter drop"];
   if (action.kind === "whole") return [action.accepts ? `goto mine_${number}` : "counter drop"];

@@ -27,7 +27,7 @@ export class EngineFilter implements KernelFilter {
   /** Expiry times of the slots on CLOCK_MONOTONIC, for a program that comes later. */
   readonly #ends = new Map<number, bigint>();
   readonly #away = new Map<string, readonly (readonly [client: string, end: bigint])[]>();
-  /** What programs that are gone have counted. */
+  /** Counts carried over from unloaded programs. */
   readonly #counted = new Map<string, number>();
   #wanted: FilterEngine;
   #front: XdpFront | null = null;
@@ -221,7 +221,7 @@ export class EngineFilter implements KernelFilter {
       }
       if (!inDriver) front.attach("stack");
       this.#isInStack = !inDriver;
-      // Who came while the program was on its way is known to the tables alone.
+      // Clients that arrived while the program was loading are known only to the tables.
       this.#bring(front, plan);
       this.#tables.decide(false);
       this.#front = front;

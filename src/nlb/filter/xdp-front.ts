@@ -222,7 +222,7 @@ export class XdpFront {
     return number;
   }
 
-  /** What a rule that is gone had under this number. */
+  /** Leftovers of a deleted rule with the same number. */
   #forget(number: number): void {
     this.#put("taken", number32(number), Buffer.alloc(8 * this.#processors));
     for (const map of ["staying", "away"] as const)

@@ -69,7 +69,7 @@ export function programId(descriptor: number): number {
   return u32(describe(descriptor, Buffer.alloc(PROGRAM_INFO.bytes)), 4);
 }
 
-/** What a former life left on the adapter. */
+/** The program that a previous incarnation left on the adapter. */
 export class LeftoverProgram {
   readonly #adapter: string;
   readonly #id: number;

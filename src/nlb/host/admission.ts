@@ -13,7 +13,7 @@ import { hostPaths, readSecrets } from "./files.ts";
 
 const TOKENS_MAX = 64;
 
-/** What a host keeps of a token that it made. */
+/** The stored record of a join token. */
 interface HostToken {
   readonly hash: string;
   readonly expiresAtWallMs: number;

@@ -50,7 +50,7 @@ export class AffinityExchange {
   }
 
   start(): void {
-    // What the kernel refuses now is asked for again with the next look.
+    // If the kernel refuses, the next check retries.
     this.#timer = setInterval(
       () => void this.#refresh().catch((error: Error) => this.#log(error.message)),
       EXCHANGE_MS,

@@ -219,7 +219,7 @@ export class Balancer {
     );
   }
 
-  /** Who can neither hear nor be heard must not take itself for alone. */
+  /** A host that can neither send nor receive must not assume that it is alone. */
   #noteLink(): void {
     const isUp = this.#isAdapterUp && this.#socket.isOpen;
     if (isUp !== this.#state.isLinkUp) this.#input({ kind: "link", isUp });

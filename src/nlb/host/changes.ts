@@ -11,7 +11,7 @@ import { validateCluster, validateHost } from "../core/validation.ts";
 import type { ClusterChange, HostChange } from "./facade.ts";
 import type { BalancerSnapshot } from "./messages.ts";
 
-/** What an administrator asks for, worked out: pure. */
+/** Computes the result of a configuration change. Pure. */
 
 /** @throws MusterError that names the field, or MUSTER_NLB_RULE_NOT_FOUND */
 export function changedCluster(before: ClusterParameters, change: ClusterChange): ClusterParameters {

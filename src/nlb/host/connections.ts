@@ -11,7 +11,7 @@ import type { TrackedConnection } from "../filter/xdp-connections.ts";
 const OVER = { listen: "0A", timeWait: "06", close: "07" } as const;
 /** States of a tracked connection that both sides have closed. */
 export const ENDED: readonly string[] = ["LAST_ACK", "TIME_WAIT", "CLOSE"];
-/** What no rule covers. */
+/** Traffic that no rule covers. */
 export const DEFAULT_RULE_KEY = "default";
 
 export interface OpenConnection {
@@ -44,7 +44,7 @@ export function parseSockets(text: string, virtual: readonly string[]): OpenConn
   }));
 }
 
-/** Those that this host passes on have no socket here. */
+/** Forwarded connections have no socket on this host. */
 export function forwarded(tracked: readonly TrackedConnection[]): OpenConnection[] {
   return tracked
     .filter(({ server, answersFrom, state }) => answersFrom !== server && !ENDED.includes(state))

@@ -88,7 +88,7 @@ export class HostControl {
     return this.#thread().question<Trial>({ what: "try", command: commandOf(request) });
   }
 
-  /** Who is in no map sees it through a host that is in one. */
+  /** A host without a map uses the view of one that has a map. */
   async #fromInside(snapshot: BalancerSnapshot): Promise<BalancerSnapshot> {
     const inside =
       snapshot.map === null ? snapshot.peers.find(({ heartbeat }) => heartbeat.map.proposer !== 0) : undefined;
@@ -111,10 +111,7 @@ export class HostControl {
     });
   }
 
-  /**
-   * What drains already keeps its deadline unless it is given another; whatever else is done to it takes the deadline
-   * away.
-   */
+  /** A drain in progress keeps its deadline unless it gets a new one. Any other command clears the deadline. */
   #setDeadlines({ verb, rule, deadlineMs }: CommandRequest): void {
     const isDraining = verb === "drain" || verb === "drainstop";
     if (isDraining && deadlineMs === null) return;

@@ -1,4 +1,4 @@
-/** What of a host decides how soon it needs to know its open connections. */
+/** The host state that decides how soon it needs to know its open connections. */
 export interface CountingSituation {
   readonly isDraining: boolean;
   /** The hash of its map; null = it has none. */

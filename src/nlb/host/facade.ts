@@ -12,7 +12,7 @@ import type { Trial } from "./trial.ts";
 
 export type { HostView, NlbEvent, RuleView } from "../core/views.ts";
 
-/** What the API of a balanced host stands on. All methods throw MusterError. */
+/** The interface behind a host's API. All methods throw MusterError. */
 export interface NlbFacade {
   readonly configuration: BalancedHost;
   status(): Promise<NlbStatus>;
@@ -44,7 +44,7 @@ export interface NlbFacade {
   passOn(host: HostId, request: PeerRequest): Promise<unknown>;
 
   command(request: CommandRequest): Promise<readonly HostOutcome[]>;
-  /** What the command would be answered, and change in the map. Nothing is changed. */
+  /** Predicts the results of a command and its effect on the map, without changing anything. */
   forecast(request: CommandRequest): Promise<CommandForecast>;
   /** For another host, which works out a forecast: what this one would answer, and be. */
   tries(request: CommandRequest): Promise<Trial>;
@@ -156,7 +156,7 @@ export interface HostOutcome {
 }
 
 export interface CommandForecast extends Forecast {
-  /** What each would answer. */
+  /** The predicted result on each host. */
   readonly hosts: readonly HostOutcome[];
 }
 
@@ -182,14 +182,14 @@ export interface ClusterChangeOutcome {
 }
 
 export interface Dismissal {
-  /** Those that were asked to leave; of a dry run without a code. */
+  /** The hosts that were asked to leave. In a dry run they have no code. */
   readonly hosts: readonly HostOutcome[];
   /** Unreachable hosts. They are no longer listed, but a machine that comes back is still a host. */
   readonly silent: readonly { readonly host: HostId; readonly name: string }[];
 }
 
 export interface HostChange {
-  /** What filters: it is changed while connections are open, and breaks none. */
+  /** The filter engine. Changing it breaks no open connection. */
   readonly engine?: FilterEngine;
   readonly id?: HostId;
   readonly name?: string;

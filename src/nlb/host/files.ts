@@ -12,10 +12,7 @@ import type { ClusterParameters, HostParameters } from "../core/parameters.ts";
 import { validateCluster, validateHost } from "../core/validation.ts";
 import type { FilterEngine } from "../filter/choice.ts";
 
-/**
- * What a host keeps of its balancing cluster: one directory for each cluster, and each cluster on an adapter of its
- * own.
- */
+/** The files of a host: one directory for each cluster, and each cluster on an adapter of its own. */
 
 export const NLB_DIRECTORY_DEFAULT = "/var/lib/muster/nlb";
 /** Beside those of the failover cluster (3343, 3344). */
@@ -40,7 +37,7 @@ export interface HostLifecycleRecord {
   readonly mode: Mode | null;
 }
 
-/** What makes a machine a host of the cluster: it goes over an encrypted connection, to who has a token. */
+/** The membership data, sent over an encrypted connection to a machine with a join token. */
 export interface ClusterSecrets {
   /** 64 hexadecimal digits. */
   readonly key: string;
@@ -178,13 +175,13 @@ export async function makeBalancedHost(
   }
 }
 
-/** What made this machine a host; what it logged stays. */
+/** Deletes the membership files, and keeps the logs. */
 export function forgetBalancedHost(directory: string): void {
   const { log: _log, ...paths } = hostPaths;
   for (const path of Object.values(paths)) rmSync(path(directory), { force: true });
 }
 
-/** What hosts show each other over their encrypted connections, beside the certificate. */
+/** The token that hosts show each other over their encrypted connections, beside the certificate. */
 export function peerToken(key: string): string {
   return createHmac("sha256", Buffer.from(key, "hex")).update("muster nlb api").digest("base64url");
 }

@@ -6,7 +6,7 @@ import type { NlbEvent } from "./facade.ts";
 
 const EVENTS_MAX = 10_000;
 
-/** What happened on this host, as long as its agent runs; the agent's log keeps it in words. */
+/** The in-memory events of this host. The agent's log also records them as text. */
 export class Journal {
   readonly #events: NlbEvent[] = [];
   readonly #listeners = new Set<(event: NlbEvent) => void>();

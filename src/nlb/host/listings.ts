@@ -5,8 +5,7 @@ import type { BalancerSnapshot } from "./messages.ts";
 import type { Others } from "./others.ts";
 
 /**
- * What may be long, so much of it as was asked for: connections, and clients of extended affinity, of this host and of
- * others.
+ * Long listings, cut to the requested limit: connections, and clients of extended affinity, of this host and of others.
  */
 export class Listings {
   readonly #others: Others;

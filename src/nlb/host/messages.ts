@@ -88,9 +88,9 @@ export interface BalancerSnapshot {
   readonly nowMs: number;
   readonly isLinkUp: boolean;
   readonly map: NlbMap | null;
-  /** What the map is made for; null = there is none. */
+  /** The parameters that the map is made for; null = there is none. */
   readonly mapParameters: ClusterParameters | null;
-  /** Of the parameters that this host has been given, whatever the map is made for. */
+  /** The digest of the parameters that this host has been given, whatever the map is made for. */
   readonly wanted: Digest;
   /** Its word about each rule of these, in canonical order. */
   readonly reports: readonly RuleReport[];

@@ -2,7 +2,7 @@ import { MusterError } from "../../model/errors.ts";
 import { ReturnCode } from "../core/states.ts";
 import type { CommandRequest, HostOutcome } from "./facade.ts";
 
-/** What hosts answered to a command, in words. */
+/** Converts the return codes of hosts to messages and errors. */
 
 const RESULTS: ReadonlyMap<number, string> = new Map([
   [ReturnCode.ok, "done"],

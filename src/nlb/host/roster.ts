@@ -60,7 +60,7 @@ export class Roster {
     return lost;
   }
 
-  /** Those that are not heard, by their ids. */
+  /** The silent hosts, by ID. */
   get silent(): readonly KnownHost[] {
     return [...this.#hosts.values()].filter(({ id }) => this.#silent.has(id)).sort((a, b) => a.id - b.id);
   }

@@ -16,7 +16,7 @@ export interface AroundState {
   readonly refused: Readonly<Record<Refusal, number>>;
 }
 
-/** What people and other hosts may see of a balancer. */
+/** The state of a balancer as exposed to users and other hosts. */
 export function snapshotOf(state: NlbState, nowMs: number, around: AroundState): BalancerSnapshot {
   const { leaseMs, holdMs } = timing(state);
   const { reason, next } = whyHost(state, nowMs);

@@ -12,7 +12,7 @@ import type { BalancedHost } from "./files.ts";
 import type { BalancerSnapshot } from "./messages.ts";
 import type { KnownHost } from "./roster.ts";
 
-/** What people see of a balancing cluster from one of its hosts: pure. */
+/** Computes the status of a load balancing cluster as one host sees it. Pure. */
 export function statusOf(
   snapshot: BalancerSnapshot,
   file: BalancedHost,

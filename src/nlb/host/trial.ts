@@ -6,7 +6,7 @@ import { step } from "../core/convergence.ts";
 import type { Command } from "../core/inputs.ts";
 import type { HostLifecycle } from "../core/map.ts";
 
-/** What a host would answer to a command, and what it would be afterwards. Plain data. */
+/** The predicted result of a command on a host, and its state afterwards. Plain data. */
 export interface Trial extends HostLifecycle {
   /** A return code of Windows' tools. */
   readonly code: number;
@@ -14,7 +14,7 @@ export interface Trial extends HostLifecycle {
   /** Started, or draining, with a link: it takes part when nothing else speaks against it. */
   readonly isRunning: boolean;
   readonly isDraining: boolean;
-  /** Of its parameters. */
+  /** The digest of its parameters. */
   readonly wanted: Digest;
   /** The report that the host would send for each rule, in canonical order. */
   readonly reports: readonly RuleReport[];

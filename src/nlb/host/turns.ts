@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 
-/** What changes a host: one after the other. */
+/** Serializes the changes of a host. */
 export class Turns {
   #last: Promise<unknown> = Promise.resolve();
   #isTelling = false;

@@ -11,7 +11,7 @@ export interface Call {
   /** It is one of the standard's operations; otherwise a method of a class. */
   readonly isIntrinsic: boolean;
   readonly namespace: string;
-  /** What a method is called on; without keys it is a class. */
+  /** The target of a method call; without keys it is a class. */
   readonly target: CimPath | null;
   /** By their names in lower case. */
   readonly parameters: ReadonlyMap<string, XmlElement>;

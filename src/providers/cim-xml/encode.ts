@@ -33,7 +33,7 @@ function scalar(value: CimScalar): string {
   return typeof value === "number" ? String(value) : escapeXml(value);
 }
 
-/** What stands in a property or parameter; null = nothing does. */
+/** The content of a property or parameter, or null. */
 function content({ type }: { readonly type: CimType }, value: CimValue): string {
   if (value === null) return "";
   if (Array.isArray(value)) {

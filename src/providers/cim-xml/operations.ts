@@ -12,7 +12,7 @@ import type { Call } from "./decode.ts";
 import { classXml, instance, instanceName, instancePath, instanceWriter, nameOf } from "./encode.ts";
 import type { PropertyList } from "./encode.ts";
 
-/** What an operation needs to know. */
+/** The context of an operation. */
 export interface Asked {
   readonly provider: Provider;
   readonly namespace: Namespace;

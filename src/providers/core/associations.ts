@@ -18,7 +18,7 @@ export function classOf({ name, about, ends }: CimAssociation): CimClass<Pair> {
   };
 }
 
-/** What tools ask of associations; all of it may be left out. */
+/** The optional filters of an association request. */
 export interface Wanted {
   readonly association: string | null;
   /** The class on the other side. */

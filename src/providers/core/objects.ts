@@ -108,7 +108,7 @@ function changedValues(property: CimProperty, current: CimPart | null, raw: Raw)
   );
 }
 
-/** What cannot be read is passed on as it is: the cluster answers with what is allowed. */
+/** An unparsable value is passed on as it is: the cluster answers with what is allowed. */
 function typed(value: PropertyValue, before: PropertyValue): PropertyValue {
   if (typeof before === "number" && /^-?\d+$/.test(String(value))) return Number(value);
   if (typeof before === "boolean" && /^(?:true|false)$/i.test(String(value))) return /^true$/i.test(String(value));

@@ -57,7 +57,7 @@ export class Provider {
     this.#options = options;
   }
 
-  /** What is meant by who names no namespace. */
+  /** The default namespace. */
   get first(): Namespace {
     return this.#options.namespaces[0]!;
   }
@@ -72,7 +72,7 @@ export class Provider {
     throw new MusterError("MUSTER_CIM_NAMESPACE_NOT_FOUND", { name, known });
   }
 
-  /** Those that stand on `base`, itself not among them; null = all without a base. */
+  /** The subclasses of `base`; null = all without a base. */
   classes({ classes, associations }: Namespace, base: string | null, isDeep: boolean): CimClass[] {
     const all = [...classes, ...associations.map((one) => classOf(one) as CimClass)];
     if (base === null) return isDeep ? all : all.filter((one) => one.base === undefined);

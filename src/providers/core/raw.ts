@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import type { CimParameter, CimPart, CimPath, CimType, CimTyped, CimValue, Given } from "../schema/definition.ts";
 
-/** What tools send, before it is known what it means: both protocols know text only. */
+/** Untyped values from tools. Both protocols carry only text. */
 export type Raw = string | null | readonly string[] | CimPath | RawPart;
 
 export interface RawPart {

@@ -37,7 +37,7 @@ export function statusOf({ code, httpStatus }: MusterError): number {
   return byCode[code] ?? byHttpStatus[httpStatus] ?? CimStatus.Failed;
 }
 
-/** What happened and what helps, in one text: tools show no more than one. */
+/** The error and its advice in one text, because tools show only one. */
 export function describe(error: MusterError): string {
   return `${error.sentences} (${error.code})`;
 }

@@ -182,7 +182,7 @@ class Parser {
   }
 }
 
-/** What a comparison is when its sides change places. */
+/** The equivalent operator when the operands are swapped. */
 const TURNED: Readonly<Record<Operator, Operator>> = {
   "=": "=",
   "<>": "<>",

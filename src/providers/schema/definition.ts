@@ -85,7 +85,7 @@ export interface CimMethod<View = unknown> {
   /** It is called on the class, not on an object. */
   readonly isStatic?: true;
   readonly parameters: readonly CimParameter[];
-  /** What the API is asked for, one after the other; `view` is the object, or nothing for a static method. */
+  /** The API requests to send, in order; `view` is the object, or nothing for a static method. */
   asks?(given: Given, view: View, read: Read): readonly Request[] | Promise<readonly Request[]>;
   /** From the last answer of the API; without it, it is 0. @throws MusterError it was not done after all */
   returns?(answer: unknown): number;
@@ -113,7 +113,7 @@ export interface CimClass<View = unknown> {
   all?(read: Read): Promise<readonly View[]>;
   /** One by its only key; without it, the object is looked for among all. */
   find?(read: Read, name: string): Promise<View>;
-  /** Of what happens: all after the one with this key, the oldest first; null = the newest one alone, "" = all. */
+  /** For events: all after the one with this key, the oldest first; null = the newest one alone, "" = all. */
   after?(read: Read, key: string | null): Promise<readonly View[]>;
   change?(view: View, changes: Changes): readonly Request[];
   /** @param keys of the new object, by the names of the schema */

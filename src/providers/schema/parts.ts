@@ -11,7 +11,7 @@ import type {
 } from "./definition.ts";
 import { unsigned } from "./tables.ts";
 
-/** What many classes and methods are made of. */
+/** Building blocks shared by many classes and methods. */
 
 type More = Partial<Omit<CimTyped, "name" | "about">>;
 

@@ -4,7 +4,7 @@ import type { CimProperty, CimType, CimValue } from "./definition.ts";
 
 /** Properties of classes from the tables in which they are declared for every other interface. */
 
-/** What tools know by another name or type than in the table. */
+/** Properties that tools know by another name or type than in the table. */
 export interface Renamed {
   readonly name?: string;
   readonly type?: CimType;

@@ -9,13 +9,13 @@ export interface Surroundings {
   readonly lists: Lists;
   /** URL at which the client has found this server. */
   readonly address: string;
-  /** Of a clock that runs on. */
+  /** Monotonic time. */
   readonly nowMs: () => number;
   readonly sleepMs: (ms: number) => Promise<void>;
   readonly newId: () => string;
 }
 
-/** What an operation works with. */
+/** The context of an operation. */
 export interface Asked extends Surroundings {
   readonly message: Message;
   readonly namespace: Namespace;

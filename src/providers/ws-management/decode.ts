@@ -8,7 +8,7 @@ import { readResourceUri } from "./names.ts";
 /** A request in WS-Management (DSP0226). */
 export interface Message {
   readonly action: string;
-  /** As it came: clients compare it. */
+  /** Kept verbatim, because clients compare it. */
   readonly id: string;
   readonly resourceUri: string;
   readonly selectors: readonly (readonly [name: string, value: string | CimPath])[];
@@ -29,7 +29,7 @@ export interface Message {
 
 const BYTES_MAX = 512_000;
 const NAMESPACE_SELECTOR = "__cimnamespace";
-/** What is in the header of requests; most of it changes nothing. */
+/** Known request headers. Most have no effect. */
 const KNOWN = new Set(
   (
     "To Action MessageID ReplyTo FaultTo From RelatesTo ResourceURI SelectorSet OptionSet OperationTimeout " +
@@ -63,7 +63,7 @@ export function readMessage(text: string): Message {
   };
 }
 
-/** Of a length of time such as PT60.000S. */
+/** Parses a duration such as PT60.000S. */
 export function secondsIn(text: string | null | undefined): number | null {
   const match = /^PT(?:(\d{1,5})M)?(?:(\d{1,6})(?:\.\d+)?S)?$/.exec(text?.trim() ?? "");
   return match === null ? null : 60 * Number(match[1] ?? 0) + Number(match[2] ?? 0);

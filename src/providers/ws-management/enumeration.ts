@@ -15,7 +15,7 @@ import type { List } from "./lists.ts";
 /** When a client does not specify how many it wants: with one at a time, some start a program for each. */
 const ELEMENTS_DEFAULT = 100;
 const ELEMENTS_MAX = 32_000;
-/** What is around the objects. */
+/** The overhead of the envelope around the objects. */
 const ENVELOPE_BYTES = 4_096;
 
 export async function enumerate(asked: Asked): Promise<string> {

@@ -55,7 +55,7 @@ function keyOf({ of, view }: CimObject): string {
   return String(keysOf(of)[0]!.read(view));
 }
 
-/** What has happened since the last time. @throws MusterError MUSTER_CIM_NOTHING_NEW when nothing has for a while */
+/** The events since the last pull. @throws MusterError MUSTER_CIM_NOTHING_NEW when there are none for a while */
 export async function heard(asked: Asked, id: string, subscription: Subscription, most: number): Promise<string> {
   const { provider, namespace, message, lists, nowMs, sleepMs, naming } = asked;
   const of = provider.class(namespace, subscription.className);

@@ -4,7 +4,7 @@ import { escapeXml } from "../xml/writer.ts";
 import { envelope } from "./encode.ts";
 import { FAULT_DETAIL, NAMESPACES } from "./names.ts";
 
-/** What went wrong, as WS-Management names it; the text is the same as everywhere. */
+/** Errors as WS-Management faults; the text is the same as everywhere. */
 
 type Fault = readonly [subcode: string, detail?: string];
 

@@ -12,7 +12,7 @@ export interface List {
   readonly namespace: string | null;
 }
 
-/** What a client wants to hear of as it happens. */
+/** An event subscription of a client. */
 export interface Subscription {
   /** Key of the last one that it has; empty = none. */
   readonly after: string;
@@ -26,7 +26,7 @@ const LISTS_MAX = 32;
 const OBJECTS_MAX = 20_000;
 export const LIST_LASTS_MS = 120_000;
 
-/** What clients have begun to read. Who begins many pushes out the oldest. */
+/** Open enumerations. The oldest are evicted when there are too many. */
 export class Lists {
   readonly #lists = new Map<string, { readonly list: List | Subscription; readonly untilMs: number }>();
 

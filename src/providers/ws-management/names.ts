@@ -17,7 +17,7 @@ const SCHEMA = "http://schemas.dmtf.org/wbem/wscim/1/cim-schema/2";
 const BY_SCHEMA = /^(https?:\/\/[^/]+\/wbem\/wscim\/1(?:\/cim-schema\/2)?)\/([\w*]+)$/i;
 const BY_NAMESPACE = /^(https?:\/\/[^/]+\/wbem\/wsman\/1\/wmi\/(.+))\/([\w*]+)$/i;
 
-/** What a resource URI means. Whose schema it is named after does not matter: clients differ. */
+/** Parses a resource URI. Whose schema it is named after does not matter: clients differ. */
 export interface Resource {
   /** "*" = all classes. */
   readonly className: string;

@@ -4,7 +4,7 @@ import type { Lab, LabHost } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { json, table, talk } from "../../output.ts";
 
-/** What all commands about a lab have in common. */
+/** Helpers shared by the lab commands. */
 
 export interface LabCommandOptions {
   readonly name: string;

@@ -15,7 +15,7 @@ import { labNlbCommand } from "./nlb.ts";
 interface UpOptions extends LabCommandOptions {
   readonly nodes: string;
   readonly names?: string;
-  /** What --names was called. */
+  /** The former name of --names. */
   readonly hosts?: string;
   readonly networks: string;
   readonly stateSize?: string;

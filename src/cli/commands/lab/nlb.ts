@@ -18,7 +18,7 @@ interface LabNlbOptions {
   readonly name: string;
   readonly json?: boolean;
   readonly nodes: string;
-  /** What --nodes was called. */
+  /** The former name of --nodes. */
   readonly hosts?: string;
   readonly mode: string;
   readonly profile: string;

@@ -10,7 +10,7 @@ import { NLB_DIRECTORY_DEFAULT, balancedHost, hostPaths } from "../../../nlb/hos
 import { printing } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 
-/** What commands about load balancing have in common: their options, and how they ask this machine's host. */
+/** Shared options of the `nlb` commands, and their client for this machine's host. */
 
 export interface NlbOptions extends CommonOptions {
   readonly directory: string;

@@ -114,7 +114,7 @@ export function ruleControlCommands(rule: Program): void {
   }
 }
 
-/** Of an option that is given several times. */
+/** Collects the values of a repeated option. */
 export function collect(text: string, former: readonly string[] = []): readonly string[] {
   return [...former, text];
 }

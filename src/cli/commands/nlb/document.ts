@@ -95,7 +95,7 @@ async function apply(file: string, options: NlbChangeOptions): Promise<void> {
     const [before, after] = [host, { ...host, rules }].map((one) => documentOf(cluster, [one]).hosts);
     return differences(before, after).length === 0 ? [] : [{ ...host, rules }];
   });
-  // What a host would refuse is refused before the cluster is changed.
+  // Check the host settings before changing the cluster.
   for (const host of changed) validateHost(host, cluster);
   const outcomes = isSame ? [] : await sendChanges(options, [{ kind: "set", values }]);
   // A dry run creates no rule, so per-host settings cannot be applied to it.

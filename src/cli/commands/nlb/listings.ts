@@ -19,7 +19,7 @@ interface ConnectionOptions extends LimitedOptions {
 const LIMIT_DEFAULT = "100";
 const LIMIT_MAX = 10_000;
 
-/** What may be long: connections, and clients that extended affinity keeps on their host. */
+/** Long listings: connections, and clients that extended affinity keeps on their host. */
 export function nlbListingCommands(nlb: Program): void {
   limited(nlb.command("connections").description("count or list the open TCP connections of each rule and host"))
     .option("--list", "list each connection")
@@ -123,7 +123,7 @@ function affinityText({ host, staying, stayingLeftOut, away, awayLeftOut }: Affi
   ].join("\n");
 }
 
-/** What no rule covers is counted too. */
+/** Connections that match no rule are counted too. */
 function ruleText(key: string): string {
   return key === "default" ? "(no rule)" : key;
 }

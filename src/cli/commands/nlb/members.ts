@@ -19,7 +19,7 @@ import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { planCreate, planJoin } from "./host-plans.ts";
 import { MODE_WORDS, modeOf } from "./settings.ts";
 
-/** Of a machine that becomes a host. */
+/** Options for a machine that becomes a host. */
 export interface NewHostOptions extends NlbChangeOptions {
   readonly adapter: string;
   readonly id?: string;

@@ -3,7 +3,7 @@ import { HOST_STATE_WORDS } from "../../../nlb/host/health.ts";
 import { resultText } from "../../../nlb/host/refusals.ts";
 import { table } from "../../output.ts";
 
-/** What hosts would answer to a command, in words. */
+/** Formats the dry run of a host or rule command. */
 
 export function forecastText({ hosts, rules, defaultHost }: CommandForecast, status: NlbStatus): string {
   const answers = hosts.map((outcome) => [

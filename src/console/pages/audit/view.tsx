@@ -5,7 +5,7 @@ import { chosenRange, rangeQuery } from "../../parts/range.ts";
 import { RangeChoice } from "../../parts/RangeChoice.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 
-/** What users asked for, and what came of it, by user, role and time. */
+/** The audit log, filtered by user, role and time. */
 export function View() {
   const range = chosenRange(nowOfCluster(), "7d");
   const { who = "", role = "" } = place.value.query;

@@ -12,7 +12,7 @@ interface Props {
 
 const NAMED_MAX = 8;
 
-/** What would come of it, in a sentence. Nothing has been done. */
+/** Summarizes a simulated failure in one sentence. */
 export function Verdict({ out, plan, problem }: Props) {
   return (
     <section class="whatif" aria-live="polite">

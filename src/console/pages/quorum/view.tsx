@@ -86,7 +86,7 @@ function Witness({ quorum: { witness, nodes } }: { readonly quorum: QuorumView }
   );
 }
 
-/** What most people want to know, in one line. */
+/** The one-line summary of the quorum. */
 function Verdict({ quorum: { held, needed, survives, known, forced } }: { readonly quorum: QuorumView }) {
   if (known !== null || survives === null || held < needed)
     return <Notice look="bad">No quorum: no roles can run here.</Notice>;

@@ -25,7 +25,7 @@ async function read(name: string) {
   return { role, resources: await Promise.all(role.resources.map((one) => ask("resource show", one))) };
 }
 
-/** What a role is, where and why it runs, and what it is made of. */
+/** The page of a role: its settings, placement and resources. */
 export function One({ params: { name = "", tab } }: PageProps) {
   const answer = useFresh(() => read(name), name, { on: ["role", "resource", "node"], restMs: 300 });
   const live = roles.value.find(({ id }) => id === answer.value?.role.id);

@@ -9,9 +9,9 @@ export interface Stretch {
   readonly untilMs: number;
   /** As the state marks know it; "" = not known. */
   readonly state: string;
-  /** Of a role: where it was. */
+  /** For a role, its node at the time. */
   readonly node: string | null;
-  /** What made it so. */
+  /** The cause of this state. */
   readonly text: string;
 }
 

@@ -12,7 +12,7 @@ export interface Piece {
 /** So much of the time without anything happening is squeezed. */
 const IDLE_SHARE = 0.04;
 const IDLE_LEAST_MS = 20_000;
-/** What is around something that happened is shown with it. */
+/** The margin shown around an event. */
 const AROUND_SHARE = 0.15;
 const AROUND_LEAST_MS = 2_000;
 const GAP = 0.035;

@@ -91,7 +91,7 @@ function Told({ story, range, find, atMs }: ToldProps) {
   const found = all.filter(({ name, kind, stretches }) =>
     isFound([name, kind, ...stretches.map(({ node }) => node)], find),
   );
-  // What nothing happened to is shown to who looks for it.
+  // Objects without events appear only when searched for.
   const shown = found.filter((lane) => lane.isBusy || lane.kind === "node" || find !== "").slice(0, LANES_MAX);
   const moments = shown.flatMap(changesOf);
   const pieces = squeezed(moments, sinceMs, untilMs);

@@ -16,7 +16,7 @@ interface RuleView extends View {
 
 /** Stands for "all addresses". */
 const ALL = "255.255.255.255";
-/** What Windows shows when the load is equal. */
+/** The weight that Windows shows when the load is equal. */
 const EQUAL_WEIGHT = 50;
 const Protocol: Readonly<Record<PortRule["protocol"], number>> = { tcp: 1, udp: 2, both: 3 };
 const FilteringMode: Readonly<Record<PortRule["mode"], number>> = { single: 1, multiple: 2, disabled: 3 };
@@ -27,7 +27,7 @@ function wordFor(numbers: Readonly<Record<string, number>>, number: unknown): st
   return Object.entries(numbers).find(([, one]) => one === number)?.[0];
 }
 
-/** What is equal on all hosts. */
+/** Cluster-wide settings. */
 function shared(given: PropertyBag): Readonly<Record<string, unknown>> {
   return some({
     endPort: given["EndPort"],

@@ -21,7 +21,7 @@ export function nameOf({ status }: View, host = status.self): string {
   return `${status.cluster.primaryAddress}:${host}`;
 }
 
-/** What management tools write is in force at once. */
+/** Changes from management tools take effect at once. */
 export const loadAllSettings = {
   name: "LoadAllSettings",
   about: "Not needed: what is changed is in force at once.",

@@ -1,7 +1,7 @@
 import type { ClusterEvent } from "../../../model/events.ts";
 import type { CimClass, Read } from "../definition.ts";
 
-/** What happened: tools list it, or subscribe to it. */
+/** The event class, which tools list or subscribe to. */
 
 const TYPES = { Cluster: 1, Node: 2, Group: 3, Resource: 4 };
 const LISTED_MAX = 1_000;

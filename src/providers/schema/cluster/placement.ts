@@ -6,7 +6,7 @@ import { id, nameKey, needed, textOf } from "../parts.ts";
 import { fromTable } from "../tables.ts";
 import { ask, command } from "./asking.ts";
 
-/** What starts after what, what belongs together, and where nodes are. */
+/** Classes for start orders, affinity rules and sites. */
 
 const group = needed("Group", "The role.");
 

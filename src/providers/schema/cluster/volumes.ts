@@ -38,7 +38,7 @@ const methods: readonly CimMethod<VolumeView>[] = [
   },
 ];
 
-/** Of MSCluster_Cluster. Both name the disk, as in Windows. */
+/** Methods of MSCluster_Cluster. Both name the disk, as in Windows. */
 export const volumeMethodsOfCluster: readonly CimMethod[] = [
   {
     name: "AddResourceToClusterSharedVolumes",
