@@ -369,6 +369,13 @@ export const SUITES: readonly Suite[] = [
     isBuilt: true,
   },
   {
+    name: "tutorials",
+    covers: "the console examples of the README and the tutorials, on real clusters",
+    command: nodeTest(1, "test/tutorials/*.test.ts"),
+    needs: [...MACHINES, "systemctl", "dbus-daemon", "curl", "python3", "mkfs.ext4", "pg_createcluster"],
+    isBuilt: true,
+  },
+  {
     name: "storage",
     covers: "the drivers of cluster disks with their real engines, in user-mode Linux; shared volumes",
     command: nodeTest(1, "test/storage/*.test.ts"),

@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { test } from "node:test";
+import type { Lab } from "../../src/lab/lab.ts";
+import { Launcher } from "../endtoend/support/launcher.ts";
+import { ROOT, Sandbox } from "../endtoend/support/sandbox.ts";
+import { Site } from "../lab/support/site.ts";
+import { installUnit, sh } from "../lab/support/units.ts";
+import { withLab } from "../lab/support/with-lab.ts";
+import { PATIENCE_MS } from "../support/patience.ts";
+import { runExamples } from "./examples.ts";
+import type { Shell } from "./examples.ts";
+
+/** The console examples of the README and the tutorials, run against real clusters. */
+
+const FIRST_CLUSTER = "docs/tutorials/first-cluster.md";
+const POSTGRESQL = "docs/tutorials/postgresql.md";
+const THREE_MACHINES = "docs/tutorials/three-machines.md";
+/** Not the default, so that a developer's own demo cluster can keep running. */
+const DEMO_ADDRESS = "127.0.138.1";
+
+/** Does what a reader does: uses the lab's subnet, pastes the last join token, and cuts the power. */
+function shellOf(lab: Lab): Shell {
+  let token = "";
+  return async (command, host) => {
+    if (command.startsWith("poweroff")) return lab.powerOff(host).then(() => ({ code: 0, stdout: "", stderr: "" }));
+    const typed = command.replaceAll("10.0.0.", "10.77.0.").replace("TOKEN", token);
+    const result = await lab.host(host).run(["sh", "-c", typed], { timeoutMs: PATIENCE_MS });
+    token = /muster-join-\S+/.exec(result.stdout)?.[0] ?? token;
+    return result;
+  };
+}
+
+test("every tutorial is tested", () => {
+  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [FIRST_CLUSTER, POSTGRESQL, THREE_MACHINES]);
+});
+
+for (const page of ["README.md", FIRST_CLUSTER])
+  test(page, async (context) => {
+    const sandbox = new Sandbox(DEMO_ADDRESS);
+    context.after(() => sandbox.dispose());
+    const inClone = { currentDirectory: ROOT };
+    const demo = await Launcher.start(sandbox, {
+      ...inClone,
+      command: ["npm", "start", "--", "--address", DEMO_ADDRESS],
+    });
+    await runExamples(page, async (command) => {
+      const result = await sandbox.run("sh", ["-c", command.replaceAll("127.0.0.100", DEMO_ADDRESS)], inClone);
+      return { ...result, code: result.exitCode };
+    });
+    await demo.interrupt();
+  });
+
+test(THREE_MACHINES, () =>
+  withLab({ hosts: 3, hasSystemd: true }, (lab) => {
+    for (const host of lab.hosts) installUnit(host);
+    return runExamples(THREE_MACHINES, shellOf(lab));
+  }),
+);
+
+test(POSTGRESQL, () =>
+  Site.with(3, async (site) => {
+    const disk = site.disk("data");
+    for (const host of site.cluster.lab.hosts) {
+      await disk.attach(host);
+      // The hosts would otherwise share the machine's /srv.
+      await sh(host, "mount -t tmpfs -o mode=755 srv /srv");
+    }
+    const shell = shellOf(site.cluster.lab);
+    await runExamples(POSTGRESQL, (command, host) => shell(command.replace("/dev/sdb", disk.id), host));
+  }),
+);
