@@ -163,7 +163,7 @@ export const MOMENTS: readonly Moment[] = [
   },
   {
     name: "drained-node",
-    is: "Somebody drained a node and did not resume it",
+    is: "An administrator drained a node and did not resume it",
     why: "n3",
     begin: command(["node", "drain", "n3"], ["node", "resume", "n3"]),
   },
