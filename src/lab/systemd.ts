@@ -52,7 +52,7 @@ mount -n --move /run/devices /dev
 
 # Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
 : > /etc/fstab
-[ -e /etc/systemd/system/.muster-lab ] || rm -rf /etc/systemd/system /etc/tmpfiles.d
+[ -e /etc/systemd/system/.muster-lab ] || rm -rf /etc/systemd/system /etc/tmpfiles.d /etc/rc?.d/S*
 mkdir -p /etc/systemd/system /etc/tmpfiles.d
 : > /etc/systemd/system/.muster-lab
 for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local-fs.target.wants/* \
