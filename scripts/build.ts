@@ -15,9 +15,8 @@ import { bundleCore, checkOut, recordedReleases } from "./releases.ts";
 import { withoutUnused } from "./unused-modules.ts";
 
 /**
- * Compiles src/ to dist/, what the published package runs. Its parts are joined to few files: a service that is loaded
- * from a thousand files takes three times as long to start, and more memory. Measured for the main thread alone: 490 ms
- * and 52 MB, joined 167 ms and 36 MB.
+ * Bundles src/ into dist/. A service that loads a thousand files starts three times slower and needs more memory: 490
+ * ms and 52 MB for the main thread, against 167 ms and 36 MB when bundled.
  */
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -26,17 +25,17 @@ const output = join(root, "dist");
 const ENTRY_POINTS = ["automation/index", "client/index", "monitor/resource-type"];
 const NODES: readonly string[] = [programs.service, programs.nodeProcess];
 /**
- * What is imported from outside, and what becomes a process or a thread. Those of one list share their parts, and a
- * part has all that any of them needs: so a node, which stays in memory, shares none with the command.
+ * Public entry points, processes and threads. The entries of one list share chunks, so the long-running node has its
+ * own list and loads no code of the command line.
  */
 const ENTRIES = [NODES, [...ENTRY_POINTS, ...Object.values(programs).filter((place) => !NODES.includes(place))]];
 /** The command that people type most. */
 const QUICK = "cli/status-main";
-/** Has a part that is no JavaScript, or is no library. */
+/** Packages with native code, which cannot be bundled. */
 const EXTERNAL = ["koffi", "node"];
-/** What libraries bring for features that are switched off here. Every process would carry it. */
+/** Imports of libraries for features that Muster does not use. They would cost memory in every process. */
 const UNUSED: Readonly<Record<string, readonly string[]>> = {
-  // Verbs that are programs of their own.
+  // Only for subcommands that are separate executables.
   commander: ["node:child_process"],
   // Its log, HTTP/2, and its own compilers (src/http/validation.ts).
   fastify: ["./logger-pino.js", "node:http2", "@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler"],
@@ -45,7 +44,7 @@ const NOTICES = "THIRD-PARTY-NOTICES.txt";
 
 const { values: options } = parseArgs({
   options: {
-    /** For tests: without type declarations and the console, which take most of the time. */
+    /** For tests: without type declarations, the console and the documentation, which take most of the time. */
     quick: { type: "boolean", default: false },
     /** For tests: the sources of the previous release, instead of the commit in releases.json. */
     previous: { type: "string" },
@@ -55,7 +54,7 @@ const { values: options } = parseArgs({
 rmSync(output, { recursive: true, force: true });
 if (!options.quick) writeDeclarations();
 cpSync(join(root, "package.json"), join(output, "package.json"));
-// The program of XDP and what it is made of: its licence asks for both.
+// The XDP program's licence requires that its sources ship with it.
 cpSync(join(root, "src", "nlb", "filter", "xdp"), join(output, "src", "nlb", "filter", "xdp"), { recursive: true });
 cpSync(
   join(root, "src", "network", "connections", "list.bpf.o"),
@@ -92,7 +91,7 @@ for (const entries of ENTRIES) {
     sourcesContent: false,
     lineLimit: 200,
     format: "esm",
-    // Packages of the older kind call it.
+    // CommonJS packages need `require`.
     banner: {
       js: `const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);`,
     },
@@ -100,7 +99,7 @@ for (const entries of ENTRIES) {
   });
   Object.assign(joined, metafile.inputs);
 }
-// One file of the older kind: Node finds and loads it in half the time, and its rarer parts when they are needed.
+// Node loads a single CommonJS file in half the time.
 const quick = await build({
   ...OPTIONS,
   metafile: true,
@@ -113,7 +112,8 @@ const quick = await build({
 });
 unused.check();
 const { inputs } = options.quick ? { inputs: {} } : await buildConsole(join(output, "console"), true);
-const bundled = Object.keys({ ...joined, ...quick.metafile.inputs, ...inputs });
+const site = options.quick ? [] : await (await import("./build-site.ts")).buildSite(join(output, "docs"));
+const bundled = [...Object.keys({ ...joined, ...quick.metafile.inputs, ...inputs }), ...site];
 writeFileSync(join(output, NOTICES), noticesOf(root, librariesOf(root, bundled)));
 const shipped = librariesOf(root, [...bundled, ...EXTERNAL.map((name) => `node_modules/${name}`)]);
 writeFileSync(join(output, SBOM_FILE), sbomOf(root, shipped));
@@ -149,7 +149,7 @@ function sourceDigest(): string {
   return hash.digest("hex").slice(0, 8);
 }
 
-/** Declarations of what no entry point exports are a promise that nobody made. */
+/** Deletes the declarations that no entry point exports: they are not public. */
 function pruneDeclarations(): void {
   const kept = new Set<string>();
   const keep = (path: string): void => {
@@ -163,7 +163,7 @@ function pruneDeclarations(): void {
     if (!kept.has(join(output, file))) rmSync(join(output, file));
 }
 
-/** A file finds others by where it lies itself; joined, it shall find them where it would lie. */
+/** Makes `import.meta.url` refer to a file's unbundled path, because files locate others relative to it. */
 function places(): Plugin {
   const from = join(root, "src");
   return {
@@ -183,8 +183,8 @@ function places(): Plugin {
 }
 
 /**
- * To import a module of Node reads all its exports, also those that load more when they are read: `node:http` loads a
- * whole client for WebSockets. This takes only what is named, and of koffi the variant that imports nothing.
+ * Importing a Node module evaluates all its lazy exports: `node:http` loads a WebSocket client. This rewrites imports
+ * to read only the named exports, and to use koffi's CommonJS entry.
  */
 function withoutFacades(source: string): string {
   return source

@@ -12,7 +12,7 @@ const backupLock: ResourceTypeDefinition = {
       type: "string",
       default: "",
       required: true,
-      description: "The file that says that a backup runs.",
+      description: "The file that exists while a backup runs.",
     },
   ],
   online: look,

@@ -48,7 +48,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
   machines: { files: ["machines"] },
   metrics: null,
-  console: { files: ["errands", "pages"] },
+  console: { files: ["documentation", "errands", "pages"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },
   updating: { files: ["restarts", "tasks"], needs: UPDATING },
   "end to end": {

@@ -7,32 +7,41 @@ import { promisify } from "node:util";
 import type { PageFile, Pages } from "../http/pages.ts";
 import { isSource, packageUrl } from "../platform/programs.ts";
 
-/** The source of the console's files. A package includes them; a clone builds them on the first request. */
+/** The files of the console and the documentation. A package contains them; a clone builds them on first request. */
 
-const BUILD_LIMIT_MS = 60_000;
+const BUILD_LIMIT_MS = 300_000;
 
 export interface ConsoleFiles {
-  /** Where a clone keeps what it has made. */
+  /** Where a clone stores the built console. The documentation is stored beside it. */
   directory(): string;
-  /** That of a node, or of a host that balances load and is no node. */
+  /** The console of a node, or of a load balancing host that is not a node. */
   readonly document: "index.html" | "balancing.html";
   /** Origins of the other consoles of the cluster. */
   mayAsk(): readonly string[];
 }
 
-export function consolePages({ directory: own, document, mayAsk }: ConsoleFiles): Pages {
-  const made = isSource ? new MadeFromSources(own) : null;
-  const installed = isSource ? "" : fileURLToPath(packageUrl("dist/console"));
-  const directory = (): string => made?.directory ?? installed;
+interface Files {
+  directory(): string;
+  /** @throws Error if the sources cannot be built */
+  update(): Promise<void>;
+}
+
+export function consolePages({ directory, document, mayAsk }: ConsoleFiles): Pages {
+  const app = isSource ? built("src/console/", "scripts/build-console.ts", directory) : installed("dist/console");
+  const site = isSource ? built("docs/", "scripts/build-site.ts", () => `${directory()}-docs`) : installed("dist/docs");
   return {
     document: async () => {
-      await made?.upToDate();
-      return (await read(join(directory(), document)))!;
+      await app.update();
+      return (await read(join(app.directory(), document)))!;
     },
-    asset: (name) => read(join(directory(), "assets", name)),
+    asset: (name) => read(join(app.directory(), "assets", name)),
+    documentation: async (path) => {
+      if (path.endsWith(".html")) await site.update();
+      return read(join(site.directory(), path));
+    },
     worker: {
       path: "/elsewhere.js",
-      file: () => read(join(directory(), "elsewhere.js")),
+      file: () => read(join(app.directory(), "elsewhere.js")),
       mayAsk,
     },
   };
@@ -47,35 +56,27 @@ async function read(path: string): Promise<PageFile | null> {
   }
 }
 
-class MadeFromSources {
-  readonly #directory: () => string;
-  #of = 0;
-  #making: Promise<unknown> = Promise.resolve();
+function installed(path: string): Files {
+  return { directory: () => fileURLToPath(packageUrl(path)), update: () => Promise.resolve() };
+}
 
-  constructor(directory: () => string) {
-    this.#directory = directory;
-  }
-
-  get directory(): string {
-    return this.#directory();
-  }
-
-  /** In a process of its own: a node must not wait for it. @throws Error what is wrong with the sources */
-  async upToDate(): Promise<void> {
-    const root = fileURLToPath(packageUrl("src/console/"));
+/** Runs `script` whenever `sources` have changed. It is a separate process, so that the node is not blocked. */
+function built(sources: string, script: string, directory: () => string): Files {
+  const [root, program] = [fileURLToPath(packageUrl(sources)), fileURLToPath(packageUrl(script))];
+  let builtFromMs = 0;
+  let building: Promise<unknown> = Promise.resolve();
+  const update = async (): Promise<void> => {
     const newest = Math.max(...globSync("**/*", { cwd: root }).map((file) => statSync(join(root, file)).mtimeMs));
-    if (newest > this.#of) {
-      this.#of = newest;
-      const script = fileURLToPath(packageUrl("scripts/build-console.ts"));
-      this.#making = promisify(execFile)(process.execPath, [script, this.directory], { timeout: BUILD_LIMIT_MS });
+    if (newest > builtFromMs) {
+      builtFromMs = newest;
+      building = promisify(execFile)(process.execPath, [program, directory()], { timeout: BUILD_LIMIT_MS });
     }
     try {
-      await this.#making;
+      await building;
     } catch (error) {
-      this.#of = 0;
-      throw new Error(`The console could not be made from its sources. Run: npm ci\n\n${String(error)}`, {
-        cause: error,
-      });
+      builtFromMs = 0;
+      throw new Error(`${sources} could not be built. Run: npm ci\n\n${String(error)}`, { cause: error });
     }
-  }
+  };
+  return { directory, update };
 }

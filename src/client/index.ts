@@ -1,6 +1,6 @@
 /**
  * The public client entry point: `import { ClusterClient } from "muster-cluster/client"`. The queries and commands are
- * those of the command line; docs/reference.md lists them.
+ * those of the command line; docs/reference/commands lists them.
  */
 export { ClusterClient } from "./cluster-client.ts";
 export { followChanges } from "./follow.ts";

@@ -67,7 +67,7 @@ test("every feature has one row, and what works names its test", () => {
   );
   for (const [number, , state, how, named] of found) {
     const row = `feature ${number}`;
-    assert.ok(["works", "planned", "will not"].includes(state ?? ""), `${row}: ${state}`);
+    assert.ok(["works", "will not"].includes(state ?? ""), `${row}: ${state}`);
     assert.ok((how ?? "").length > 5, `${row}: nothing is said of it`);
     if (state === "works")
       assert.match(
@@ -89,7 +89,7 @@ for (const owner of Object.keys(HEADINGS) as Owner[]) {
     for (const [cell = "", state, named = ""] of found) {
       const name = cell.replaceAll("`", "");
       const definition = commonProperties[owner].find((property) => property.name === name);
-      const expected = definition === undefined ? ["planned", "will not"] : [stateOf(definition)];
+      const expected = definition === undefined ? ["will not"] : [stateOf(definition)];
       assert.ok(expected.includes(state ?? ""), `${name} is called "${state}", the code says ${expected.join(" or ")}`);
       if (state === "works")
         assert.match(textOf(named, name), new RegExp(`\\b${name}\\b`), `${named} does not speak of ${name}`);

@@ -14,7 +14,7 @@ export const PropertyValueSchema = Type.Union([
 ]);
 
 export const PropertyBagSchema = Type.Record(Type.String({ maxLength: 64 }), PropertyValueSchema, {
-  description: "Property names and values; see docs/reference.md.",
+  description: "Property names and values; see docs/reference/properties.",
 });
 
 export const ReasonSchema = component(

@@ -1,4 +1,5 @@
 import { computed } from "@preact/signals";
+import { BookOpen } from "lucide-preact";
 import type { SessionView } from "../../model/session.ts";
 import { connection, nodes, overview, roles } from "../data/live.ts";
 import { sectionGroups } from "../pages/index.ts";
@@ -49,6 +50,10 @@ export function Sidebar({ who, current, isOpen }: Props) {
           ))}
         </div>
       ))}
+      <a href="/docs/" target="_blank" rel="noreferrer">
+        <BookOpen aria-hidden="true" />
+        Documentation
+      </a>
     </nav>
   );
 }

@@ -1,4 +1,5 @@
 import { AccessPoint } from "../domain.ts";
+import { NODES_MAX } from "../identifiers.ts";
 import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
 import { PRIORITIES } from "./group.ts";
@@ -58,6 +59,16 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     description: "Muster's own: 1 = roles that left a node because it was stopped return when it is back.",
+  },
+  {
+    name: "MaxNumberOfNodes",
+    type: "number",
+    default: NODES_MAX,
+    minimum: NODES_MAX,
+    maximum: NODES_MAX,
+    readOnly: true,
+    computed: true,
+    description: "Largest number of nodes that a cluster can have.",
   },
   {
     name: "MaximumParallelMigrations",

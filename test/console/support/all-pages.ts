@@ -16,7 +16,7 @@ export async function onAllPages(
   look: (path: string) => Promise<void>,
 ): Promise<void> {
   await visitor.goto("/");
-  const waiting = [...(await pathsOf(visitor, "#sidebar a")), ...objects];
+  const waiting = [...(await pathsOf(visitor, "#sidebar a:not([target])")), ...objects];
   for (const [position, path] of waiting.entries()) {
     await visitor.goto(path);
     const tabs = await pathsOf(visitor, ".tabs a");

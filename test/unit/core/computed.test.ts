@@ -32,6 +32,7 @@ test("of the cluster", () => {
     AdminAccessPoint: 0,
     ClusterFunctionalLevel: PROTOCOL_VERSION,
     FixQuorum: 0,
+    MaxNumberOfNodes: 64,
     WitnessDynamicWeight: 0,
   });
   const forced = Driver.started(3);
