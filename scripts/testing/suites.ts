@@ -2,11 +2,11 @@ import { globSync } from "node:fs";
 import { chosenCases } from "../../test/ocf/support/cases.ts";
 import { ROOT } from "./run-suite.ts";
 
-/** The suites, in the order in which a failure says most. */
+/** The suites, with the most informative failures first. */
 
 export interface Suite {
   readonly name: string;
-  /** Said when it begins. */
+  /** Printed at the start of a run. */
   readonly covers: string;
   readonly command: readonly string[];
   /** Programs it cannot do without. */
@@ -101,7 +101,7 @@ export const QUICK: readonly Suite[] = [
   { name: "types", covers: "the compiler", command: ["npm", "run", "--silent", "check"] },
   {
     name: "lint",
-    covers: "oxlint, the direction of imports, purity",
+    covers: "oxlint, the direction of imports, purity, banned words",
     command: ["npm", "run", "--silent", "lint"],
   },
   {
@@ -179,7 +179,7 @@ export const QUICK: readonly Suite[] = [
   },
   {
     name: "tour",
-    covers: "`npm start`, and how it ends",
+    covers: "`npm start`, and how it stops",
     command: nodeTest(1, "test/endtoend/start.test.ts"),
     isBuilt: true,
   },
@@ -351,9 +351,10 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "packaging",
-    covers: "the Debian package on a fresh root",
+    covers: "the package on fresh Debian 12 and 13",
     command: nodeTest(1, "test/packaging/*.test.ts"),
     needs: ["mmdebstrap", "ip"],
+    isBuilt: true,
   },
   {
     name: "updating",

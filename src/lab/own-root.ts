@@ -14,13 +14,13 @@ export interface OwnRootOptions {
 }
 
 const INSTALL_LIMIT_MS = 180_000;
-const INSTALLED_LIBRARY = "/usr/lib/muster/";
+const INSTALLED_LIBRARY = /^\/usr\/lib\/muster(-releases)?\//;
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkOwnRoot({ packageFile }: OwnRootOptions, hasSystemd: boolean): void {
   if (!hasSystemd) throw invalid("--own-root", "it needs hosts with systemd. Leave out --no-systemd and --kernel");
   if (packageFile === undefined) {
-    if (fileURLToPath(packageUrl("")).startsWith(INSTALLED_LIBRARY)) return;
+    if (INSTALLED_LIBRARY.test(fileURLToPath(packageUrl("")))) return;
     throw invalid("--package", "--own-root needs the Debian package of Muster. To build it: npm run build:deb");
   }
   if (!existsSync(packageFile) || !statSync(packageFile).isFile())

@@ -1,31 +1,15 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { UpdateRunView } from "../../src/model/updates.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { output } from "./support/lab-packages.ts";
 import { inHost, sh } from "./support/units.ts";
 import { checkEvidence, describeEvidence, gapsOf } from "./support/update-evidence.ts";
-import { FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-site.ts";
+import { BUSY_MACHINE, FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-site.ts";
 
 /** Update runs with real packages and reboots, on hosts with their own root file systems. */
 
 const NODES = ["n1", "n2", "n3"];
-/** Tests assert no tight times. The goal of 0.5 s is printed. */
-const BUSY_MACHINE = { beyondOwnMs: 10_000 };
-
-const RUN_LIMIT_MS = 900_000;
-
-/** Starts a run and follows it. The command dies with the reboot of its node, and is repeated on the next. */
-async function update({ cluster }: UpdateSite, ...options: readonly string[]): Promise<UpdateRunView> {
-  await cluster.muster("n1", "update", "run", "--no-wait", ...options);
-  for (const node of [...NODES, ...NODES]) {
-    const words = ["muster", "update", "status", "--wait", "--json"];
-    const answer = await cluster.host(node).run(words, { timeoutMs: RUN_LIMIT_MS });
-    if (answer.stdout !== "") return JSON.parse(answer.stdout) as UpdateRunView;
-  }
-  throw new Error(`the run has not finished: ${await cluster.muster("n1", "update", "status")}`);
-}
 
 async function assertUpdated(site: UpdateSite, bootIds: readonly (string | null)[]): Promise<void> {
   for (const [position, node] of NODES.entries()) {
@@ -63,7 +47,7 @@ for (const roles of IS_SAMPLE ? [FEW_ROLES] : [FEW_ROLES, TEN_ROLES])
       );
       assert.equal(await site.installedVersion("n1", "liblab1"), 1);
 
-      const run = await update(site);
+      const run = await site.update();
 
       assert.equal(run.status, "succeeded", JSON.stringify(run));
       for (const line of (await site.cluster.muster("n3", "update", "report")).split("\n")) context.diagnostic(line);
@@ -90,7 +74,7 @@ test("a lost repository is an error; a node that loses its power in dpkg is repa
     const hook = "[ -e /var/tmp/held ] || [ $DPKG_HOOK_ACTION != configure ] || { touch /var/tmp/held; sleep 600; }";
     await sh(cluster.host("n2"), `echo 'pre-invoke=${hook}' > /etc/dpkg/dpkg.cfg.d/hold`);
     const bootIds = NODES.map((node) => site.bootId(node));
-    const running = update(site, "NodeOrder=n2");
+    const running = site.update("NodeOrder=n2");
     await cluster.until("dpkg has unpacked", async () => existsSync(inHost(cluster.host("n2"), "/var/tmp/held")));
     assert.match(await sh(cluster.host("n2"), "dpkg --audit"), /liblab1|corosync/);
     await cluster.lab.powerOff("n2");

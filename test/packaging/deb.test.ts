@@ -5,10 +5,10 @@ import {
   chmodSync,
   copyFileSync,
   existsSync,
+  linkSync,
   lstatSync,
   mkdtempSync,
   readdirSync,
-  renameSync,
   statSync,
   writeFileSync,
 } from "node:fs";
@@ -22,12 +22,12 @@ import { removeAtEnd } from "./remove-at-end.ts";
 delete process.env["NODE_COMPILE_CACHE"];
 
 /**
- * The package on a fresh Debian 12: installed with what it needs, upgraded, removed, purged. Everything is run in
+ * The package on fresh Debian 12 and 13: installed, upgraded, removed, purged. Everything is run in
  * namespaces of its own (mounts, processes, and the network where none is needed), which end with it.
  */
 
 const project = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-const RELEASE = "bookworm";
+const CODENAMES = ["bookworm", "trixie"];
 const OLD = "0.1.9";
 const NEW = "0.2.0";
 /** It takes about a minute; a machine that has other things to do may take its time. */
@@ -41,45 +41,46 @@ function isInstalled(program: string): boolean {
   return spawnSync("sh", ["-c", `command -v ${program}`], { stdio: "ignore" }).status === 0;
 }
 
-/** The mirror this machine uses for the release; null = none. */
-function mirrorOf(release: string): string | null {
-  const { stdout } = spawnSync(
-    "apt-get",
-    ["indextargets", "--format", "$(REPO_URI) $(CODENAME) $(COMPONENT)", "Created-By: Packages"],
-    { encoding: "utf8" },
-  );
-  return (
-    (stdout ?? "")
-      .split("\n")
-      .find((line) => line.endsWith(` ${release} main`))
-      ?.split(" ")[0] ?? null
-  );
+/** The mirror of Debian that this machine uses; null = none. */
+function findMirror(): string | null {
+  const words = ["indextargets", "--format", "$(REPO_URI)", "Created-By: Packages", "Label: Debian"];
+  return spawnSync("apt-get", words, { encoding: "utf8" }).stdout.split("\n")[0] || null;
 }
 
-const mirror = process.getuid?.() === 0 && isInstalled("apt-get") ? mirrorOf(RELEASE) : null;
+const mirror = process.getuid?.() === 0 && isInstalled("apt-get") ? findMirror() : null;
 const reason =
   process.getuid?.() !== 0
     ? "only root can make a root directory of Debian"
     : !isInstalled("mmdebstrap") || !isInstalled("dpkg-deb")
       ? "mmdebstrap is not installed"
       : mirror === null
-        ? `apt of this machine knows no mirror of Debian ${RELEASE}`
+        ? "apt of this machine knows no mirror of Debian"
         : process.arch !== "x64"
           ? "it is a package for amd64"
           : false;
 
-describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
-  const base = reason === false ? mkdtempSync(join(tmpdir(), "muster-deb-test-")) : "";
-  const root = join(base, "root");
-  const remove = base === "" ? () => undefined : removeAtEnd(base);
+const base = mkdtempSync(join(tmpdir(), "muster-deb-test-"));
+after(removeAtEnd(base));
 
-  after(() => remove());
+before(async () => {
+  if (reason !== false) return;
+  // apt reads packages as a user of its own.
+  chmodSync(base, 0o755);
+  const build = [`TMPDIR=${base}`, process.execPath, join(project, "scripts/build-deb.ts"), "--skip-build"];
+  if (process.env["MUSTER_BUILT"] === undefined) await succeed("npm", ["run", "build"]);
+  for (const version of [OLD, NEW])
+    await succeed("env", [...build, "--compression", "none", "--version", version, "--output", base]);
+});
+
+for (const codename of CODENAMES)
+  describe(`the package on Debian ${codename}`, { skip: reason, timeout: 2 * LIMIT_MS }, () => testOn(codename));
+
+function testOn(codename: string): void {
+  const root = join(base, codename);
 
   before(async () => {
-    // apt reads packages as a user of its own.
-    chmodSync(base, 0o755);
-    await Promise.all([makeRoot(), makePackages()]);
-    for (const file of [fileOf(OLD), fileOf(NEW), PYTHON]) renameSync(join(base, file), join(root, file));
+    await makeRoot();
+    for (const file of [fileOf(OLD), fileOf(NEW), PYTHON]) linkSync(join(base, file), join(root, file));
   });
 
   async function makeRoot(): Promise<void> {
@@ -95,29 +96,13 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
       "--format=directory",
       "--variant=minbase",
       "--skip=cleanup/apt/lists",
-      RELEASE,
+      "--dpkgopt=force-unsafe-io",
+      codename,
       root,
       mirror!,
     ]);
     writeFileSync(join(root, "usr/sbin/policy-rc.d"), "#!/bin/sh\nexit 101\n", { mode: 0o755 });
     if (existsSync("/etc/resolv.conf")) copyFileSync("/etc/resolv.conf", join(root, "etc/resolv.conf"));
-  }
-
-  async function makePackages(): Promise<void> {
-    // One after the other: both compile to the same directory. Packing takes most of the time, and nothing is learnt by
-    // it.
-    for (const version of [OLD, NEW])
-      await succeed("env", [
-        `TMPDIR=${base}`,
-        process.execPath,
-        join(project, "scripts/build-deb.ts"),
-        "--compression",
-        "none",
-        "--version",
-        version,
-        "--output",
-        base,
-      ]);
   }
 
   /** Runs a shell script in the new system. @param network of this machine, or one that has a single address */
@@ -129,6 +114,7 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
           "ip link set net0 up; ip link set net1 up;"
         : "";
     const mounts =
+      `mount --bind ${root} ${root}; mount --rbind /sys ${root}/sys; ` +
       `mount -t proc proc ${root}/proc; mount -t tmpfs tmpfs ${root}/run; mount -t tmpfs -o mode=1777 tmpfs ` +
       `${root}/dev/shm;`;
     return execute("unshare", [
@@ -141,12 +127,13 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
       ...netns,
       "sh",
       "-ec",
-      `hostname first; ${links} ${mounts} exec chroot ${root} sh -ec "$0"`,
+      // A lab enters mount namespaces, which would leave a chroot.
+      `hostname first; ${links} ${mounts} cd ${root}; pivot_root . .; umount --lazy .; cd /; exec sh -ec "$0"`,
       script,
     ]);
   }
 
-  async function insideWell(script: string, network: "machine" | "own" = "own"): Promise<Outcome> {
+  async function succeedInside(script: string, network: "machine" | "own" = "own"): Promise<Outcome> {
     const outcome = await inside(script, network);
     assert.equal(outcome.status, 0, `${script}\n${outcome.stdout}${outcome.stderr}`);
     return outcome;
@@ -157,14 +144,14 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
   const wanted = (unit: string): boolean => has(`/etc/systemd/system/multi-user.target.wants/${unit}`);
 
   test("is installed by apt with what it needs, and starts nothing", async () => {
-    const { stdout, stderr } = await insideWell(
+    const { stdout, stderr } = await succeedInside(
       `apt-get install --yes --no-install-recommends /${fileOf(OLD)}`,
       "machine",
     );
     assert.match(stdout + stderr, /corosync\.service.* disabled/);
     for (const program of ["usr/sbin/corosync", "usr/sbin/nft", "usr/bin/openssl"]) assert.ok(has(program), program);
     assert.equal(
-      (await insideWell("dpkg-query -W -f '${Version} ${db:Status-Status}' muster")).stdout,
+      (await succeedInside("dpkg-query -W -f '${Version} ${db:Status-Status}' muster")).stdout,
       `${OLD} installed`,
     );
     assert.ok(has(`${LIBRARY}/dist/sbom.cdx.json`));
@@ -192,15 +179,15 @@ describe("the Debian package", { skip: reason, timeout: LIMIT_MS }, () => {
       ["/var/cache/muster", "755"],
     ] as const)
       assert.equal(modeOf(path), mode, path);
-    assert.equal((await insideWell("dpkg --verify muster")).stdout, "");
+    assert.equal((await succeedInside("dpkg --verify muster")).stdout, "");
     assert.equal(
-      (await insideWell("dpkg -L muster | grep -E '^/etc/[^n]|\\.d\\.ts$|/test/|\\.git' || true")).stdout,
+      (await succeedInside("dpkg -L muster | grep -E '^/etc/[^n]|\\.d\\.ts$|/test/|\\.git' || true")).stdout,
       "",
     );
   });
 
   test("is not restarted by needrestart when a program of a role has an old library", async () => {
-    await insideWell("apt-get install --yes --no-install-recommends needrestart", "machine");
+    await succeedInside("apt-get install --yes --no-install-recommends needrestart", "machine");
     // systemd does not run here: what it would be asked is written down. Each process names its unit.
     writeFileSync(
       join(root, "usr/local/bin/systemctl"),
@@ -212,7 +199,7 @@ esac
 `,
       { mode: 0o755 },
     );
-    const { stdout } = await insideWell(`
+    const { stdout } = await succeedInside(`
       mkdir -p /run/systemd/system
       cp /lib/x86_64-linux-gnu/libz.so.1 /usr/lib/old.so
       for unit in muster muster-nlb corosync another; do
@@ -233,7 +220,7 @@ esac
   });
 
   test("has all that a cluster on one machine needs", async () => {
-    const { stdout } = await insideWell(`
+    const { stdout } = await succeedInside(`
       timeout --signal=INT 90 muster try --name trial -- sleep 600 >/tmp/try.log 2>&1 & trial=$!
       tries=0
       until muster status 2>/dev/null | grep -q "^sleep .*Online"; do
@@ -267,12 +254,12 @@ esac
   );
 
   test("makes a cluster", async () => {
-    assert.match((await insideWell("muster --version")).stdout, /^\d+\.\d+\.\d+/);
-    await insideWell("muster cluster create --name test --no-start");
+    assert.match((await succeedInside("muster --version")).stdout, /^\d+\.\d+\.\d+/);
+    await succeedInside("muster cluster create --name test --no-start");
     assert.equal(modeOf("/var/lib/muster"), "700");
     for (const name of ["cluster.json", "key", "authority.key", "certificate.key", "engine.key"])
       assert.equal(modeOf(`/var/lib/muster/${name}`), "600", name);
-    const { stdout } = await insideWell(
+    const { stdout } = await succeedInside(
       "muster cluster create --name test --no-start --json 2>/dev/null || true; cat /var/lib/muster/cluster.json",
     );
     const configuration = JSON.parse(stdout.slice(stdout.indexOf('{\n  "format"'))) as {
@@ -286,18 +273,18 @@ esac
   });
 
   test("is upgraded, and the membership stays", async () => {
-    await insideWell(`dpkg --install /${fileOf(NEW)}`);
+    await succeedInside(`dpkg --install /${fileOf(NEW)}`);
     assert.equal(
-      (await insideWell("dpkg-query -W -f '${Version} ${db:Status-Status}' muster")).stdout,
+      (await succeedInside("dpkg-query -W -f '${Version} ${db:Status-Status}' muster")).stdout,
       `${NEW} installed`,
     );
     assert.ok(has("/var/lib/muster/cluster.json"));
     assert.ok(wanted("muster.service"));
-    assert.equal((await insideWell("dpkg --verify muster")).stdout, "");
+    assert.equal((await succeedInside("dpkg --verify muster")).stdout, "");
   });
 
   test("changes no file under a running service, and keeps only the releases that are needed", async () => {
-    const { stdout } = await insideWell(`
+    const { stdout } = await succeedInside(`
       # Another build: one file differs, and one is gone.
       dpkg-deb --raw-extract /${fileOf(NEW)} /tmp/next
       echo 9.9.9+next > /tmp/next${LIBRARY}/dist/build.txt
@@ -323,14 +310,14 @@ esac
   });
 
   test("is removed, and the membership stays; even when it is purged", async () => {
-    const removed = await insideWell("dpkg --remove muster");
+    const removed = await succeedInside("dpkg --remove muster");
     assert.match(removed.stderr, /cluster/);
     assert.ok(!has(LIBRARY));
     assert.ok(!has(RELEASES));
     assert.ok(!has("/usr/bin/muster"));
     assert.ok(!has("/var/cache/muster"));
     assert.ok(has("/var/lib/muster/cluster.json"));
-    const purged = await insideWell("dpkg --purge muster");
+    const purged = await succeedInside("dpkg --purge muster");
     assert.match(purged.stderr, /\/var\/lib\/muster/);
     assert.ok(has("/var/lib/muster/cluster.json"));
     assert.ok(!wanted("muster.service"));
@@ -338,7 +325,7 @@ esac
 
   test("leaves alone a corosync that somebody uses", async () => {
     appendFileSync(join(root, "etc/corosync/corosync.conf"), "# ours\n");
-    const { stderr } = await insideWell(
+    const { stderr } = await succeedInside(
       `DPKG_MAINTSCRIPT_PACKAGE=corosync deb-systemd-helper enable corosync.service; dpkg --install /${fileOf(NEW)}`,
     );
     assert.match(stderr, /corosync/);
@@ -346,7 +333,7 @@ esac
   });
 
   test("is purged without a trace where the machine is no node any more", async () => {
-    await insideWell("muster node reset --force; dpkg --purge muster");
+    await succeedInside("muster node reset --force; dpkg --purge muster");
     for (const path of [
       LIBRARY,
       RELEASES,
@@ -358,17 +345,34 @@ esac
       "/etc/systemd/system/muster.service",
     ])
       assert.ok(!has(path), path);
-    assert.equal((await insideWell("find /var/lib/systemd /etc/systemd -name '*muster*'")).stdout, "");
+    assert.equal((await succeedInside("find /var/lib/systemd /etc/systemd -name '*muster*'")).stdout, "");
   });
 
   test("scripts in Python need only their own package, which leaves nothing", async () => {
-    await insideWell(`apt-get install --yes --no-install-recommends /${PYTHON}`, "machine");
+    await succeedInside(`apt-get install --yes --no-install-recommends /${PYTHON}`, "machine");
     const { stderr } = await inside("python3 -c 'import muster; muster.Cluster.Open()'");
     assert.match(stderr, /MusterError: No node answers at this machine/);
-    await insideWell("dpkg --purge python3-muster");
+    await succeedInside("dpkg --purge python3-muster");
     assert.ok(!has("/usr/lib/python3/dist-packages/muster"));
   });
-});
+
+  test("forms a cluster of three hosts with systemd, fails over, and serves its documentation", async () => {
+    await succeedInside(`apt-get install --yes --no-install-recommends /${fileOf(NEW)} systemd dbus curl`, "machine");
+    const lab = `--name deb${process.pid}`;
+    const { stdout } = await succeedInside(`
+      trap 'muster lab down ${lab}' EXIT
+      muster lab up ${lab} --own-root
+      n2() { muster lab run ${lab} n2 -- "$@"; }
+      n2 muster role create web --address 10.77.0.60 --preferred-owners n1,n2 -- sleep 600
+      n2 systemctl is-active muster
+      n2 curl --silent --show-error --insecure https://n3:3343/docs/ | grep '<title>'
+      muster lab power-off ${lab} n1
+      tries=0
+      until n2 muster role list | grep '^web .*Online  *n2'
+      do tries=$((tries + 1)); test $tries -lt 120; sleep 1; done`);
+    assert.match(stdout, /web is online on n1[^]*<title>.*Muster/);
+  });
+}
 
 function fileOf(version: string): string {
   return `muster_${version}_amd64.deb`;

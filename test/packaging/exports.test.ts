@@ -12,8 +12,10 @@ const root = join(import.meta.dirname, "..", "..");
 let place: string;
 
 before(() => {
-  const built = spawnSync(process.execPath, [join(root, "scripts", "build.ts")], { cwd: root, encoding: "utf8" });
-  assert.equal(built.status, 0, built.stderr);
+  if (process.env["MUSTER_BUILT"] === undefined) {
+    const built = spawnSync(process.execPath, [join(root, "scripts", "build.ts")], { cwd: root, encoding: "utf8" });
+    assert.equal(built.status, 0, built.stderr);
+  }
   place = mkdtempSync(join(tmpdir(), "muster-exports-"));
   mkdirSync(join(place, "node_modules"));
   symlinkSync(root, join(place, "node_modules", "muster-cluster"));

@@ -12,12 +12,13 @@ import {
   rmSync,
   statSync,
   symlinkSync,
-  writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { checkOut, recordedReleases } from "../../../scripts/releases.ts";
+import { version } from "../../../src/model/version.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const CACHE = join(ROOT, ".lab-cache");
@@ -30,47 +31,47 @@ const OTHER_FILES = ["scripts", "docs", "*.md", "LICENSE", "*.json"];
  *
  * @returns its path
  */
-export async function musterPackage(): Promise<string> {
-  const file = join(CACHE, `muster-${digest()}.deb`);
+export function musterPackage(): Promise<string> {
+  return cached("muster", digest(), (copy) => {
+    for (const path of globSync([...INPUTS, ...OTHER_FILES], { cwd: ROOT }))
+      cpSync(join(ROOT, path), join(copy, path), { recursive: true });
+    symlinkSync(realpathSync(join(ROOT, "node_modules")), join(copy, "node_modules"));
+    if (process.env["MUSTER_BUILT"] === undefined) return [];
+    cpSync(join(ROOT, "dist"), join(copy, "dist"), { recursive: true });
+    return ["--skip-build"];
+  });
+}
+
+/** The package of the last recorded release before this version. @returns its path */
+export function previousPackage(): Promise<string> {
+  const release = recordedReleases(ROOT).findLast((one) => one.version !== version)!;
+  return cached("previous", release.commit, (copy) => {
+    checkOut(ROOT, release, copy);
+    return [];
+  });
+}
+
+/** @param fill writes the sources to a directory, and returns options for build-deb.ts */
+async function cached(name: string, key: string, fill: (directory: string) => readonly string[]): Promise<string> {
+  const file = join(CACHE, `${name}-${key}.deb`);
   if (existsSync(file)) return file;
   // The build replaces dist/, which other tests may be running: so it gets a copy of the tree.
   const copy = mkdtempSync(join(tmpdir(), "muster-package-"));
   try {
-    for (const path of globSync([...INPUTS, ...OTHER_FILES], { cwd: ROOT }))
-      cpSync(join(ROOT, path), join(copy, path), { recursive: true });
-    for (const name of ["node_modules", ".git"].filter((one) => existsSync(join(ROOT, one))))
-      symlinkSync(realpathSync(join(ROOT, name)), join(copy, name));
-    shortenBuild(copy);
-    await promisify(execFile)(process.execPath, [join(copy, "scripts", "build-deb.ts"), "--compression", "none"], {
+    const words = [join(copy, "scripts", "build-deb.ts"), "--compression", "none", ...fill(copy)];
+    symlinkSync(join(ROOT, ".git"), join(copy, ".git"));
+    await promisify(execFile)(process.execPath, words, {
       env: { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(Date.now() / 1_000)) },
     });
-    for (const old of globSync(join(CACHE, "muster-*.deb"))) if (old !== file) rmSync(old, { force: true });
+    for (const old of globSync(join(CACHE, `${name}-*.deb`))) if (old !== file) rmSync(old, { force: true });
     mkdirSync(CACHE, { recursive: true });
-    const partial = join(CACHE, `partial-${process.pid}.deb`);
+    const partial = join(CACHE, `partial-${name}-${process.pid}.deb`);
     cpSync(globSync(join(copy, "muster_*.deb"))[0]!, partial);
     renameSync(partial, file);
     return file;
   } finally {
     rmSync(copy, { recursive: true, force: true });
   }
-}
-
-/** Most of a build is the compiler, which only makes type declarations. The package has none. */
-function shortenBuild(copy: string): void {
-  if (process.env["MUSTER_BUILT"] !== undefined) {
-    cpSync(join(ROOT, "dist"), join(copy, "dist"), { recursive: true });
-    writeFileSync(join(copy, "scripts", "build.ts"), "");
-    return;
-  }
-  const { exports } = JSON.parse(readFileSync(join(copy, "package.json"), "utf8")) as { readonly exports: unknown };
-  const files = [...JSON.stringify(exports).matchAll(/dist\/(src\/[^"]+)\.d\.ts/g)].map(([, path]) => `${path}.ts`);
-  for (const file of files) {
-    mkdirSync(join(copy, "empty", file, ".."), { recursive: true });
-    writeFileSync(join(copy, "empty", file), "");
-  }
-  const compilerOptions = { declaration: true, emitDeclarationOnly: true, noCheck: true, types: [] };
-  const project = { compilerOptions: { ...compilerOptions, rootDir: "empty", outDir: "dist" }, include: ["empty"] };
-  writeFileSync(join(copy, "tsconfig.build.json"), JSON.stringify(project));
 }
 
 function digest(): string {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import type { UpdateRunView } from "../../../src/model/updates.ts";
 import { whenInterrupted } from "../../support/interrupted.ts";
 import { LabCluster } from "./cluster.ts";
 import { APPLICATION, SERVICE_PORTS } from "./lab-packages.ts";
@@ -21,6 +22,10 @@ const OWN_TIME = fileURLToPath(new URL("./programs/own-time.sh", import.meta.url
 const LOGS = ["/var/lib/muster/output/*.log"];
 const INSTALLED: readonly LabPackage[] = ["liblab1", "lab-app", "lab-service", "lab-kernel"];
 const DATA = "/srv/data";
+const RUN_LIMIT_MS = 900_000;
+
+/** Tests assert no tight times. The goal of 0.5 s is printed. */
+export const BUSY_MACHINE = { beyondOwnMs: 10_000 };
 
 /** What a full update replaces: a library, a service, corosync, Muster, and a package that asks for a reboot. */
 export const FULL_UPDATE: readonly LabPackage[] = ["liblab1", "lab-service", "corosync", "muster", "lab-kernel"];
@@ -64,9 +69,18 @@ export class UpdateSite {
     this.watch = new UpdateWatch(cluster, roles);
   }
 
-  /** Runs the body when every role answers its client. @param roles any of TEN_ROLES, or none */
-  static async with(roles: readonly UpdateRole[], body: (site: UpdateSite) => Promise<void>): Promise<void> {
-    const packageFile = await musterPackage();
+  /**
+   * Runs the body when every role answers its client.
+   *
+   * @param roles any of TEN_ROLES, or none
+   * @param installed the package that the nodes start with; by default that of this tree
+   */
+  static async with(
+    roles: readonly UpdateRole[],
+    body: (site: UpdateSite) => Promise<void>,
+    installed?: string,
+  ): Promise<void> {
+    const packageFile = installed ?? (await musterPackage());
     const shared = mkdtempSync(join(tmpdir(), "muster-update-"));
     const disk = new SharedDisk(join(shared, "data.disk"));
     const remove = (): void => rmSync(shared, { recursive: true, force: true });
@@ -90,6 +104,18 @@ export class UpdateSite {
       remove();
       forget();
     }
+  }
+
+  /** Starts a run and follows it. The command dies with the reboot of its node, and is repeated on the next. */
+  async update(...options: readonly string[]): Promise<UpdateRunView> {
+    const { cluster } = this;
+    await cluster.muster("n1", "update", "run", "--no-wait", ...options);
+    for (const { name } of [...cluster.lab.hosts, ...cluster.lab.hosts]) {
+      const words = ["muster", "update", "status", "--wait", "--json"];
+      const answer = await cluster.host(name).run(words, { timeoutMs: RUN_LIMIT_MS });
+      if (answer.stdout !== "") return JSON.parse(answer.stdout) as UpdateRunView;
+    }
+    throw new Error(`the run has not finished: ${await cluster.muster("n1", "update", "status")}`);
   }
 
   /** Changes with each boot. @returns null while the host is off */
