@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-// In a clone the sources run; with MUSTER_BUILT what was built of them, as on machines where it is installed.
+// A clone runs the sources. With MUSTER_BUILT it runs dist/, as an installation does.
 const isSource = !process.env.MUSTER_BUILT && existsSync(join(root, "src", "cli", "main.ts"));
 // The command that is typed most does not load all others.
 const isStatus = process.argv[2] === "status";
@@ -28,7 +28,7 @@ if (Number(process.versions.node.split(".")[0]) >= 24) {
   }
   const { spawn } = await import("node:child_process");
   const { constants } = await import("node:os");
-  // The channel tells the child when this process is killed: nothing may run on without its terminal.
+  // The channel closes when this process is killed, so the child does not outlive its terminal.
   const child = spawn(node, [entry, ...process.argv.slice(2)], { stdio: ["inherit", "inherit", "inherit", "ipc"] });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
   child.on("exit", (code, signal) => process.exit(code ?? 128 + constants.signals[signal]));

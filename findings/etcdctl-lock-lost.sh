@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # etcd 3.4.23 (Debian 12, etcd-server and etcd-client 3.4.23-4+b4)
 #
-# Guess:  `etcdctl lock NAME -- PROGRAM` ends the program when the lock is lost.
+# Guess:  `etcdctl lock NAME -- PROGRAM` stops the program when the lock is lost.
 # Real:   the program runs on. Another node gets the lock meanwhile and starts its own copy. In the end the first
 #         etcdctl still reports success.
 # Consequence: a program that must run on one node only runs on two after a network fault that is longer than the

@@ -8,8 +8,8 @@
 #         Unavailable" although every server is healthy. Set `weight 100` for each server.
 #
 # Seen:
-#   agent says 100%: weight 1 (initial 1), HTTP 200
-#   agent says 99%: weight 0 (initial 1), HTTP 503
+#   `agent says 100%`: weight 1 (initial 1), HTTP 200
+#   `agent says 99%`: weight 0 (initial 1), HTTP 503
 set -euo pipefail
 T=$(mktemp -d) && trap 'rm -rf "$T"' EXIT && mkdir -p "$T/debs/partial"
 apt-get install -qqy --reinstall --no-install-recommends --download-only -o Debug::NoLocking=1 \

@@ -5,7 +5,7 @@
 # Real:   without a seed the kernel chooses one for each load of the rule. "nft list ruleset" does not print it, so the
 #         rules before and after look equal.
 # Consequence: after a reload of the firewall, a restart of the machine, or on the second router of a pair, about half of
-#         the clients reach another server, where nobody knows their session. With "seed 0x1" behind "mod 2" they stay.
+#         the clients reach another server, which does not know their session. With "seed 0x1" behind "mod 2" they stay.
 #
 # Seen, 200 clients, rules saved with "nft list ruleset", loaded again:
 #   without a seed:  the saved rules are the same to the letter, 80 to 120 clients have another server

@@ -2,7 +2,7 @@
 # nftables 1.0.6 (Debian 12, nftables 1.0.6-2+deb12u2)
 #
 # Guess:  `nft -j list ruleset` is a complete backup that `nft -j -f` restores.
-# Real:   the JSON form leaves out the flags of a table and the policy of a `ct timeout` object. The restore ends with
+# Real:   the JSON form leaves out the flags of a table and the policy of a `ct timeout` object. The restore exits with
 #         exit code 0, a table that was switched off ("dormant") filters again, and the time-outs are gone.
 #         The text form (`nft list ruleset`) keeps both.
 # Consequence: after a restore, a blocking table that was prepared for emergencies is active and cuts the node off.

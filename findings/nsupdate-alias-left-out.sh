@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # BIND 9.18.49 (Debian 12, bind9 and bind9-dnsutils 1:9.18.49-1~deb12u3)
 #
-# Guess:  when nsupdate ends with exit code 0 and the server says NOERROR, the record is in the zone.
+# Guess:  when nsupdate exits with code 0 and the server returns NOERROR, the record is in the zone.
 # Real:   a name cannot have an alias (CNAME) beside other records. The server leaves out the record that does not
-#         fit and says NOERROR all the same. So it is in both directions.
+#         fit and returns NOERROR all the same. So it is in both directions.
 # Consequence: a failover that points a name to the standby site with a CNAME reports success, and the name still has
 #         the address of the failed site. Delete the old records in the same update.
 #

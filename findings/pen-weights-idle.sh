@@ -2,10 +2,10 @@
 # pen 0.34.1 (Debian 12, pen 0.34.1-2+b1)
 #
 # Guess:  with -W, a server of weight 3 gets three times as many clients as one of weight 1.
-# Real:   only connections that are open at the same moment are shared by weight. When each ends before the next one
+# Real:   only connections that are open at the same moment are shared by weight. When each closes before the next one
 #         comes, all go to the server that is named first, whatever the weights are.
 # Consequence: a pair of servers with short requests and little load runs on one of them, perhaps the weaker one, and
-#         nobody notices that the other one does not work.
+#         no request reveals that the other one does not work.
 #
 # Seen, 100 clients with addresses of their own, weights 1 and 3:
 #   all connected at once:    first 25, second 75
@@ -18,7 +18,7 @@ apt-get install -qqy --reinstall --no-install-recommends --download-only -o Debu
 for f in "$T"/debs/*.deb; do dpkg -x "$f" "$T"; done
 export PATH="$T/usr/bin:$PATH" LD_LIBRARY_PATH="$T/usr/lib/$(uname -m)-linux-gnu"
 
-# Two servers that say their name. A connection lasts until the client ends it.
+# Two servers that print their name. A connection lasts until the client closes it.
 cat >"$T/server.py" <<'PYTHON'
 import socket, threading
 def serve(port, name):

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # systemd 252 (Debian 12, systemd 252.39-1~deb12u2)
 #
-# Guess:  a service whose control group is frozen executes nothing until somebody thaws it, so it can be frozen to keep
+# Guess:  a service whose control group is frozen executes nothing until it is thawed, so it can be frozen to keep
 #         it from writing and be killed later.
 # Real:   systemd thaws the unit's group before it stops the unit, also when the stop only follows from BindsTo=, and
 #         also when systemd did not freeze it. The program runs again for as long as ExecStop= takes. A frozen group

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # upssched 2.8.0 of Network UPS Tools (Debian 12, nut-client 2.8.0-7)
 #
-# Guess:  a START-TIMER for a timer that runs already starts it anew, and one CANCEL-TIMER ends it.
-# Real:   there are two timers of this name then, and one CANCEL-TIMER ends one of them. The other one runs out, and its
+# Guess:  a START-TIMER for a timer that runs already restarts it, and one CANCEL-TIMER cancels it.
+# Real:   there are two timers of this name then, and one CANCEL-TIMER cancels one of them. The other one runs out, and its
 #         command is carried out.
 # Consequence: upsmon repeats NOCOMM every five minutes while a UPS is not reached. "Shut down after ten minutes without
 #         contact, unless it comes back" shuts machines down whose UPS is back and which were never without power.
@@ -27,7 +27,7 @@ AT COMMOK * CANCEL-TIMER shut-down
 CONF
 printf '#!/bin/sh\necho "$1" >>%s/done\n' "$T" >"$T/command" && chmod +x "$T/command"
 
-# As upsmon calls it. The first call leaves a process that counts the time; its group can be ended.
+# As upsmon calls it. The first call leaves a process that counts the time; its group can be killed.
 outage() {
   for report in "$@"; do NOTIFYTYPE=$report upssched 2>/dev/null; sleep 1; done
   sleep 3

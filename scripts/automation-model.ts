@@ -167,7 +167,7 @@ export function pythonTables(): string {
     "",
     `PUBLIC_SOCKET = ${python(PUBLIC_SOCKET)}`,
     `DIRECTORY = ${python(DIRECTORY_DEFAULT)}`,
-    "# A program that cannot work ends within this time.",
+    "# A program that cannot work exits within this time.",
     `STEADY_MS = ${STEADY_MS}`,
     `CHECKED_STEADY_MS = ${CHECKED_STEADY_MS}`,
     "",
@@ -184,7 +184,7 @@ export function pythonTables(): string {
     ...table("DIRECT", direct),
     `WORK_LIMIT_S = ${WORK_LIMIT_MS / 1_000}`,
     "",
-    "# Code: what it says, and what to do next.",
+    "# Code: its message, and what to do next.",
     ...table(
       "ERRORS",
       OWN_ERRORS.map((code) => [code, [ErrorCatalogue[code].message, ErrorCatalogue[code].next]]),

@@ -5,10 +5,9 @@ import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /**
- * Compiles the programs for the kernel: `node scripts/build-bpf.ts`. The objects are in the repository and in the
- * package, so that nobody who installs needs a compiler. `--check` compiles them again and compares: the very bytes
- * with the compiler they were made with, and otherwise it says which one that was. Needs clang, llvm and libbpf-dev,
- * and the kernel's headers for programs.
+ * Compiles the BPF programs: `node scripts/build-bpf.ts`. The objects are committed and packaged, so an installation
+ * needs no compiler. `--check` recompiles and compares the bytes; with another compiler it reports which one built
+ * them. Needs clang, llvm, libbpf-dev and the kernel's user-space headers.
  */
 
 const COMPILER = "14";
@@ -28,7 +27,7 @@ function make(source: string): void {
   const object = source.replace(/c$/, "o");
   const made = join(directory, "made.bpf.o");
   const machine = run(sources, "clang", ["-print-multiarch"]).trim();
-  // Where it was compiled shall not be seen: the object tells the kernel's verifier its lines and their file.
+  // The object contains file names for the verifier. Keep the build directory out of them.
   run(sources, "clang", [
     "-O2",
     "-g",
@@ -55,7 +54,7 @@ function make(source: string): void {
     const version = /version (\d+)/.exec(run(sources, "clang", ["--version"]))?.[1] ?? "unknown";
     const hint =
       version === COMPILER
-        ? "Make it anew: node scripts/build-bpf.ts"
+        ? "Rebuild it: node scripts/build-bpf.ts"
         : `It was made with clang ${COMPILER}, and this is clang ${version}.`;
     process.stderr.write(`${basename(object)} is not what its sources make. ${hint}\n`);
     process.exitCode = 1;
@@ -71,6 +70,6 @@ function run(cwd: string, program: string, words: readonly string[]): string {
     killSignal: "SIGKILL",
   });
   if (error !== undefined) throw new Error(`${program}: ${error.message}. Debian packages: clang llvm libbpf-dev`);
-  if (status !== 0) throw new Error(`${program} ended with ${status}: ${stderr}`);
+  if (status !== 0) throw new Error(`${program} exited with ${status}: ${stderr}`);
   return stdout;
 }

@@ -6,8 +6,8 @@ import { build } from "esbuild";
 import type { Metafile } from "esbuild";
 
 /**
- * Makes the files of the console for browsers: `node scripts/build-console.ts DIRECTORY`. An installed Muster has them
- * from `npm run build`, compressed as well as can be; a clone makes them at the first request.
+ * Builds the console: `node scripts/build-console.ts DIRECTORY`. A package contains it with maximum compression; a
+ * clone builds it on first request.
  */
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -15,7 +15,7 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const ENTRIES = ["src/console/main.tsx", "src/console/balancing.tsx"];
 const QUICK = 4;
 
-/** @param isForGood compress as well as can be, which takes seconds. @returns what is in which file */
+/** @param isForGood use maximum compression, which takes seconds. @returns the inputs of each output file */
 export async function buildConsole(directory: string, isForGood: boolean): Promise<Metafile> {
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
@@ -67,7 +67,7 @@ export async function buildConsole(directory: string, isForGood: boolean): Promi
   return metafile;
 }
 
-/** What a script imports at once: the browser need not read it to know that. */
+/** The static imports of a script, for preloading. */
 function needed({ outputs }: Metafile, script: string): readonly string[] {
   const names = new Set<string>();
   const add = (name: string): void => {

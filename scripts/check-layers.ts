@@ -20,8 +20,8 @@ const IMPURE = new RegExp(
 const LINES_MAX = 600;
 
 /**
- * Types that come with Muster are written against the contract that every package can import
- * (`muster-cluster/resource-type`). What a type needs beyond it, others cannot do: each stands here, with the reason.
+ * Built-in resource types use the public contract (`muster-cluster/resource-type`). These are the exceptions, each with
+ * its reason.
  */
 const CONTRACT = "src/monitor/resource-type.ts";
 const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {

@@ -19,12 +19,12 @@ const CORE_ROLES = [...CORE_STATE, "core/context", "core/networks", "core/placem
 export const layers: Readonly<Record<string, Layer>> = {
   model: {
     uses: [],
-    about: "what everything is called: objects, states, properties, commands, errors, events",
+    about: "the declarations: objects, states, properties, commands, errors, events",
     isPure: true,
   },
   platform: {
     uses: [],
-    about: "this machine's little things: clocks, whole files, processes, datagrams, programs to start",
+    about: "operating system helpers: clocks, atomic files, processes, datagrams, programs to start",
   },
   quorum: {
     uses: ["model"],
@@ -33,27 +33,27 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "core/state": {
     uses: ["model", "quorum"],
-    about: "tables, records, indices, deadlines, and what can be read off them alone",
+    about: "tables, records, indices, deadlines, and queries on them",
     isPure: true,
   },
   "core/context": {
     uses: CORE_STATE,
-    about: "one step while it reacts: what it ordered and said; words for reasons",
+    about: "the context of one step: its orders and events, and the wording of reasons",
     isPure: true,
   },
   "core/networks": {
     uses: [...CORE_STATE, "core/context"],
-    about: "which networks there are, and what works",
+    about: "network discovery and network states",
     isPure: true,
   },
   "core/placement": {
     uses: [...CORE_STATE, "core/context", "core/networks"],
-    about: "who may have a role, and who gets it: criteria, capacity, affinity, sites",
+    about: "placement of roles: criteria, capacity, affinity, sites",
     isPure: true,
   },
   "core/operations": {
     uses: CORE_STATE,
-    about: "work that takes long: the next step of each kind of operation",
+    about: "long-running work: the next step of each kind of operation",
     isPure: true,
   },
   "core/storage": {
@@ -69,22 +69,22 @@ export const layers: Readonly<Record<string, Layer>> = {
   "core/nodes": { uses: [...CORE_ROLES, "core/roles"], about: "a node's lifecycle: drain, quarantine", isPure: true },
   "core/votes": {
     uses: [...CORE_STATE, "core/placement", "core/networks"],
-    about: "whose vote counts, and how soon a silent node is detected",
+    about: "vote weights and failure detection times",
     isPure: true,
   },
   "core/inputs": {
     uses: [...CORE_ROLES, "core/roles", "core/nodes"],
-    about: "what comes from the world: views, reports, inventories, time",
+    about: "input handlers: views, reports, inventories, time",
     isPure: true,
   },
   "core/commands": {
     uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs", "core/operations"],
-    about: "what administrators ask for, one file per noun",
+    about: "command handlers, one file per noun",
     isPure: true,
   },
   "core/answers": {
     uses: [...CORE_ROLES, "core/roles", "core/votes", "core/operations", "core"],
-    about: "what people are shown: describe, why, what-if",
+    about: "queries: describe, why, what-if",
     isPure: true,
   },
   "core/updating": {
@@ -102,16 +102,16 @@ export const layers: Readonly<Record<string, Layer>> = {
   log: { uses: ["model", "quorum"], about: "the replicated log", isPure: true },
   "lease/rules": {
     uses: ["model", "quorum"],
-    about: "who may still be serving: the lease, echoes, takeover waits, a model of the kernel's gate",
+    about: "which nodes may still be serving: the lease, echoes, takeover waits, a model of the kernel's gate",
     isPure: true,
   },
   history: {
     uses: ["model", "platform", "core"],
-    about: "what a node was told and decided, in a file of its own behind a thread",
+    about: "the inputs and decisions of a node, stored in a separate file by a thread",
   },
   engine: {
     uses: ["model", "platform"],
-    about: "who is here, and messages: the contract, the embedded engine, corosync",
+    about: "membership and messaging: the contract, the embedded engine, corosync",
   },
   database: { uses: ["model", "platform", "log"], about: "one durable SQLite file per node, behind a thread" },
   network: {
@@ -173,7 +173,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   node: {
     uses: ["model", "quorum", "core", "log", "lease/rules", "database", "monitor", "network"],
-    about: "one incarnation of a node without input and output: what the simulator plays",
+    about: "one incarnation of a node without I/O, as the simulator runs it",
     isPure: true,
   },
   "validation/rules": {
@@ -342,10 +342,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "core", "database", "security", "service/directory", "client"],
     about: "support bundles: what is collected on a node, how secrets are removed, and the archive",
   },
-  http: { uses: ["model", "platform"], about: "what every web server here needs" },
+  http: { uses: ["model", "platform"], about: "shared code of the HTTP servers" },
   browser: {
     uses: ["model", "platform", "security", "http"],
-    about: "what a web server needs to have the console: its files, and the sessions of browsers",
+    about: "serves the console and the documentation, and keeps browser sessions",
   },
   "providers/schema": {
     uses: ["model", "client"],
@@ -354,7 +354,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "providers/core": {
     uses: ["model", "providers/schema"],
-    about: "what tools can ask, without a protocol: objects, methods, associations, queries",
+    about: "protocol-independent CIM operations: objects, methods, associations, queries",
     isPure: true,
   },
   "providers/cim-xml": {
@@ -369,7 +369,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   providers: {
     uses: ["model", "http", "providers/schema", "providers/core", "providers/cim-xml", "providers/ws-management"],
-    about: "the endpoints for management tools in a web server that is there already",
+    about: "the endpoints for management tools, added to an existing HTTP server",
   },
   api: {
     uses: [
@@ -393,7 +393,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   console: {
     uses: ["model", "quorum", "core", "client", "nlb/core"],
-    about: "the pages that administrators open in a browser; they run there, and ask the API like any other client",
+    about: "the web console, which runs in the browser as a client of the API",
   },
   launcher: {
     uses: ["model", "platform", "service", "service/*", "api", "client"],

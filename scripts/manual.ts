@@ -61,7 +61,7 @@ function overview(program: Command, nouns: readonly Command[]): string {
     ...codes,
     ".SH FILES",
     item("/var/lib/muster", "the identity of this node, and the cluster database"),
-    item("/usr/share/doc/muster", "the user guide and the reference"),
+    item("/usr/share/doc/muster", "the documentation"),
   ].join("\n");
 }
 

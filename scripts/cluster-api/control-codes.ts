@@ -20,7 +20,7 @@ SET_COMMON_PROPERTIES | run role set; run resource set; run node set; run networ
   run cluster set | In \`properties\`. Interfaces and types have none that can be set.
 SET_PRIVATE_PROPERTIES | run resource set | In \`privateProperties\`. Only resources have them.
 ENUM_*_PROPERTIES, GET_*_PROPERTY_FMTS | ask type show | Names, types and ranges; those that all objects have are in
-  the [reference](../reference.md#properties).
+  the [reference](../reference/properties/index.md).
 GET_RO_*_PROPERTIES, GET_*_PROPERTIES | ask role show; ask resource show; ask node show; ask network show; ask
   interface list; ask order show; ask rule show; ask type show; ask cluster show | In \`properties\` and
   \`privateProperties\`.

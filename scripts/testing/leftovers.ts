@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Lab } from "../../src/lab/lab.ts";
 
-/** What a suite has started and made, and how all of it ends. */
+/** Finds and removes the processes, namespaces and labs of a suite. */
 
 /** In the environment of everything that a suite starts; children inherit it. */
 export const SUITE_VARIABLE = "MUSTER_TEST_SUITE";
@@ -15,7 +15,7 @@ const LOOK_MS = 100;
 export interface SuiteProcess {
   readonly id: number;
   readonly command: string;
-  /** Its own, and that of its children that have ended. */
+  /** Processor time of the process and of its exited children. */
   readonly processorSeconds: number;
 }
 
@@ -39,7 +39,7 @@ export function processesOf(mark: string): readonly SuiteProcess[] {
   return entries.filter(({ id }) => found.has(id));
 }
 
-/** What /proc says of a process from its state on. @returns null for one that has ended, asked for or not */
+/** The fields of /proc/PID/stat, starting at the state. @returns null if the process has exited, reaped or not */
 function status(id: number): readonly string[] | null {
   try {
     const stat = readFileSync(`/proc/${id}/stat`, "latin1");
@@ -53,7 +53,7 @@ function status(id: number): readonly string[] | null {
 
 let countedTicks = 0;
 
-/** @returns the processor time of the child of this process that has just ended, with all that it waited for */
+/** @returns the processor time of the child that has just exited, including the descendants that it reaped */
 export function endedSeconds(): number {
   const ticks = (status(process.pid) ?? []).slice(13, 15).reduce((sum, value) => sum + Number(value), 0);
   const seconds = (ticks - countedTicks) / TICKS_PER_SECOND;
@@ -78,14 +78,14 @@ function read(id: number, mark: string): Entry | null {
   }
 }
 
-/** Ends all processes with the mark. @throws Error when one does not end */
+/** Kills all processes with the mark. @throws Error if one survives */
 export async function endProcesses(mark: string): Promise<void> {
   const deadlineMs = performance.now() + END_LIMIT_MS;
   for (;;) {
     const left = processesOf(mark);
     if (left.length === 0) return;
     if (performance.now() > deadlineMs)
-      throw new Error(`does not end: ${left.map(({ id, command }) => `${id} ${command}`).join(", ")}`);
+      throw new Error(`cannot be killed: ${left.map(({ id, command }) => `${id} ${command}`).join(", ")}`);
     for (const { id } of left) signal(id);
     await sleep(LOOK_MS);
   }
@@ -95,7 +95,7 @@ function signal(id: number): void {
   try {
     process.kill(id, "SIGKILL");
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }
 
@@ -107,7 +107,7 @@ export interface Orphans {
   readonly labs: readonly string[];
 }
 
-/** Namespaces and labs whose test has ended and that nobody will remove. */
+/** Removes the namespaces and labs of tests that have exited. */
 export async function findOrphans(): Promise<Orphans> {
   const isOrphan = (name: string): boolean => {
     const owner = OWNER.exec(`${name} `)?.[1];

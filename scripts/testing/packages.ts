@@ -77,7 +77,7 @@ export function isThere(program: string): boolean {
   return directories.some((directory) => directory !== "" && existsSync(join(directory, program)));
 }
 
-/** Installs what is missing when this is root on Debian; otherwise it says what is missing. */
+/** Installs what is missing when this is root on Debian; otherwise it reports what is missing. */
 export function install(programs: readonly string[]): void {
   const missing = programs.filter((program) => !isThere(program));
   if (missing.length === 0) return;

@@ -1,17 +1,14 @@
 import { readFileSync, statSync } from "node:fs";
 import type { TestEvent } from "node:test/reporters";
 
-/**
- * Which tests are running, written down while they run: a suite that is ended at its limit cannot say it any more.
- * This file is a reporter of node:test, and reads what it wrote.
- */
+/** A node:test reporter that records the running tests in a file, so that they are known after a suite was killed. */
 
 interface Note {
   readonly what: "begins" | "ends";
   readonly file: string;
   readonly name: string;
   readonly depth: number;
-  /** Only of one that ends. */
+  /** Set only when a test finishes. */
   readonly hasFailed?: boolean;
   /** It failed by itself, not because a subtest did. */
   readonly isOwnFailure?: boolean;
@@ -29,12 +26,12 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
   }
 }
 
-/** Grows whenever a test begins or ends. @returns null while there are none */
+/** Grows whenever a test begins or finishes. @returns null while there are none */
 export function notesLength(path: string): number | null {
   return statSync(path, { throwIfNoEntry: false })?.size ?? null;
 }
 
-/** @returns a line for each file that had not ended: its name, and its running tests, outer ones first */
+/** @returns a line for each file that had not finished: its name, and its running tests, outer ones first */
 export function runningTests(path: string): readonly string[] {
   const running = new Map<string, string[]>();
   for (const { what, file, name, depth } of readNotes(path)) {

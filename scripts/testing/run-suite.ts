@@ -17,11 +17,11 @@ export interface SuiteRun {
   readonly environment?: Readonly<Record<string, string>>;
   /** Of all its processes together: a busy machine does not make a suite fail that only computes. */
   readonly processorSecondsMax?: number;
-  /** So long may it show no progress by the clock: no test begins or ends, and what only computes does not compute. */
+  /** Longest time without progress: no test starts or finishes, and a computing suite uses no processor time. */
   readonly stillSecondsMax: number;
-  /** So long may its processes end by themselves when it has ended. */
+  /** How long its processes may take to exit after the suite has finished. */
   readonly graceSeconds?: number;
-  /** Ends it before. */
+  /** Stops the suite early. */
   readonly signal?: AbortSignal;
   /** Gets what it prints at once. */
   readonly print?: (text: string) => void;
@@ -53,7 +53,7 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
   const progress = (): number => notesLength(notes) ?? output.length;
   const reason = await Promise.race([program.ended, limit(run, mark, progress, program.ended)]);
   const isEnded = typeof reason === "string";
-  if (isEnded) say(`\nEnded: ${reason}. Running then:\n${linesOf(runningTests(notes))}`);
+  if (isEnded) say(`\nKilled: ${reason}. Running then:\n${linesOf(runningTests(notes))}`);
   const left = isEnded ? [] : await leftProcesses(mark, run.graceSeconds ?? GRACE_SECONDS);
   await endProcesses(mark);
   const processorSeconds = await program.processorSeconds;
@@ -65,7 +65,7 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
   await removeOrphans({ namespaces, labs });
   const failed = isEnded ? [] : failedTests(notes);
   rmSync(directory, { recursive: true, force: true });
-  // One that was ended could not clean up.
+  // A suite that was killed could not clean up.
   const leftovers = isEnded ? [] : [...left, ...made];
   if (leftovers.length > 0) say(`\nIt left behind:\n${linesOf(leftovers)}`);
   return { hasPassed: reason === 0 && leftovers.length === 0, output, processorSeconds, failedTests: failed };
@@ -76,7 +76,7 @@ function linesOf(texts: readonly string[]): string {
 }
 
 interface Program {
-  /** With its code, when its output has ended too. */
+  /** Resolves with the exit code, once the output is closed too. */
   readonly ended: Promise<number | null>;
   readonly processorSeconds: Promise<number>;
 }
@@ -95,7 +95,7 @@ function start(
   ]);
   const isTest = words.indexOf("--test");
   if (isTest >= 0) words.splice(isTest + 1, 0, ...options);
-  // A test of this runner is a test itself, of which node:test shall not know here.
+  // The runner's own tests run it inside node:test. Hide that from the nested run.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, ...environment, [SUITE_VARIABLE]: mark };
   const child = spawn(program, words, { cwd: ROOT, env, stdio: ["ignore", "pipe", "pipe"] });
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", say);
@@ -132,7 +132,7 @@ export class Progress {
   }
 }
 
-/** @returns why it has to end now */
+/** @returns why the suite must be killed now */
 async function limit(
   { processorSecondsMax, stillSecondsMax, signal }: SuiteRun,
   mark: string,

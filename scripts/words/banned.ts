@@ -16,7 +16,7 @@ const BANNED: readonly (readonly [pattern: string, instead: string])[] = [
     "stop, exit, kill, expire",
   ],
   ["(?<!(?:the|its|an|one|other) )end (?:it|them|the|an?|all|its|this|that|every|what)", "stop, kill, close, revoke"],
-  ["tell(?:s|ing)?|told", "report, log, send, notify, distinguish"],
+  ["(?<!ceph )tell(?:s|ing)?|told", "report, log, send, notify, distinguish"],
   ["say(?:s|ing)?|said", "report, print, show, state, specify"],
   ["look(?:s|ed|ing)? at", "check, read"],
   ["play(?:s|ed|ing)?", "run, simulate"],

@@ -23,7 +23,7 @@ const MEANINGS: Readonly<Record<number, string>> = {
   130: "interrupted by Ctrl-C; work that the cluster has started continues",
 };
 
-/** Every exit code with the errors that end in it; the table in docs/reference.md is made from it. */
+/** Every exit code with the errors that end in it; the table in docs/reference/exit-codes.md is made from it. */
 export function exitCodes(): readonly {
   readonly exitCode: number;
   readonly meaning: string;

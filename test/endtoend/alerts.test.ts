@@ -94,7 +94,7 @@ test("each event arrives once, although the receiver is away for a while and who
   await until("the events so far", () => receiver.ids().includes(beginning));
   receiver.messages.splice(0);
 
-  // Nobody listens while the program of the role is killed a few times.
+  // The receiver is down while the program of the role is killed a few times.
   receiver.close();
   const running = async (but: number): Promise<{ name: string; processId: number } | undefined> =>
     (await launcher.get<{ name: string; processId: number; state: string }[]>("/v1/resources")).find(

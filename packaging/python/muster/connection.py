@@ -17,7 +17,7 @@ from .tables import COMMANDS, DIRECT, DIRECTORY, PUBLIC_SOCKET, QUESTIONS, WORK_
 
 TIMEOUT_S = 30
 PROBE_TIMEOUT_S = 3
-# A node says something every fifteen seconds.
+# A node sends a keepalive every fifteen seconds.
 SILENCE_S = 45
 RETRY_FIRST_S = 0.1
 RETRY_LAST_S = 5
@@ -95,7 +95,7 @@ class Connection:
         return _read(text, response.status)
 
     def changes(self, after=None, **wanted):
-        """Changes as they happen. When the connection is lost, it goes on after the one that was told last."""
+        """Changes as they happen. After a lost connection, the stream resumes after the last change received."""
         wait = RETRY_FIRST_S
         while True:
             query = {name: value for name, value in {**wanted, "after": after}.items() if value is not None}
@@ -150,7 +150,7 @@ class Connection:
         if self._authority is None:
             return ssl.create_default_context()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        # The authority is the cluster's own: whoever it signed is the cluster, by whatever address it is reached.
+        # The CA is the cluster's own, so any certificate that it signed identifies the cluster at any address.
         context.check_hostname = False
         context.load_verify_locations(cadata=self._authority)
         return context
@@ -173,7 +173,7 @@ def _quote(name):
 
 
 def _authority_of(url, fingerprint, timeout):
-    """The certificate with this fingerprint, of those that the server shows. Nothing is told to it yet."""
+    """The server's certificate with this fingerprint. No credentials are sent yet."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -186,7 +186,7 @@ def _authority_of(url, fingerprint, timeout):
 
 
 def _chain(connection):
-    """All certificates that a server shows. Before Python 3.13 only the inner object tells."""
+    """The server's certificate chain. Before Python 3.13, only the inner object exposes it."""
     if hasattr(connection, "get_unverified_chain"):
         return connection.get_unverified_chain()
     inner = connection._sslobj.get_unverified_chain() or []
@@ -262,7 +262,7 @@ def _running():
 
 
 def _claim(directory):
-    """Whoever runs a cluster in a directory holds this abstract socket."""
+    """The process that runs a cluster in a directory holds this abstract socket."""
     return f"@muster-directory-{hashlib.sha256(directory.encode()).hexdigest()[:32]}\n"
 
 

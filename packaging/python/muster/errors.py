@@ -6,7 +6,7 @@ from .tables import ERRORS
 
 
 class MusterError(Exception):
-    """A refusal of the cluster, or why nobody answered. Nothing was changed, but for MUSTER_TIMEOUT.
+    """A refusal of the cluster, or why no node answered. Nothing was changed, except with MUSTER_TIMEOUT.
 
     code: does not change between releases: MUSTER_GROUP_NOT_FOUND
     message: what happened, as a sentence

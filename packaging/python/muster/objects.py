@@ -1,4 +1,4 @@
-"""What all objects of a cluster have in common; model.py says what each of them has."""
+"""Base class of all cluster objects; model.py declares their members."""
 
 import collections.abc
 import copy
@@ -199,7 +199,7 @@ class Collection(collections.abc.Sequence):
         self._names = None
 
     def CreateItem(self, *values, **fields):
-        """Makes a new object and returns it; the collection says with which values."""
+        """Creates and returns an object; the collection defines the arguments."""
         command, names = self._creates or self._cannot("CreateItem", "create nothing in it")
         if len(values) > len(names):
             raise error("MUSTER_INVALID_ARGUMENT", field="CreateItem", problem=f"it takes {', '.join(names)}")
@@ -234,7 +234,7 @@ class Collection(collections.abc.Sequence):
             return [self._make(name) for name in self._read()[which]]
         if isinstance(which, int):
             return self._make(self._read()[which])
-        # Who is in the cluster it says itself, with the name that was probably meant.
+        # Let the cluster report an unknown name: its error suggests a similar one.
         if self._reads is None and self._where is None:
             return self._make(which)
         for name in self._read():

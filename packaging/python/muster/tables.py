@@ -2,7 +2,7 @@
 
 PUBLIC_SOCKET = "/run/muster/api.sock"
 DIRECTORY = "/var/lib/muster"
-# A program that cannot work ends within this time.
+# A program that cannot work exits within this time.
 STEADY_MS = 2000
 CHECKED_STEADY_MS = 500
 
@@ -182,7 +182,7 @@ DIRECT = {
 }
 WORK_LIMIT_S = 900
 
-# Code: what it says, and what to do next.
+# Code: its message, and what to do next.
 ERRORS = {
     "MUSTER_GROUP_FAILED": ["Role '{name}' has failed: {reason}", "See why: muster why {name}. See its output: muster role log {name}"],
     "MUSTER_INTERNAL": ["Internal error: {problem}", "Please report this, with the output of: muster events --json"],

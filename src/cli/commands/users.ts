@@ -68,5 +68,5 @@ function mayDo({ access, roles }: UserView): string {
 
 function tokenText({ tokenUntilMs }: UserView): string {
   if (tokenUntilMs === null) return "none";
-  return `${tokenUntilMs < Date.now() ? "ended" : "valid until"} ${moment(tokenUntilMs, false)}`;
+  return `${tokenUntilMs < Date.now() ? "expired" : "valid until"} ${moment(tokenUntilMs, false)}`;
 }

@@ -350,7 +350,7 @@ export class ResourceLifecycle {
     if (this.freezing !== null) this.#options.freezeWatch?.remove(this.freezing);
     this.#programs.processId = null;
     this.#lock?.release();
-    this.#output?.log("ended");
+    this.#output?.log("stopped");
     await this.#output?.close();
   }
 

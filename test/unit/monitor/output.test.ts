@@ -160,7 +160,7 @@ describe("output of a role that runs", () => {
     await until("what was kept", () => text.includes("1000000\n"));
     process.kill(online.processId ?? 0, "SIGKILL");
     assert.match((await node.reaches("o2", "failed")).reason, /last words$/);
-    await until("our last line", () => text.endsWith("] ended\n"));
+    await until("our last line", () => text.endsWith("] stopped\n"));
     const plain = textOf(text);
     const gaps = [...plain.matchAll(/^\[muster\] (\d+) lines dropped here/gm)];
     const dropped = gaps.reduce((sum, [, count]) => sum + Number(count), 0);

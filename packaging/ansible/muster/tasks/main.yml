@@ -14,7 +14,7 @@
   failed_when: muster_difference.rc not in [0, 1] or muster_difference.rc == 1 and not muster_difference.stdout
   run_once: true
 
-- name: Make the cluster what the configuration says
+- name: Apply the cluster configuration
   ansible.builtin.command:
     argv: "{{ [muster_command, 'cluster', 'apply', '-'] + (['--delete'] if muster_delete else []) }}"
     stdin: "{{ muster_configuration | to_nice_yaml }}"

@@ -92,7 +92,7 @@ export function statusText(view: StatusView): string {
     parts.push(
       table(
         ["CUT ON", "FROM", "TO"],
-        view.cuts.map((drop) => [drop.network, drop.sender ?? "everybody", drop.receiver ?? "everybody"]),
+        view.cuts.map((drop) => [drop.network, drop.sender ?? "all", drop.receiver ?? "all"]),
       ),
     );
   if (view.cables.length > 0) {
