@@ -11,7 +11,7 @@ export type * from "./declaration-types.ts";
 const nodeSettles = (reads: string): Settles => ({ reads, until: ["NotInitiated", "Completed"] });
 const roleSettles = (...until: readonly string[]): Settles => ({ reads: "state", until, unless: "movingTo" });
 const resourceSettles = (...until: readonly string[]): Settles => ({ reads: "state", until, unlessRule: "restart" });
-/** What both a new resource of a role and any new resource can be given. */
+/** Fields common to both ways of creating a resource. */
 const PROPERTIES_OF_NEW = ["privateProperties", "dependency"];
 const CHAP = ["chapUser", "chapSecret", "mutualUser", "mutualSecret"];
 const SHARE_SETTINGS = ["write", "read", "comment", "rootAccess"];

@@ -13,7 +13,7 @@ export interface OpenOptions {
   readonly token?: string;
   /** SHA-256 of the certificate of the cluster's authority, hexadecimal. */
   readonly fingerprint?: string;
-  /** That certificate itself, as PEM. */
+  /** The authority's certificate, as PEM. */
   readonly authority?: string;
 }
 

@@ -9,7 +9,7 @@ import { invalid } from "../model/errors.ts";
 import { ntHash } from "../security/nt-hash.ts";
 import { vmRequests } from "./machine-requests.ts";
 
-/** What scripts can run beside the named commands: the command line has hand-written forms of these. */
+/** Requests that scripts can send besides the declared commands: the command line has hand-written forms of these. */
 
 export interface Request {
   /** Method and path, as in the declaration of a command. */

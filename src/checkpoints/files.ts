@@ -27,7 +27,7 @@ export interface Owned {
   readonly group: string;
 }
 
-/** What this machine calls a local file that was kept beside one that follows a resource. */
+/** Suffix of the backup of a local file that a checkpoint replaced. */
 const KEPT = /\.muster-\d{8}-\d{6}(?:-\d+)?$/;
 const UNFINISHED = /\.muster-new-[0-9a-f]+$/;
 
@@ -46,7 +46,7 @@ export function keptName(path: string, at: Date): string {
   return `${path}.muster-${day}-${time}`;
 }
 
-/** What two files must have in common to count as the same, whatever their owner and permissions. */
+/** A file's content for comparison, without its owner and permissions. */
 export function contentOf(file: FollowedFile): string {
   if (file.kind === "directory") return "directory";
   return file.kind === "file" ? `file ${file.content}` : `link ${file.target}`;

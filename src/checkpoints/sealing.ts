@@ -34,7 +34,7 @@ export class Sealing {
     return hash(this.#keys()[0]!.digests, JSON.stringify(files));
   }
 
-  /** Of its content alone. */
+  /** The digest of the content only. */
   digestOfContent(file: FollowedFile): string {
     return hash(this.#keys()[0]!.digests, contentOf(file));
   }

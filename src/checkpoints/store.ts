@@ -12,7 +12,7 @@ const SAVED = /^(.+)\.([0-9a-f]{64})$/;
 /** The cluster refers to newly written contents only a moment later. */
 const UNNAMED_MS = 10 * 60_000;
 
-/** What one node keeps of the files that follow resources: their encrypted contents, and how it had them itself. */
+/** One node's store of checkpoint files: encrypted contents, and their last local state. */
 export class CheckpointStore {
   readonly #directory: string;
   readonly #known: Map<ResourceId, KnownFiles>;

@@ -12,7 +12,7 @@ import { readFiles, statOf } from "./read.ts";
 const KEPT_MAX = 5;
 
 export interface WriteOptions {
-  /** Of these alone, whatever else was saved. */
+  /** Only these paths, even if others were saved. */
   readonly paths: readonly string[];
   /** Whether the file is as it was when this node last had the files, which means that it has no local changes. */
   readonly isKnown: (file: FollowedFile) => boolean;
@@ -110,7 +110,7 @@ async function keep(path: string, at: Date): Promise<string> {
   return free;
 }
 
-/** What holds something that is kept, or a socket, stays. */
+/** Removes empty directories. One that holds a backup or a socket stays. */
 async function removeEmpty(path: string): Promise<void> {
   await rmdir(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST") throw error;

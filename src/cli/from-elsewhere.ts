@@ -8,7 +8,7 @@ export interface Known {
   readonly words: string;
   /** The equivalent Muster commands, if any. */
   readonly commands: readonly string[];
-  /** What is different, or why there is none. */
+  /** How the equivalent differs, or why there is none. */
   readonly note: string;
 }
 

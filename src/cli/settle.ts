@@ -139,7 +139,7 @@ class Failures {
   }
 }
 
-/** Those of the role that the command is about; of all roles if it is about a node or the cluster. */
+/** Events of the role that the command is about; of all roles if it is about a node or the cluster. */
 async function eventsSince(
   client: ClusterClient,
   { noun, name, at }: Sent,

@@ -11,7 +11,7 @@ import type { OwnType } from "./own-type.ts";
 const LOOK_MS = 500;
 const RELOAD_LIMIT_MS = 70_000;
 
-/** What the role runs: a resource of this type. @param words NAME=VALUE */
+/** The role's main resource, of this type: a resource of this type. @param words NAME=VALUE */
 export async function partOfType(file: string, words: readonly string[]): Promise<RolePart & OwnType> {
   const own = await loadOwnType(file, "--type");
   const { properties, privateProperties = {} } = valuesFor(own.record, words);

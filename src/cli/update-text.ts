@@ -17,7 +17,7 @@ const DOING: Readonly<Partial<Record<UpdatePhase, string>>> = {
 const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const minute = (wallMs: number): string => moment(wallMs).slice(0, 16);
 
-/** What the node is doing or waiting for, or what came of it, in one line. */
+/** The node's activity, wait or result, in one line. */
 export function detailsOf(node: NodeUpdateView): string {
   const { phase, waitsFor, activity, note, restarts, restarted } = node;
   if (waitsFor !== null) return `waits: ${waitsFor}`;

@@ -7,7 +7,7 @@ import { writeSize } from "../model/sizes.ts";
 
 /** From `--copy NODE:DEVICE` and what the nodes see to the copies of a replicated disk. Asks nothing. */
 
-/** What the nodes see, and the cluster disks that there are. */
+/** The devices of all nodes, and the existing cluster disks. */
 export interface Scan {
   readonly nodes: readonly DisksOfNode[];
   readonly disks: readonly DiskView[];

@@ -46,7 +46,7 @@ export async function createRole(client: Sender, role: NewRole, signal?: AbortSi
   }
 }
 
-/** What only an administrator can decide about a service that Muster knows. */
+/** Advice on decisions that a known service leaves to the administrator. */
 export function adviceOn({ name, part }: NewRole): readonly string[] {
   const values = part?.privateProperties ?? {};
   if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];

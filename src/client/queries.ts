@@ -111,7 +111,7 @@ export const queries = {
 export type QueryName = keyof typeof queries;
 export type AnswerOf<Name extends QueryName> = (typeof queries)[Name] extends Query<infer Answer> ? Answer : never;
 
-/** Whatever can ask a cluster: the client of a program, or that of a page. */
+/** A client that can query a cluster, in a program or a page. */
 export interface Asker {
   ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
 }

@@ -9,10 +9,10 @@ import { GroupType } from "../model/states.ts";
 /** The role settings that the administrator specified. */
 type Given = Pick<NewRole, "name" | "address" | "disks" | "volumes">;
 
-/** What a template adds to it. */
+/** The settings that a template adds to a role. */
 export interface Templated extends Pick<NewRole, "instances"> {
   readonly part: RolePart;
-  /** Of the role. */
+  /** Role properties. */
   readonly properties?: PropertyBag;
 }
 

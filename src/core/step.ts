@@ -48,7 +48,7 @@ export interface StepResult {
   readonly changes: readonly DurableRowChange[];
   readonly events: readonly ClusterEvent[];
   readonly ownerChanges: readonly OwnerChange[];
-  /** Of commands only. */
+  /** Set only for commands. */
   readonly outcome: StepOutcome | null;
   /** Commands the state gives rise to: the service of the orderer sends them. */
   readonly requests: readonly CoreRequest[];

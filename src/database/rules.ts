@@ -1,6 +1,6 @@
 import type { DurableWrite } from "./contract.ts";
 
-/** What the store knows of itself between writes; kept in one row and checked when the file is opened. */
+/** The store's counters; kept in one row and checked when the file is opened. */
 export interface Counters {
   promised: number;
   accepted: number;

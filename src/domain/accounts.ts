@@ -28,7 +28,7 @@ export interface AccountWish {
   readonly container: string | null;
 }
 
-/** What {@link claimAccount} will do. */
+/** The plan of {@link claimAccount}. */
 export interface Claim extends Pick<AccountWish, "name" | "mark"> {
   readonly dn: string;
   /** Its userAccountControl when it was checked; null = it does not exist. */

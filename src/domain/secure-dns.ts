@@ -11,7 +11,7 @@ import type { Session } from "./session.ts";
 
 const QUERY_LIMIT_MS = 10_000;
 
-/** What the controller answers, sorted. @throws MusterError MUSTER_DNS_UNREACHABLE */
+/** The addresses that the controller returns, sorted. @throws MusterError MUSTER_DNS_UNREACHABLE */
 export async function registeredAddresses({ controller, domain }: Session, name: string): Promise<string[]> {
   const server = { host: controller.address, port: DNS_PORT };
   const dns = await DnsServer.find(server, domain, AbortSignal.timeout(QUERY_LIMIT_MS));

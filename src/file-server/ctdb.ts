@@ -116,7 +116,7 @@ export class Ctdb {
     return silent.length === 0;
   }
 
-  /** What {@link pingPeers} has found; null = nothing to report. `isFinal` = this instance must stop serving. */
+  /** The result of {@link pingPeers}; null = nothing to report. `isFinal` = this instance must stop serving. */
   whyApart(): { readonly reason: string; readonly isFinal: boolean } | null {
     const plan = readPlan();
     const silentMs = (node: number): number => monotonicMs() - (this.#silent.get(node) ?? Infinity);

@@ -5,7 +5,7 @@ export const RUN_ROOT = "/run/muster-files";
 export interface Layout {
   readonly run: string;
   readonly smbConf: string;
-  /** What its programs see as /etc. */
+  /** The directory that its programs see as /etc. */
   readonly etc: string;
   readonly passwords: string;
   readonly ganeshaConf: string;

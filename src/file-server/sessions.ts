@@ -17,7 +17,7 @@ interface OfProcess {
   readonly server_id: { readonly pid: string; readonly vnn: string };
 }
 
-/** What `smbstatus --json` prints, as far as it is used. */
+/** The part of the output of `smbstatus --json` that is used. */
 export interface SmbStatus {
   readonly sessions: Record<
     string,
@@ -81,7 +81,7 @@ export function matches(session: LocalSession, { client, user, share, file }: Se
   return hasFile && isSame(session.client, client) && isSame(session.user, user) && isSame(session.share, share);
 }
 
-/** What the node that has a file server is asked. */
+/** A request to the owner of a file server. */
 export interface SessionOrder {
   readonly resource: string;
   /** The directories of the shares, by their names in lower case. */

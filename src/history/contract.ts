@@ -60,7 +60,7 @@ export interface HistoryStore {
   list(query: HistoryQuery): Promise<readonly HistoryLine[]>;
   /** null = it is not kept, or no longer. */
   find(id: string): Promise<HistoryEntry | null>;
-  /** What is needed to know the state at a wall time; null = that is before the history begins. */
+  /** The data needed to replay the state at a wall time; null = that is before the history begins. */
   replayable(atMs: number): Promise<Replayable | null>;
   /** The last entry that was handled until then, `epoch.index`; null = that is before the history begins. */
   lastEntry(atMs: number): Promise<string | null>;

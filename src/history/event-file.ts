@@ -50,7 +50,7 @@ export class EventFile {
     }
   }
 
-  /** Those that followed from an entry whose events are known already are left out. */
+  /** Skips the events of entries that are already recorded. */
   record(events: readonly ClusterEvent[]): void {
     if (events.length === 0) return;
     const known = this.#database.prepare("SELECT 1 FROM events WHERE epoch = ? AND place = ? LIMIT 1");

@@ -78,7 +78,7 @@ function inOrder(events: readonly ClusterEvent[]): ClusterEvent[] {
   return [...events].sort(compareEvents).map((event) => (isOwnEvent(event.id) ? event : ofLog[next++]!));
 }
 
-/** Those that were asked for, oldest first. */
+/** The events that match the query, oldest first. */
 export function selectEvents(events: readonly ClusterEvent[], query: EventQuery): ClusterEvent[] {
   const found = inOrder(events.filter((event) => fits(event, query)));
   return query.after === undefined ? found.slice(-query.limit) : found.slice(0, query.limit);

@@ -101,7 +101,7 @@ export class HistoryFile {
     return lines.reverse();
   }
 
-  /** What was ordered to each role in its time, oldest first. Times that overlap are read together. */
+  /** The orders sent to each role in its time range, oldest first. Times that overlap are read together. */
   orders(wanted: readonly RoleInTime[]): ReadonlyMap<string, readonly OrdersOfEntry[]> {
     const found = new Map<string, OrdersOfEntry[]>(wanted.map(({ group }) => [group, []]));
     const read = this.#database.prepare(

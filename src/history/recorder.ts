@@ -58,7 +58,7 @@ function kindOf(input: CoreInput): string {
   return input.kind === "command" ? input.command.verb : input.kind;
 }
 
-/** What the sentence about an entry speaks of; later it may have another name, or be gone. */
+/** The names of the objects in an entry, which may later be renamed or deleted. */
 function namesIn(input: CoreInput, { tables }: ClusterState): Record<string, string> {
   const nodes = "from" in input ? [input.from] : input.kind === "view" ? input.members : [];
   if (input.kind === "command" && input.command.verb === "checkpoint.record")

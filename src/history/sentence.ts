@@ -14,7 +14,7 @@ const stateWords: Readonly<Record<ReportedState, string>> = {
   incoming: "is ready to receive a migration",
 };
 
-/** What happened, in a sentence: that of the first event, or one for the input. */
+/** Summarizes an entry by its first event, or else by its input. */
 export function sentenceOf(entry: HistoryEntry): string {
   const { events, refusal } = entry.decision;
   const [first] = events;

@@ -27,7 +27,7 @@ export interface HistoryOptions {
 
 /** Entries that come together go over together. */
 const GATHER_MS = 50;
-/** What wakes the thread is often a failover, which has the processor first. */
+/** A failover often wakes the thread, and should get the processor first. */
 const WAKE_MS = 500;
 const REST_MS = 15_000;
 const ANSWER_MS = 10_000;

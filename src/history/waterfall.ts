@@ -10,16 +10,16 @@ export interface FailoverQuery {
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
   readonly group?: string | undefined;
-  /** Of the event that decided it: this one alone. */
+  /** Selects one failover, by the id of the event that decided it. */
   readonly id?: string | undefined;
   readonly limit: number;
 }
 
-/** What a node remembers of one change of owner. */
+/** A node's records of one change of owner. */
 export interface FailoverTraces {
   /** "It fails over", "it moves". */
   readonly decision: ClusterEvent;
-  /** What it followed from; null = nothing, or it is no longer known. */
+  /** The event that caused it; null = nothing, or it is no longer known. */
   readonly cause: ClusterEvent | null;
   /** How long the lost node had been silent; null = no reachable node measured it. */
   readonly silence: ClusterEvent | null;
@@ -44,7 +44,7 @@ export interface OrdersOfEntry {
 const { NodeDown, GroupOnline, ResourceOnline, ResourceOffline, ResourceFailed, GroupFailover } = EventCatalogue;
 const ENDS = new Set<number>([ResourceOnline.code, ResourceOffline.code, ResourceFailed.code]);
 
-/** What took the time of a failover or move. What is not known is null, and no step is made up. */
+/** The timing of a failover or move. Unknown values are null, and no step is invented. */
 export function waterfall(traces: FailoverTraces): Failover {
   const { decision, cause, silence, before, events } = traces;
   const ofNode = cause?.code === NodeDown.code ? silenceAndView(decision, silence) : [];
@@ -140,7 +140,7 @@ function waitBefore(
   return [{ what: isLoss && hasTakeoverWaits === true ? "lease" : "wait", resource: null, fromMs, untilMs }];
 }
 
-/** What several nodes remember of the same changes: of each, from the one that knows most of it. Oldest first. */
+/** Merges the failovers of several nodes, keeping the most complete record of each. Oldest first. */
 export function mergeFailovers(known: readonly (readonly Failover[])[], limit: number): Failover[] {
   const best = new Map<string, Failover>();
   for (const one of known.flat()) {

@@ -57,7 +57,7 @@ export function parseAddress(address: string): Endpoint {
   });
 }
 
-/** Whom to believe; without an authority of its own, those the system trusts. */
+/** The authorities to trust: the configured one, or else the system's. */
 function trust(): { readonly trust?: Trust } {
   const authority = knownAuthority();
   return authority === null ? {} : { trust: { authority } };

@@ -4,7 +4,7 @@ import type { OwnCopy } from "../service/directory/own-copy.ts";
 import { askOthers } from "./known-addresses.ts";
 import type { OwnConfiguration } from "./known-addresses.ts";
 
-/** With which data a forced start would continue, and what is known of newer data. */
+/** The data that a forced start would use, and any evidence of newer data. */
 export interface DataAtHand {
   readonly own: OwnCopy | null;
   /** Other nodes whose services answer, although they are assumed to be down. */

@@ -5,7 +5,7 @@ import { claimService, ownMembership } from "./service-control.ts";
 import type { StartHow } from "./service-control.ts";
 import { keepUntilInView, takeStartOnce } from "./start-once.ts";
 
-/** What `muster service run` becomes: the Cluster Service without the command. `service run DIRECTORY [HOW]`. */
+/** The entry point of `muster service run DIRECTORY [HOW]`: the Cluster Service without the command line. */
 try {
   const [directory = "", how] = process.argv.slice(4);
   await serve(directory, how as StartHow);

@@ -73,7 +73,7 @@ export function forgetStartOnce(directory: string): void {
   }
 }
 
-/** That a node may only join is over when it has been in a view, or when it is stopped in good order. */
+/** Keeps the join-only restriction until the node has been in a view, or stops cleanly. */
 export function keepUntilInView(directory: string, observer: NodeObserver | null): NodeObserver {
   let end = (): void => undefined;
   return {

@@ -333,7 +333,7 @@ function isSame(left: string, right: string): boolean {
   return one.length === other.length && timingSafeEqual(one, other);
 }
 
-/** That the client has the key of its certificate, the handshake has proven. */
+/** The handshake has proven that the client has the key of its certificate. */
 function fingerprintOf(connection: Partial<TLSSocket>): string | null {
   if (connection.encrypted !== true) return null;
   const { fingerprint256 } = connection.getPeerCertificate!() as { readonly fingerprint256?: string };

@@ -294,7 +294,7 @@ export class Lab {
     await lan.setPlugged(address.port, !state.unplugged);
   }
 
-  /** What the switch drops now, and what was done to cables. */
+  /** The current faults of the switch and cables. */
   async damage(): Promise<{
     readonly cuts: readonly Drop[];
     readonly cables: readonly ({ readonly host: string; readonly network: string } & CableState)[];

@@ -1,7 +1,7 @@
 import { invalid } from "../model/errors.ts";
 import { hostNotFound, networkNotFound } from "./errors.ts";
 
-/** What a lab consists of, worked out from its options: names and addresses. Pure. */
+/** The plan of a lab, derived from its options: names and addresses. Pure. */
 
 export interface NetworkOptions {
   readonly name: string;

@@ -71,7 +71,7 @@ export function diskFiles(record: LabRecord, host?: string): readonly string[] {
   return diskNames(record).map((name) => join(record.stateRoot, `${prefix}${name}.img`));
 }
 
-/** What was done to a host's cables; it is done again when the host is switched on. */
+/** The faults of a host's cables, which are applied again at power-on. */
 export interface CableState {
   readonly unplugged: boolean;
   readonly delayMs: number | null;

@@ -22,7 +22,7 @@ echo 0 > "$groups/$GROUP/cgroup.procs"
 exec unshare --cgroup sh -c "$SYSTEMD" muster-lab "$number"
 `;
 
-/** What follows when the host is in a group of its own. Parameter: its number on the machine. */
+/** Boots a host that is already in its own control group. Parameter: its number on the machine. */
 export const SYSTEMD_BOOT_SCRIPT = `
 set -eu
 umount -n -R -l /sys/fs/cgroup

@@ -55,7 +55,7 @@ export function sendActiveIfAccepted(state: LogState): void {
   send(state, { kind: "entries", epoch: install.epoch, entries: [entry], hash: null });
 }
 
-/** What is out of the ordinary about a view. */
+/** Remarks on anything unusual about a view. */
 function remarksOf(state: LogState, { install, waits }: Installing): Partial<ViewInput> {
   const { takeoverWaitMs, permitWaitMs } = timesOf(state);
   const { build } = state.options;

@@ -16,7 +16,7 @@ export function decodeMessage(bytes: Uint8Array): LogMessage {
   return value;
 }
 
-/** What the state machine is given of an entry: new votes are input as well. */
+/** The state machine's input for an entry: new votes are input as well. */
 export function payloadOf(body: EntryBody): string {
   return body.type === "input" ? body.payload : JSON.stringify({ kind: "weights", weights: body.weights });
 }

@@ -194,7 +194,7 @@ export function onTakeoverWaits(state: LogState, epoch: number, waits: readonly 
   sendAccept(state, installing);
 }
 
-/** What run-time state this node starts the view with: its own, an empty one, or the orderer's. */
+/** Chooses the run-time state with which this node starts the view: its own, an empty one, or the orderer's. */
 function prepareRuntime(state: LogState, installing: Installing): void {
   const wanted = installing.install.runtime;
   if (wanted === null) {

@@ -20,7 +20,7 @@ import type {
   RuntimePosition,
 } from "./types.ts";
 
-/** All that the log knows. Only `log.ts` and the modules it calls change it, inside one step. */
+/** The complete state of the log. Only `log.ts` and the modules it calls change it, inside one step. */
 export interface LogState {
   readonly options: LogOptions;
   readonly entries: EntryStore;
@@ -41,7 +41,7 @@ export interface LogState {
   lineage: Lineage;
   /** Clock of the first input: the start of this incarnation. */
   startedAtMs: number | null;
-  /** What this incarnation was started with; "force" and "prevent" are over once it has been in a view. */
+  /** The start mode of this incarnation; "force" and "prevent" are over once it has been in a view. */
   start: "force" | "prevent" | "normal";
 
   engineMembers: readonly Member[];
@@ -119,7 +119,7 @@ export interface Installing {
   readonly accepts: Set<NodeId>;
   /** Newest takeover waits that the ACCEPTs reported, the longest of each node. */
   waits: readonly TakeoverWait[];
-  /** What this node knows of those that were left out; null = it has been asked, and has not answered. */
+  /** This node's takeover waits for the excluded nodes; null = it has been asked, and has not answered. */
   ownWaits: readonly TakeoverWait[] | null;
   isDurable: boolean;
   activeSent: boolean;
@@ -399,7 +399,7 @@ export interface Thrift {
   rounds: number;
   /** The members of the last quorum, and the orderer. The same array for as long as they are the same. */
   quick: readonly NodeId[];
-  /** What the other members have not been sent yet. */
+  /** Entries not yet sent to the other members. */
   owed: { readonly sentTo: readonly NodeId[]; readonly entries: LogEntry[] } | null;
   /** When entries last carried the commit index. */
   toldAtMs: number;

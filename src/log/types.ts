@@ -10,14 +10,14 @@ export interface RuntimePosition {
   readonly index: number;
 }
 
-/** Who asked, and the number of the request; later requests of one incarnation have higher numbers. */
+/** The sender and number of a request; later requests of one incarnation have higher numbers. */
 export interface Origin {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly number: number;
 }
 
-/** What an entry carries: input for the core, or new vote weights (which are the log's own). */
+/** The content of an entry: input for the core, or new vote weights (which are the log's own). */
 export type EntryBody =
   | { readonly type: "input"; readonly payload: string }
   | { readonly type: "weights"; readonly weights: Weights };
@@ -41,7 +41,7 @@ export interface LogTag {
   readonly lastEntryEpoch: number;
 }
 
-/** What a member reports about itself in a formation (rule 2). */
+/** A member's report about itself in a formation (rule 2). */
 export interface MemberState {
   readonly member: Member;
   readonly store: string;
@@ -160,7 +160,7 @@ export interface Exclusion {
   readonly epoch: number;
 }
 
-/** What the proposer decided (rule 6). */
+/** The proposer's decision (rule 6). */
 export interface Install {
   readonly epoch: number;
   readonly base: LogTag;
@@ -233,7 +233,7 @@ export interface FetchedLog {
   readonly copy: LogCopy | null;
 }
 
-/** What the log knows of a copy: everything up to `upTo` is in its rows. */
+/** The log's description of a copy: everything up to `upTo` is in its rows. */
 export interface LogCopy {
   readonly upTo: number;
   /** Epoch of the entry at `upTo`. */
@@ -385,7 +385,7 @@ export interface LogOptions {
 /** The times that follow from the engine's token. */
 export type TokenTimes = Pick<LogOptions, "tickMs" | "detectionMs" | "permitMs" | "takeoverWaitMs" | "permitWaitMs">;
 
-/** What the log finds on the disk at start. */
+/** The state that the log recovers from disk at start. */
 export interface LogRecovery {
   readonly promised: number;
   readonly accepted: number;

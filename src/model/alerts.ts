@@ -7,7 +7,7 @@ import type { Incident } from "./incidents.ts";
 /** Encrypted, an address is a third longer than the API takes. */
 const TARGET_LENGTH_MAX = 4_096;
 
-/** What a management tool subscribed to, with a listener of its own (CIM-XML). */
+/** A management tool's subscription, with its own listener (CIM-XML). */
 export interface Subscription {
   /** The names that the tool gave to its filter and to its listener. */
   readonly filter: string;
@@ -28,7 +28,7 @@ export interface AlertRecord {
   readonly sinceWallMs: number;
   /** The last event that was sent, by its {@link sourceOf}. */
   readonly sent: Readonly<Record<string, EventId>>;
-  /** What was reported and is open, or may return; absent = nothing. */
+  /** Reported incidents that are open or may recur; absent = nothing. */
   readonly incidents?: readonly Incident[];
   /** Absent = an ordinary alert, not the subscription of a management tool. */
   readonly subscription?: Subscription;

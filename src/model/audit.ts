@@ -1,6 +1,6 @@
 /** The audit log: who changed what. It is part of the Cluster Database, so every node has all of it. */
 
-/** Who sent a command. It travels in the command's entry of the log. */
+/** The sender of a command. It travels in the command's entry of the log. */
 export interface Requester {
   /** The name of the user, or "root". */
   readonly who: string;
@@ -23,7 +23,7 @@ export interface AuditEntry extends Omit<Requester, "id"> {
   readonly count: number;
 }
 
-/** What a node records for requests that left no entry of their own: refusals, batches, and actions outside the log. */
+/** The audit record of a request without its own entry: refusals, batches, and actions outside the log. */
 export interface AuditReport extends Omit<AuditEntry, "atMs"> {
   /** {@link Requester.id} of commands among them that may have been recorded before they were refused. */
   readonly refusedIds: readonly string[];

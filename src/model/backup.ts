@@ -24,7 +24,7 @@ export interface RestoreObstacle {
   readonly what: string;
   /** Whole sentences. */
   readonly problem: string;
-  /** What the restore does about it: "not restored", "role 'db' stays offline". */
+  /** How the restore handles it: "not restored", "role 'db' stays offline". */
   readonly outcome: string;
 }
 

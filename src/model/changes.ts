@@ -32,7 +32,7 @@ export interface ObjectChange {
   readonly value: string | null;
 }
 
-/** What one entry of the log changed: the same on every node. */
+/** The changes of one log entry: the same on every node. */
 export interface ClusterChange {
   /** The position in the log. A client that has lost its connection resumes after it, on any node. */
   readonly id: string;
@@ -45,7 +45,7 @@ export interface ClusterChange {
 export interface ChangeFilter {
   readonly objects?: readonly ChangeObject[];
   readonly what?: readonly ChangeKind[];
-  /** Of the object, in any case, or its id. */
+  /** The object's name (case-insensitive) or id. */
   readonly name?: string;
 }
 

@@ -17,7 +17,7 @@ export const CHECKPOINT_KEPT_MAX = 20;
 /** Earlier versions that are kept: the newest ones, and beside them the newest with which the resource worked. */
 export const CHECKPOINT_VERSIONS = { newest: 5, worked: 2 } as const;
 
-/** What the cluster knows of the files of one resource. The files themselves are stored on the disks of the nodes. */
+/** The cluster's record of the files of one resource. The files themselves are stored on the disks of the nodes. */
 export interface CheckpointRecord {
   /** The role's generation when a node last took the files. Reports of earlier generations are rejected. */
   readonly generation: Generation;

@@ -104,7 +104,7 @@ export interface AlertDocument {
 export interface DocumentChanges {
   /** In the order in which they work, each also as it is typed. */
   readonly commands: readonly { readonly command: Command; readonly words: string }[];
-  /** What is there and not in the document, such as "role web". It stays, unless it is to be deleted. */
+  /** Objects that exist but are not in the document, such as "role web". They stay unless deletion is requested. */
   readonly others: readonly string[];
   /** For the roles that the document names: what is configured already, and not in force yet. */
   readonly restartPending?: readonly PendingChange[];

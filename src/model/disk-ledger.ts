@@ -57,7 +57,7 @@ export type DriverChange =
 export type CopyChange =
   /** It has lost its peer and wants to write. */
   | { readonly kind: "alone" }
-  /** What it has seen of both copies after it read `version`. */
+  /** The state of both copies, observed after reading `version`. */
   | { readonly kind: "observed"; readonly version: number; readonly complete: readonly string[] }
   /** Its own copy was up to date after it read `version`, so the other may be initialized. */
   | { readonly kind: "confirm"; readonly version: number }

@@ -42,7 +42,7 @@ export interface DiskSpec {
   readonly driver: DiskDriverName;
   /** The same on every node. */
   readonly id: string;
-  /** What only the driver understands. */
+  /** Driver-specific settings. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
@@ -83,7 +83,7 @@ export function unfencedDiskId(resource: Pick<ResourceRecord, "type" | "privateP
   return disk === null || diskDrivers[disk.driver].fences ? null : disk.id;
 }
 
-/** What an administrator has allowed for the next start of a disk. It is withdrawn when the disk has come online. */
+/** An administrator's consent for the next start of a disk. It is withdrawn when the disk has come online. */
 export interface DiskConsent {
   /** Create the file system, unless it is there: only on an empty disk, or over whatever is on it. */
   readonly format?: "ifEmpty" | "force";
@@ -91,7 +91,7 @@ export interface DiskConsent {
   readonly takeOver?: true;
 }
 
-/** What the cluster keeps about a disk, by its id. */
+/** The cluster's record of a disk, by its id. */
 export interface DiskRecord {
   /** How many claims there have been. */
   readonly claims: number;
@@ -136,7 +136,7 @@ export interface SeenPath {
   readonly state: string;
 }
 
-/** What is on a device. _unknown_ = it has data without a known signature, or could not be read. */
+/** The content of a device. _unknown_ = it has data without a known signature, or could not be read. */
 export type DiskContent =
   | { readonly kind: "empty" }
   | { readonly kind: "unknown" }

@@ -32,7 +32,7 @@ export interface DomainName {
   readonly name: string;
   /** null = it is the name of the cluster. */
   readonly role: string | null;
-  /** Those that are online; none = the records stay as they are. */
+  /** The online addresses; none = the records stay as they are. */
   readonly addresses: readonly string[];
   readonly ttlS: number;
 }
@@ -66,7 +66,7 @@ export interface NameRequest {
   readonly ou?: string | undefined;
 }
 
-/** What a command did in the domain, or would do. */
+/** The result or plan of a domain command. */
 export interface DomainOutcome {
   /** The distinguished name of the computer object; "" = the domain was not asked. */
   readonly object: string;

@@ -56,7 +56,7 @@ export class MusterError extends Error {
     return next === undefined ? fillCommands(ErrorCatalogue[this.code].next, this.details) : String(next);
   }
 
-  /** What happened and what helps, where there is space for one text only. */
+  /** The message and the advice as one text. */
   get sentences(): string {
     return `${/[.!?]$/.test(this.message) ? this.message : `${this.message}.`} ${this.next}`;
   }
@@ -98,7 +98,7 @@ export class MusterError extends Error {
   }
 }
 
-/** What is wrong with an argument. `field` names it, and `problem` continues "field: …". */
+/** An error for an invalid argument. `field` names it, and `problem` continues "field: …". */
 export function invalid(field: string, problem: string): MusterError {
   return new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem });
 }

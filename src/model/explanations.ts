@@ -70,7 +70,7 @@ export interface ExplainedNode {
   /** Whether it has checked, within the last minute, that it could start the role as it is configured now. */
   readonly isChecked: boolean;
   readonly isOwner: boolean;
-  /** What keeps the role from it; null = nothing. */
+  /** Why the node cannot host the role; null = it can. */
   readonly obstacle: ObstacleCode | null;
   /** Why not, or why it comes where it does in the order. */
   readonly reason: string;
@@ -112,7 +112,7 @@ export interface PlannedState {
   readonly isAnyway?: boolean;
 }
 
-/** What would happen if every resource starts and stops as ordered, except where its node is known not to be ready. */
+/** The outcome if every resource starts and stops as ordered, except where its node is known not to be ready. */
 export interface Plan {
   /** Every change of owner, in order. */
   readonly moves: readonly PlannedMove[];

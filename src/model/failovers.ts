@@ -74,7 +74,7 @@ export function totalMs({ beganMs, onlineMs }: Pick<Failover, "beganMs" | "onlin
 /** A lease that only an address is under runs out sooner. */
 const LONG_LEASE_MS = 3_000;
 
-/** What would make the next one shorter; null = nothing that this one shows. */
+/** Advice for a shorter failover; null = this one suggests none. */
 export function advice(failover: Pick<Failover, "steps">): string | null {
   const hasAddress = failover.steps.some(({ what }) => what === "address");
   if (!hasAddress || (stepMs(failover, "lease") ?? 0) < LONG_LEASE_MS) return null;

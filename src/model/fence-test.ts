@@ -8,7 +8,7 @@ export interface FenceTrial {
   readonly fenced: string;
   /** The node that took the disk from it. */
   readonly by: string;
-  /** What became of the fenced node's write. */
+  /** The result of the fenced node's write. */
   readonly outcome: (typeof FENCE_OUTCOMES)[number];
   /** A clause; "" = there is nothing to add. */
   readonly detail: string;

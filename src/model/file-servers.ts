@@ -23,7 +23,7 @@ export const EVERYONE = "everyone";
 export const STATE_FOLDER = ".file-server";
 /** The group that owns the files of SMB shares. Local users and groups have the numbers after it. */
 export const SHARE_GROUP_ID = 70_000;
-/** Of shares, users and groups together, including those that were removed. */
+/** Shares, users and groups count together, including removed ones. */
 export const ID_MAX = 9_999;
 /** For each of the three lists. */
 export const ENTRIES_MAX = 256;
@@ -56,7 +56,7 @@ export interface ShareGroup {
   readonly id: number;
 }
 
-/** What can change while a file server runs. */
+/** The settings that can change while a file server runs. */
 export interface ShareConfiguration {
   readonly shares: readonly Share[];
   readonly users: readonly ShareUser[];
@@ -267,7 +267,7 @@ export function digestOf(values: PropertyBag): string {
   return printHash(hashText(JSON.stringify(["Shares", "Users", "Groups"].map((name) => values[name] ?? []))));
 }
 
-/** What a server confirms, as the memo of its resource. */
+/** A server's confirmation, stored as the memo of its resource. */
 export interface Confirmation {
   readonly digest: string;
   /** The highest id that it, or an earlier server on its disk, has had. Only a later share gets a new directory. */

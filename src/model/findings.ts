@@ -1,6 +1,6 @@
 import type { NodeId } from "./identifiers.ts";
 
-/** What a node can find out about itself; each at most once at a time. */
+/** Problems that a node can detect in itself; each at most once at a time. */
 export const FINDING_CODES = [
   "witness",
   "disk",
@@ -44,7 +44,7 @@ export const CLOCK_DIFFERS_MS = 5_000;
 /** Texts may hold output of a program or the system. */
 export const FINDING_TEXT_MAX = 1_000;
 
-/** What a node did, or would do, so that services of roles are started by the cluster alone. */
+/** A fix, done or planned, that leaves starting a role's service to the cluster. */
 export interface UnitFix {
   readonly node: string;
   readonly commands: readonly string[];

@@ -6,7 +6,7 @@ export interface HealthLine {
   readonly command: string | null;
 }
 
-/** What a single loss would take with it. */
+/** The effect of a single failure. */
 export interface RiskLine extends HealthLine {
   /** Accepts it, so that it is no longer reported. */
   readonly accept: string;
@@ -19,7 +19,7 @@ export interface RiskLine extends HealthLine {
 export const healthLevels = ["broken", "atRisk", "checking", "well"] as const;
 export type HealthLevel = (typeof healthLevels)[number];
 
-/** What single losses would do to the cluster. */
+/** The cluster's single points of failure. */
 export interface Risks {
   readonly risks: readonly RiskLine[];
   /** How many more there are that an administrator has accepted. */

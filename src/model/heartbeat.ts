@@ -2,7 +2,7 @@ import { MusterError } from "./errors.ts";
 import { clusterProperties } from "./properties.ts";
 import type { Weights, WeightsInForce } from "./votes.ts";
 
-/** What Windows' heartbeat properties mean here: the token of the engine, and when a silent node is missed. */
+/** The meaning of Windows' heartbeat properties: the token of the engine, and when a silent node is missed. */
 
 /** "Roles continue through a cut of the network of up to 500 ms. …": beside how soon a silent node is detected. */
 export function cutText({ survivedMs, endedMs }: CutView): string {
@@ -66,7 +66,7 @@ export interface HeartbeatToken {
   readonly boundedFromMs: number | null;
 }
 
-/** What a cut of the network does to the roles of a node that hears no majority. */
+/** The effect of a network cut on the roles of a node that hears no majority. */
 export interface CutView {
   /** A shorter outage changes nothing. */
   readonly survivedMs: number;
@@ -174,7 +174,7 @@ function formerTokensOf(weights: WeightsInForce): number[] {
   return weights.flatMap(({ formerTokenMs }) => (formerTokenMs === undefined ? [] : [formerTokenMs]));
 }
 
-/** What other weights take over: a change of the votes changes no token. */
+/** The tokens that carry over to new weights: a change of the votes changes no token. */
 export function tokensIn({
   tokenMs,
   formerTokenMs,

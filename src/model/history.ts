@@ -17,7 +17,7 @@ export interface HistoryEntry {
   readonly names?: Readonly<Record<string, string>>;
 }
 
-/** What the core made of it. */
+/** The core's decision. */
 export interface Decision {
   readonly events: readonly ClusterEvent[];
   readonly orders: readonly {
@@ -54,7 +54,7 @@ export type PastExplanation = Explanation | ResourceExplanation | NodeExplanatio
 export interface PastView {
   readonly atMs: number;
   readonly node: string;
-  /** That node had no majority then: what is shown is the last it knew. null = it had one. */
+  /** Since when the node had no majority, so that its last known state is shown; null = it had one. */
   readonly noMajoritySinceMs: number | null;
   /** When its service was started again, if nothing is known between the moment and then; null = it ran on. */
   readonly restartedMs: number | null;
@@ -63,7 +63,7 @@ export interface PastView {
   readonly cluster: ClusterView;
   readonly nodes: readonly NodeView[];
   readonly groups: readonly GroupView[];
-  /** Of what was asked for. */
+  /** The explanation of the requested object. */
   readonly why: PastExplanation | null;
 }
 

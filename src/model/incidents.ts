@@ -72,7 +72,10 @@ export interface IncidentKey {
   readonly subject: string;
 }
 
-/** What one alert has reported. It is in the configuration, so that another node can continue. Times are wall times. */
+/**
+ * An incident that an alert has reported. It is in the configuration, so that another node can continue. Times are
+ * wall times.
+ */
 export interface Incident extends IncidentKey {
   /** The event that was reported first. Incidents that began together share it. */
   readonly id: EventId;

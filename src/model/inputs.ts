@@ -15,7 +15,7 @@ import type { TakeoverWait, Weights } from "./votes.ts";
 export type { DatabaseOperation } from "./commands/cluster.ts";
 export type { Command, CommandOf, MoveFlags } from "./commands/index.ts";
 
-/** What the log stamps on every entry before the core sees it. Time comes from here and nowhere else. */
+/** The stamp that the log puts on every entry before the core sees it. Time comes from here and nowhere else. */
 export interface Stamp {
   readonly epoch: number;
   readonly index: number;
@@ -233,7 +233,7 @@ export interface ReportedStatus {
   readonly busy?: boolean;
   /** It still runs, and its last health check failed. */
   readonly checkFailed?: boolean;
-  /** What its type wants to know at its next start, on any node. */
+  /** Data that its type needs at the next start, on any node. */
   readonly memo?: string;
   /** The newest warning since it was started. */
   readonly warning?: ResourceWarning;
@@ -283,7 +283,7 @@ export interface InventoryInput {
   readonly resources: readonly InventoryItem[];
   /** The hold of which this node knows that it is over: it runs its roles under a lease again. */
   readonly holdOver?: number;
-  /** What its service runs. */
+  /** The release of its service. */
   readonly release?: Release;
 }
 

@@ -27,7 +27,7 @@ export interface KeyRotation {
   readonly lastRemovalMs: number;
 }
 
-/** What a node reports to the log. A step that no longer fits the rotation changes nothing. */
+/** A rotation step that a node reports to the log. A step that no longer fits the rotation changes nothing. */
 export type KeyStep =
   | { readonly kind: "identify"; readonly node: NodeId; readonly machine: string }
   | { readonly kind: "propose"; readonly number: number; readonly id: string; readonly generation: number }
@@ -37,7 +37,7 @@ export type KeyStep =
   | { readonly kind: "reseal"; readonly values: readonly (readonly [string, string])[] };
 
 export interface KeysView {
-  /** Of the newest rotation; 0 = there has been none. */
+  /** The number of the newest rotation; 0 = there has been none. */
   readonly rotation: number;
   readonly phase: KeyPhase;
   /** Members that have not completed the phase. */
@@ -46,7 +46,7 @@ export interface KeysView {
   readonly behind: readonly string[];
 }
 
-/** What happens in each phase, for people. */
+/** A description of each phase. */
 export const KEY_PHASE_WORDS: Readonly<Record<KeyPhase, string>> = {
   requested: "new keys are being made",
   distributing: "the nodes fetch the new keys",

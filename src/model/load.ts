@@ -1,6 +1,6 @@
 import type { ResourceId } from "./identifiers.ts";
 
-/** What a node has for virtual machines, and what it has measured. Processor time is in thousandths of a processor. */
+/** A node's capacity for virtual machines, and its measured load. Processor time is in thousandths of a processor. */
 export interface LoadReport {
   readonly memoryMib: number;
   readonly processors: number;

@@ -13,7 +13,7 @@ export interface MachinePlan {
   readonly images: readonly NewImage[];
 }
 
-/** What the caller has chosen with the help of the nodes, or by chance. */
+/** Values that the caller has chosen, from the nodes' reports or at random. */
 export interface Choices extends Pick<MachineSpec, "uuid" | "machineType" | "cpuModel" | "stateDirectory"> {
   /** Returns an address that no machine has. */
   readonly newMac: () => string;

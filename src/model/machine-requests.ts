@@ -4,7 +4,7 @@ import type { PendingChange } from "./restart-pending.ts";
 import type { ResourceState } from "./states.ts";
 import type { ReasonView } from "./views.ts";
 
-/** What `muster vm` asks of the API, and what the API asks of the nodes for it. */
+/** Requests from `muster vm` to the API, and from the API to the nodes. */
 
 export interface MachineView {
   /** The name of its role. */
@@ -22,7 +22,7 @@ export interface MachineView {
   readonly problem: string | null;
 }
 
-/** What every request that changes a machine may have. */
+/** Options of every request that changes a machine. */
 export interface MachineOptions {
   /** Continue although some nodes could not run the machine. */
   readonly force?: boolean;
@@ -90,7 +90,7 @@ export interface MachineImport extends MachineOptions {
   readonly cpuModel?: string;
 }
 
-/** What was done, or what a dry run would do. */
+/** The result, or the plan of a dry run. */
 export interface MachineOutcome {
   readonly name: string;
   /** Each in the imperative: "Create the disk …". */
@@ -121,11 +121,11 @@ export interface NewImage {
     | { readonly kind: "seed"; readonly files: Readonly<Record<string, string>> };
 }
 
-/** What a node's QEMU can run. */
+/** The capabilities of a node's QEMU. */
 export interface MachineSupport {
   readonly hasKvm: boolean;
   readonly machineTypes: readonly string[];
-  /** Those that miss no feature. */
+  /** Models whose features are all available. */
   readonly cpuModels: readonly string[];
 }
 

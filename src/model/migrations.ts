@@ -10,7 +10,7 @@ export type StopMode = (typeof STOP_MODES)[number];
 
 export const TICKET_LENGTH_MAX = 500;
 
-/** What the source reports about its newest migration. */
+/** The source's status of its newest migration. */
 export interface SendingStatus {
   /** The generation of the copy on the target. */
   readonly attempt: number;

@@ -29,7 +29,7 @@ export interface NewRole {
   /** Shared volumes that it uses, beside those whose paths occur in what it runs. */
   readonly volumes?: readonly string[];
   readonly part: RolePart | null;
-  /** What it runs is watched there, and a program gets it as PORT. */
+  /** The port for the health check. A program gets it as PORT. */
   readonly port: number | null;
   /** Also when no node can run it. */
   readonly force?: boolean;

@@ -191,14 +191,14 @@ export interface ProviderRecord {
   readonly isOnline: boolean;
 }
 
-/** What a cluster knows of a resource type: enough to check properties without loading its code. */
+/** The cluster's record of a resource type: enough to check properties without loading its code. */
 export interface ResourceTypeRecord {
   readonly name: string;
   readonly description: string;
   /** Values that differ from the defaults of {@link import("./properties.ts").resourceTypeProperties}. */
   readonly properties: PropertyBag;
   readonly privateProperties: PropertyTable;
-  /** What keeps two nodes from running it at once, where the engine spans machines; absent = its process alone. */
+  /** The protection against two owners, where the engine spans machines; absent = its process alone. */
   readonly protection?: ProtectionClass;
 }
 

@@ -41,7 +41,7 @@ export interface OperationRecord {
   readonly node: string | null;
   /** For a migration: which one of its machine it is. */
   readonly attempt?: number;
-  /** What it does, without a full stop. */
+  /** A description of the operation, without a full stop. */
   readonly title: string;
   readonly status: (typeof OPERATION_STATUSES)[number];
   readonly beganAtWallMs: number;
@@ -73,7 +73,7 @@ export interface OperationView extends Omit<OperationRecord, "resource" | "attem
   /** Its name; null = there is none, or it was deleted. */
   readonly resource: string | null;
   readonly isCancellable: boolean;
-  /** What it waits for, as a clause; null = nothing that the cluster knows of. */
+  /** The reason for waiting, as a clause; null = none is known. */
   readonly waitsFor: string | null;
   /** null = not known, or it has finished. */
   readonly progress: OperationProgress | null;

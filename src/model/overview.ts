@@ -31,14 +31,14 @@ export interface OverviewView {
 /** The updates that are streamed to consoles. */
 export interface OverviewNews {
   readonly overview: OverviewView;
-  /** What has changed, also of objects that are not in an overview; null = anything may have. */
+  /** The changes, including those of objects outside the overview; null = anything may have changed. */
   readonly changes: readonly ObjectChange[] | null;
 }
 
 interface Glance {
   readonly id: string;
   readonly name: string;
-  /** What the node that answers knew last, when it cannot know how it is now; null = it knows. */
+  /** The last known state, if the responding node cannot know the current one; null = it knows. */
   readonly lastState: string | null;
   readonly reason: string;
   /** The one command that helps, where something is wrong. */

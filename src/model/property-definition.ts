@@ -12,7 +12,7 @@ export interface PropertyDefinition {
   readonly maximum?: number;
   /** A number outside the range that is allowed as well: "unset". */
   readonly unset?: number;
-  /** What people write and see for 4294967295, such as "never"; absent = "unset". */
+  /** The word that stands for 4294967295, such as "never"; absent = "unset". */
   readonly unsetWord?: string;
   /** Allowed strings. */
   readonly oneOf?: readonly string[];

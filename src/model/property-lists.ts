@@ -41,7 +41,7 @@ export function writeList(items: readonly string[]): string {
   return items.map((item, at) => escape(item, at === items.length - 1)).join(",");
 }
 
-/** What identifies an item: in a list of NAME=VALUE, such as Environment, its name. */
+/** The identity of an item: in a list of NAME=VALUE, such as Environment, its name. */
 function identityOf({ secret }: PropertyDefinition, item: string): string {
   return secret === "byName" ? item.split("=", 1)[0]! : item;
 }

@@ -3,7 +3,7 @@ import type { DiskSpec, SeenDisk } from "./disks.ts";
 /** How a cluster disk names a Ceph RBD image (docs/how-to/ceph.md). */
 
 export const RBD_PREFIX = "rbd:";
-/** Of a new image. */
+/** Size limits of a new image. */
 export const IMAGE_BYTES = { min: 16 * 1024 ** 2, max: 512 * 1024 ** 4 } as const;
 
 export type ImageName = Pick<DiskSpec, "id" | "settings">;
@@ -42,7 +42,7 @@ export function rbdImageOf({ id, settings }: ImageName): RbdImage {
   return { pool, name, path: `${pool}/${name}`, user, configuration: conf, timeoutSeconds: Number(timeout) };
 }
 
-/** What a node is asked to do with an image. */
+/** An image operation for a node. */
 export type ImageOrder = ImageName &
   (
     | { readonly action: "inspect" }
@@ -52,7 +52,7 @@ export type ImageOrder = ImageName &
 export interface ImageAnswer {
   /** Why it failed, as a clause with the next step; null = it succeeded. */
   readonly problem: string | null;
-  /** What an inspection has found. */
+  /** The result of an inspection. */
   readonly disk: SeenDisk | null;
   /** Clauses with the next step. */
   readonly warnings: readonly string[];

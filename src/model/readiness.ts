@@ -20,7 +20,7 @@ export interface ReadinessProblem {
   readonly isUnknown?: true;
 }
 
-/** What a node has checked. It is sent only when it changes: a check that is overdue becomes a problem. */
+/** The results of a node's checks. It is sent only when it changes: a check that is overdue becomes a problem. */
 export interface ReadinessReport {
   /** Digest of the configuration of all resources, if it has checked each of them; null = it has not finished. */
   readonly checked: string | null;
@@ -34,7 +34,7 @@ export interface ReadinessView {
   readonly isChecked: boolean;
   /** Age of its oldest result; null = the node does not answer, or has no result yet. */
   readonly ageMs: number | null;
-  /** Those of a node that is down are the last that it reported. */
+  /** For a node that is down, the last reported problems. */
   readonly problems: readonly {
     readonly role: string;
     readonly resource: string;

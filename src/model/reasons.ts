@@ -88,7 +88,7 @@ export const reasonRules = {
   ],
 } as const;
 
-/** What keeps a role from a node. What is compared is the word; the sentence beside it is for people. */
+/** Reasons why a node cannot host a role. Logic compares the code; the sentence is for display. */
 export const obstacleCodes = [
   "notPossibleOwner",
   "down",

@@ -221,7 +221,9 @@ export function hasClientAddress(type: string): boolean {
   return builtInResourceTypes.some((one) => one.name === type && one.clientAddress !== undefined);
 }
 
-/** What no other resource of the type may have, in lower case; null = the type has nothing of the kind. */
+/**
+ * The value that must be unique among resources of the type, in lower case; null = the type has nothing of the kind.
+ */
 export function uniqueValueOf({ unique }: Pick<BuiltInResourceType, "unique">, values: PropertyBag): string | null {
   if (unique === undefined) return null;
   return unique

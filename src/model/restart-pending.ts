@@ -4,7 +4,7 @@ import { healthCheckProperties } from "./properties/health-checks.ts";
 import type { PropertyDefinition } from "./property-definition.ts";
 import { quoteWord } from "./quote.ts";
 
-/** What is configured, compared with what is running. */
+/** Compares the configured values with the running ones. */
 
 /** A setting before and after a change, as people write it. Secrets are hidden. */
 export interface SettingChange {

@@ -9,7 +9,7 @@ export interface ServiceTemplate {
   readonly settings: PropertyBag;
   /** It has data that a role on another node needs, and Muster knows where they are. */
   readonly keepsData: boolean;
-  /** What only an administrator can decide, as whole sentences. */
+  /** Decisions left to the administrator, as whole sentences. */
   readonly advice: readonly string[];
 }
 

@@ -38,7 +38,7 @@ export const NodeStatus = {
   AvoidPlacement: 0x20,
 } as const;
 
-/** What a resume does with the roles that were drained. */
+/** The failback policy for drained roles when a node resumes. */
 export const ResumeFailback = {
   DoNotFailbackGroups: 0,
   FailbackGroupsImmediately: 1,
@@ -129,7 +129,7 @@ export type WitnessKind = (typeof WitnessKinds)[number];
 /** Numbers of the quorum modes (Windows: quorum modes). */
 export const QuorumType = { NodeMajority: 0, NodeAndWitnessMajority: 1024, DiskOnly: 4194304 } as const;
 
-/** What keeps two nodes from running one role at once (docs/safety.md, "The lease"). */
+/** Mechanisms that keep two nodes from running one role at once (docs/safety.md, "The lease"). */
 export const ProtectionClasses = ["machineLock", "gatedNetwork", "diskReservation", "process"] as const;
 export type ProtectionClass = (typeof ProtectionClasses)[number];
 

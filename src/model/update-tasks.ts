@@ -22,7 +22,7 @@ export interface PackageUpdate {
   readonly to: string;
 }
 
-/** What runs code that an update has replaced, or will replace. */
+/** The components that run code which an update has replaced, or will replace. */
 export interface Restarts {
   /** Why the machine must reboot, as a clause; null = it need not. */
   readonly reboot: string | null;

@@ -56,7 +56,7 @@ export interface UpdateRun {
   readonly isScheduled: boolean;
   /** The entry of the log that started it. */
   readonly entry: readonly [epoch: number, index: number];
-  /** What differs from the defaults. */
+  /** The options that differ from the defaults. */
   readonly options: PropertyBag;
   /** The ids of its nodes. */
   readonly nodes: readonly number[];
@@ -83,7 +83,7 @@ export interface NodeUpdate {
   readonly step: number;
   readonly sinceWallMs: number;
   readonly retries: number;
-  /** What the node has reported in this step; null = nothing yet. */
+  /** The node's report for this step; null = nothing yet. */
   readonly outcome: { readonly error: string | null; readonly atWallMs: number } | null;
   /** The run has paused the node, and resumes it. */
   readonly isPausedByRun: boolean;
@@ -106,7 +106,7 @@ export interface NodeUpdate {
 }
 
 export interface NodeUpdateView extends Omit<NodeUpdate, "id" | "step" | "outcome" | "marks" | "restarts"> {
-  /** What needs a restart now, or after the pending updates. */
+  /** The restarts needed now, or after the pending updates. */
   readonly restarts: Omit<Restarts, "resources"> & { readonly roles: readonly string[] };
   /** As a clause; null = nothing. */
   readonly waitsFor: string | null;

@@ -1,4 +1,4 @@
-/** What nodes and roles use of processors, memory and disks. What was not measured is null, never 0. */
+/** Processor, memory and disk usage of nodes and roles. An unmeasured value is null, never 0. */
 
 /** One measurement of a node, or of a role on one node. */
 export interface UsageSample {
@@ -22,9 +22,9 @@ export interface UsageView {
   readonly stepMs: number;
   /** Oldest first. A role with several instances has samples of several nodes with the same `atMs`. */
   readonly samples: readonly UsageSample[];
-  /** What the node has; null for a role. */
+  /** The node's capacity; null for a role. */
   readonly processors: number | null;
-  /** What the node has; null for a role. */
+  /** The node's capacity; null for a role. */
   readonly memoryBytes: number | null;
   /** The size that `diskUsedBytes` is part of. */
   readonly diskBytes: number | null;
@@ -32,7 +32,7 @@ export interface UsageView {
   readonly missing: readonly string[];
 }
 
-/** What a node has, and what it uses now. */
+/** A node's capacity and current usage. */
 export interface NodeUsage extends Omit<UsageView, "stepMs" | "samples" | "missing"> {
   readonly node: string;
   /** null = it does not answer, or has no sample yet. */

@@ -14,7 +14,7 @@ export interface ValidationFinding {
   /** The same in every report that has this problem: `check/subject`. */
   readonly key: string;
   readonly level: (typeof FINDING_LEVELS)[number];
-  /** What is wrong, in whole sentences. */
+  /** The problem, in whole sentences. */
   readonly text: string;
   /** The command that fixes it, or that shows the cause if only an administrator can decide. */
   readonly command: string;
@@ -34,7 +34,7 @@ export interface CheckResult {
   readonly why: string;
   readonly outcome: CheckOutcome;
   readonly findings: readonly ValidationFinding[];
-  /** What could not be checked, each with its reason. */
+  /** The checks that could not run, each with its reason. */
   readonly unchecked: readonly string[];
   /** Measurements, or why the check does not apply. */
   readonly notes: readonly string[];
@@ -65,7 +65,7 @@ export interface ValidationReport extends ValidationSummary {
   readonly previous: string | null;
   /** Findings of the previous report that were checked again and are gone. */
   readonly resolved: readonly ValidationFinding[];
-  /** What `--fix` did before the checks of this report; `problem` is null if it succeeded. */
+  /** The repairs that `--fix` made before these checks; `problem` is null if it succeeded. */
   readonly repairs: readonly { readonly machine: string; readonly command: string; readonly problem: string | null }[];
   /** Why the report could not be stored; null = it was. */
   readonly notKept: string | null;

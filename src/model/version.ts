@@ -24,7 +24,7 @@ declare const SOURCE_DIGEST: string | undefined;
 /** Distinguishes programs with the same version number: `0.2.0+1f0c2a9e`, or `0.2.0+source` in a clone. */
 export const build = `${version}+${typeof SOURCE_DIGEST === "string" ? SOURCE_DIGEST : "source"}`;
 
-/** What a node runs: its build, and the functional levels that this supports. */
+/** A node's release: its build, and the functional levels that this supports. */
 export interface Release {
   readonly build: string;
   readonly lowest: number;

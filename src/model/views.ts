@@ -147,7 +147,7 @@ export interface GroupView {
   /** Names of the groups and group sets it starts after, its set's included. */
   readonly startsAfter: readonly string[];
   readonly groupSet: string | null;
-  /** Those of them it waits for now. */
+  /** The ones that it is waiting for. */
   readonly waitsFor: readonly string[];
   readonly preferredOwners: readonly string[];
   /** Where it ran last or was moved to. */
@@ -254,7 +254,7 @@ export interface AffinityRuleView {
   readonly groups: readonly string[];
   readonly enabled: boolean;
   readonly soft: boolean;
-  /** What is not as the rule wants it now, in sentences; empty = it is kept. */
+  /** Current violations, in sentences; empty = the rule is satisfied. */
   readonly violations: readonly string[];
 }
 
@@ -328,7 +328,7 @@ export interface QuorumView {
   } | null;
   /** null = the votes of the active view. */
   readonly known: KnownView | null;
-  /** What can be lost next, in words; without a majority, who is missing and what to do. */
+  /** The failures that quorum can survive; without a majority, the missing nodes and what to do. */
   readonly sentences: readonly string[];
 }
 
@@ -357,7 +357,7 @@ export interface NodeInformation {
   readonly readinessAgeMs: number | null;
   /** null = it has none. */
   readonly watchdog: WatchdogView | null;
-  /** What the system refused real-time priority, as a sentence; null = nothing, or it is not needed. */
+  /** The refusal of real-time priority, as a sentence; null = it was granted, or is not needed. */
   readonly realTimeProblem: string | null;
   /** Roles here whose programs run code of before an update, each with a file that was replaced. */
   readonly outdated: readonly { readonly role: string; readonly file: string }[];

@@ -31,7 +31,7 @@ export interface VolumeSpec {
   readonly ceph?: CephFileSystem;
 }
 
-/** What a node reports about its own mount of a volume. */
+/** A node's report about its own mount of a volume. */
 export interface MountReport {
   readonly volume: string;
   /** `NODE-ID.NUMBER`, new for each mount. The coordinator admits and bars clients by it. null = there is none now. */
@@ -43,7 +43,7 @@ export interface MountReport {
   readonly problem: string | null;
 }
 
-/** What a coordinator confirms. */
+/** A coordinator's confirmation. */
 export interface ServerReport {
   readonly volume: string;
   /** The start of the server. A confirmation implies nothing about another start. */

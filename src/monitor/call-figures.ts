@@ -24,7 +24,7 @@ export class CallCounter {
   }
 }
 
-/** Those of several processes together, in the order of their names. */
+/** Sums the figures of several processes, sorted by name. */
 export function sumOf(all: Iterable<readonly CallFigures[]>): readonly CallFigures[] {
   const sums = new Map<string, CallFigures>();
   for (const one of [...all].flat()) {

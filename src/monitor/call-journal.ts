@@ -9,11 +9,11 @@ export interface Call {
   readonly what: string;
 }
 
-/** What a monitor process was doing when it died. */
+/** The last calls of a monitor process before it died. */
 export interface LastCalls {
   /** The call that caused the exit; null = the process could not record it. */
   readonly blamed: Call | null;
-  /** Those that had not returned. */
+  /** The calls that had not returned. */
   readonly open: readonly Call[];
 }
 

@@ -44,16 +44,16 @@ export type MonitorOrder =
       readonly resource: ResourceRecord;
       /** For a type that is made from its description: an OCF agent's. */
       readonly type?: ResourceTypeRecord;
-      /** What it depends on; absent = nothing. */
+      /** The resource's dependencies; absent = nothing. */
       readonly providers?: readonly ProviderRecord[];
-      /** What %ADDRESS% stands for in its values; absent = it depends on no address. */
+      /** The value of %ADDRESS%; absent = it depends on no address. */
       readonly address?: string;
       readonly groupName: string;
       /** Absent = its role runs on one node. */
       readonly instance?: InstanceInfo;
       /** It was online a moment ago, here or elsewhere: its type may take shortcuts. */
       readonly handover?: true;
-      /** What its type has kept for this start; absent = nothing. */
+      /** Data that its type has saved for this start; absent = nothing. */
       readonly memo?: string;
       /** It is started as the paused target of a migration. The service adds the key. */
       readonly incoming?: { readonly address: string; readonly key?: string };
@@ -95,7 +95,7 @@ export type MonitorOrder =
   | { readonly kind: "permit"; readonly untilMs: number; readonly freezeAtMs?: number; readonly replaces?: true }
   /** Only these machines may run for their periods after this permit (docs/safety.md, "Isolated machines"). */
   | { readonly kind: "resiliency"; readonly permitUntilMs: number; readonly periods: Periods }
-  /** What is on hold now: everything, or these resources. A failed check does not stop them. */
+  /** The current hold: everything, or these resources. A failed check does not stop them. */
   | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
   /** New poll intervals and the like, for a resource that runs. */
   | {
@@ -168,7 +168,7 @@ export interface MonitorHost {
    */
   start(listener: MonitorListener): Promise<void>;
   send(order: MonitorOrder): void;
-  /** What is not offline right now, as last reported. */
+  /** The resources that are not offline, as last reported. */
   inventory(): readonly InventoryItem[];
   processIds(): readonly number[];
   /** How often each entry point of each type was called in this incarnation, and how that went. */
@@ -198,7 +198,7 @@ export interface MonitorListener {
 
 /** The consequences of a monitor process's death. */
 export interface MonitorLoss {
-  /** What it ran, as last reported. */
+  /** The resources that it ran, as last reported. */
   readonly lost: readonly InventoryItem[];
   /** The calls that crashed it, into resources that shared it with others. */
   readonly blamed: readonly Call[];

@@ -1,7 +1,7 @@
 import type { SendingStatus } from "../model/migrations.ts";
 import type { MigrateOrder } from "./contract.ts";
 
-/** What a {@link MigrationSource} does to its copy. */
+/** The operations of a {@link MigrationSource} on its copy. */
 export interface SourceCopy {
   /** Begins to send. Its end is passed to `sent` or `failed`. */
   send(order: MigrateOrder): void;

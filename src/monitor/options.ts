@@ -1,6 +1,6 @@
 import type { NodeId } from "../model/identifiers.ts";
 
-/** What a monitor process is started with: one JSON argument. */
+/** The options of a monitor process: one JSON argument. */
 export interface MonitorOptions {
   /** The directory of the cluster: locks and output are below it. */
   readonly directory: string;

@@ -38,7 +38,7 @@ export interface Failure {
   readonly isFinal?: boolean;
 }
 
-/** What a type may set with {@link ResourceContext.setStatus}. */
+/** The fields that a type may set with {@link ResourceContext.setStatus}. */
 export type TypeStatus = Pick<
   ReportedStatus,
   "locked" | "networkFailure" | "osHeartbeat" | "applicationReady" | "busy"
@@ -91,7 +91,7 @@ export interface SpawnOptions {
   readonly neverFreezes?: boolean;
 }
 
-/** What a type knows of its resource and may ask of the monitor. One object per start of the resource. */
+/** A type's interface to its resource and the monitor. One object per start of the resource. */
 export interface ResourceContext {
   /** The record as it is now; an update replaces it. */
   readonly resource: ResourceRecord;
@@ -111,7 +111,7 @@ export interface ResourceContext {
   readonly isHandover: boolean;
   /** It was started on this node before, and its role has not moved since. */
   readonly isRestart: boolean;
-  /** What an earlier start, on any node, last passed to {@link ResourceContext.setMemo}; null = nothing. */
+  /** The last value that an earlier start, on any node, passed to {@link ResourceContext.setMemo}; null = nothing. */
   readonly memo: string | null;
   /** The generation of the order for this start: a later start has a higher one, on any node and in any role. */
   readonly startGeneration: number;
@@ -216,17 +216,17 @@ export interface ResourceContext {
   requestOffline(): void;
 }
 
-/** What the target of a migration gets. */
+/** The parameters for the target of a migration. */
 export interface Receiving {
-  /** Of this node, on the migration network. Listen nowhere else. */
+  /** This node's address on the migration network. Listen nowhere else. */
   readonly address: string;
   /** 32 bytes in hexadecimal, which only the two nodes of this attempt have. */
   readonly key: string;
 }
 
-/** What the source of a migration gets. */
+/** The parameters for the source of a migration. */
 export interface Sending {
-  /** What `receive` has returned on the target. */
+  /** The result of `receive` on the target. */
   readonly ticket: string;
   readonly key: string;
   /** Aborted when the migration is to be cancelled. */
@@ -264,11 +264,11 @@ export interface Migration<State> {
 export interface Freezing<State> {
   /** Its start may leave only helpers behind, so the promise waits for a process that lasts. */
   readonly needsLastingProcess?: boolean;
-  /** What this start has set up that works without its processes, as a clause; null = nothing. */
+  /** Names anything that this start has set up which works without its processes, as a clause; null = nothing. */
   whyNotEnough?(context: ResourceContext, state: State): string | null;
 }
 
-/** What a type may rely on where it runs. */
+/** The environment that a type may rely on. */
 export interface Surroundings {
   /** The cluster spans hosts, and its nodes have gates; otherwise it is the embedded engine's. */
   readonly isGated: boolean;
@@ -280,7 +280,7 @@ export interface Place extends Surroundings {
   readonly workingDirectory: string;
 }
 
-/** What `whyNotHere` gets beside the values. */
+/** The context of `whyNotHere`. */
 export interface Examining extends Place {
   /**
    * False before a resource is created or changed. True for the readiness checks that every node repeats afterwards.
@@ -423,7 +423,7 @@ export function isResourceType(value: unknown): value is ResourceType {
   return typeof value === "object" && value !== null && (value as Record<symbol, unknown>)[brand] === true;
 }
 
-/** What the cluster must know of the type; services send it as the command `type.register`. */
+/** The cluster's record of the type; services send it as the command `type.register`. */
 export function toResourceTypeRecord(type: ResourceType): ResourceTypeRecord {
   const { name, description, properties, privateProperties, protection } = type;
   return { name, description, properties, privateProperties, ...(protection === undefined ? {} : { protection }) };

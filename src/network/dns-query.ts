@@ -23,13 +23,13 @@ function newResolver(server: ServerName | null, signal: AbortSignal): Resolver {
   return resolver;
 }
 
-/** What stands at a name. */
+/** The records of a name. */
 export interface Found {
   /** Normalized; those of A first. */
   readonly addresses: readonly string[];
   /** Smallest TTL of them, s; null = there are none. */
   readonly ttlS: number | null;
-  /** What the name is an alias of; null = it is none. */
+  /** The target of the alias; null = the name is not an alias. */
   readonly alias: string | null;
 }
 

@@ -85,7 +85,7 @@ function script({ host, port }: ServerName, zone: string, lines: readonly string
 
 export type Outcome =
   | { readonly kind: "done" }
-  /** What had to hold did not: nothing was changed. */
+  /** A prerequisite failed: nothing was changed. */
   | { readonly kind: "conflict" }
   | { readonly kind: "refused"; readonly problem: string }
   | { readonly kind: "unreachable"; readonly problem: string }

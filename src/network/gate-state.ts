@@ -5,7 +5,7 @@ export interface GateState {
   readonly table: string;
   /** null = closed. */
   readonly pointed: number | null;
-  /** What is left of each slot, ms; 0 = never armed, or run out. */
+  /** The remaining time of each slot, ms; 0 = never armed, or run out. */
   readonly slotsMs: readonly number[];
   readonly isOpen: boolean;
   readonly clustered: readonly string[];

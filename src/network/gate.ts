@@ -94,7 +94,7 @@ export class KernelGate {
     this.#clustered = clustered;
   }
 
-  /** What the kernel has, read back; null = there are no such tables. */
+  /** Reads the gate's state from the kernel; null = there are no such tables. */
   state(): GateState | null {
     return this.#state();
   }

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 /** So many are asked at once. */
 const NEIGHBOURS_MAX = 4;
 
-/** Of this machine; none when the kernel does not show them. */
+/** This machine's neighbors; none when the kernel does not show them. */
 export function machineNeighbours(adapter: string, by: "gateway" | "neighbour"): readonly string[] {
   try {
     const table = by === "gateway" ? "" : readFileSync("/proc/net/arp", "utf8");

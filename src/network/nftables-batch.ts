@@ -28,7 +28,7 @@ const HEADER_BYTES = 16;
 const PERMISSION = 1;
 const NO_ENTRY = 2;
 
-/** What the kernel calls the families of tables. */
+/** The kernel's numbers for table families. */
 export const TABLE_FAMILY = { inet: 1, arp: 3, netdev: 5 } as const;
 const ChainAttribute = { table: 1, name: 3 } as const;
 const ListAttribute = { table: 1, set: 2, elements: 3 } as const;

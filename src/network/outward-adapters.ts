@@ -14,7 +14,7 @@ export interface AdapterDescription {
   readonly hardwareType: number;
   /** A program is at its other end: a virtual machine, or a VPN. */
   readonly isTap: boolean;
-  /** What it stands on: ports of a bridge, members of a bond, the adapter of a VLAN. */
+  /** The underlying adapters: ports of a bridge, members of a bond, the adapter of a VLAN. */
   readonly below: readonly string[];
 }
 

@@ -3,7 +3,7 @@ import type { ReplicatedLog } from "../log/log.ts";
 import type { LogCopy, LogEntry, RuntimePosition } from "../log/types.ts";
 import type { Row, StateMachine } from "./state-machine.ts";
 
-/** What a node that catches up asks a peer for, and what it is answered. */
+/** Requests and responses between a node that catches up and its peer. */
 
 export type FetchRequest =
   | { readonly what: "log"; readonly epoch: number; readonly after: number; readonly upTo: number }
@@ -14,7 +14,7 @@ export type LogReply = {
 };
 export type StateReply = { readonly position: RuntimePosition; readonly applied: number; readonly state: string };
 
-/** What a peer can be asked of. */
+/** The copy from which a peer answers. */
 interface Copy {
   readonly log: ReplicatedLog;
   readonly machine: StateMachine<unknown>;
@@ -29,7 +29,7 @@ export function answerFetch(copy: Copy, request: FetchRequest): LogReply | State
   return request.what === "log" ? logFor(copy, request) : stateOf(copy);
 }
 
-/** What must be written to a database with the former rows so that it has the fetched ones. */
+/** The changes that turn the former rows into the fetched ones. */
 export function changesBetween(former: readonly Row[], fetched: readonly Row[]): DurableChange[] {
   const before = new Map(former.map((row) => [`${row.table} ${row.key}`, row]));
   const changes: DurableChange[] = [];

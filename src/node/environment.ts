@@ -15,9 +15,9 @@ import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
 import type { Handled } from "./core-machine.ts";
 import type { CarriedCore } from "./leveled-machine.ts";
 
-/** What one incarnation of a node needs from the world. The service gives it the real one, the simulator a model. */
+/** The environment of one incarnation of a node. The service gives it the real one, the simulator a model. */
 
-/** What a copy of the cluster needs. */
+/** The environment of a replica. */
 export interface ReplicaEnvironment<Result> {
   clock(): Clock;
   /**
@@ -71,7 +71,7 @@ export interface KeeperTimes {
   readonly retryMs: number | null;
 }
 
-/** What the node around it needs beside. */
+/** The additional environment of the node around it. */
 export interface NodeEnvironment extends Pick<
   ReplicaEnvironment<Handled>,
   "clock" | "utcOffsetMinutes" | "after" | "multicast" | "datagram" | "fetch" | "write" | "writeLazily"
@@ -87,7 +87,7 @@ export interface NodeEnvironment extends Pick<
   /** A way to the witness; null = this engine has none for its kind. Absent = for no kind. */
   connectWitness?(record: WitnessRecord): Witness | null;
   readonly witnessTimes?: KeeperTimes;
-  /** What adapters this node has; absent = it reports none. */
+  /** Reads this node's adapters; absent = it reports none. */
   readonly adapters?: AdapterReader;
   /** Nodes that the engine hears through the adapter with these addresses; null = it does not use it. */
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;

@@ -1,6 +1,6 @@
 import type { Member } from "../model/identifiers.ts";
 
-/** What one node knows of the fence agent of another when it chooses what to ask it for. Times are monotonic ms. */
+/** The state from which a node chooses its next request to another node's fence agent. Times are monotonic ms. */
 export interface FenceSight {
   readonly isMember: boolean;
   /**

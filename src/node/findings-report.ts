@@ -9,14 +9,14 @@ export interface FindingsReportOptions {
   readonly self: Member;
   readonly status: () => LogStatus;
   readonly state: () => ClusterState;
-  /** What this node finds wrong with itself at this moment. */
+  /** This node's current findings. */
   readonly found: () => readonly NodeFinding[];
   readonly say: (input: FindingsInput) => void;
 }
 
 /** The check interval. A report that the state does not show by the next check is sent again. */
 const LOOK_MS = 1_000;
-/** What comes or goes counts when it has been so for this long: a busy machine is not a broken one. */
+/** A finding must persist this long to appear or clear: a busy machine is not a broken one. */
 const SETTLE_MS = 3_000;
 /** If no node sees the witness, the node that monitors it reports that. It checks every ten seconds. */
 const WITNESS_SETTLE_MS = 15_000;

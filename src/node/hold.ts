@@ -12,7 +12,7 @@ interface Way {
   openGate(untilMs: number | null): void;
   /** It is still open without a lease. */
   isGateHeld(): boolean;
-  /** What the monitor runs may run until then; `replaces`: what was permitted before is void. */
+  /** Lets the monitor's resources run until then; `replaces` voids earlier permits. */
   permit(untilMs: number, freezeAtMs: number, replaces: boolean): void;
   /** Nothing runs here under a hold now, and the other nodes must learn that. */
   onOver(): void;

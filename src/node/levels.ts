@@ -10,7 +10,7 @@ const RESEND_MS = 500;
 
 interface Way {
   nowMs(): number;
-  /** What the monitor runs now. */
+  /** The resources that the monitor runs now. */
   inventory(): readonly InventoryItem[];
   /** The hold that is over, once this node no longer runs anything under it. */
   holdOver(): number | null;

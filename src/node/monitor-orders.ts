@@ -23,7 +23,7 @@ interface Way {
 
 const HOLD_TABLES: readonly string[] = ["cluster", "groups", "resources"];
 
-/** What this node's monitor is ordered. Starts wait until there is a permit for them. */
+/** Orders for this node's monitor. Starts wait until there is a permit for them. */
 export class MonitorOrders {
   readonly #node: NodeId;
   readonly #way: Way;

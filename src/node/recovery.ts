@@ -16,7 +16,7 @@ export const LINEAGE_KEY = "log.lineage";
 const NO_COPY = JSON.stringify({ sequence: 0, epoch: 0, clusterTimeMs: 0 });
 const NO_LINEAGE = JSON.stringify({ number: 0, from: null });
 
-/** What the log finds in its database; `initialWeights` count until the first change of the votes. */
+/** Recovers the log's state from its database; `initialWeights` count until the first change of the votes. */
 export function recover(durable: DurableState, initialWeights: Weights): LogRecovery {
   const stored = durable.metadata[WEIGHTS_KEY];
   const { entries, before, clusterTimeMs } = recoverEntries(durable);

@@ -52,7 +52,7 @@ export class Replica<Result> {
   #copyRows: readonly Row[] = [];
   /** Run-time states that peers sent for the formation under way; the log chooses by position. */
   #fetchedStates: StateReply[] = [];
-  /** What this node sent last comes back to it as well: it need not be read again. */
+  /** This node receives its own last datagram too, and need not decode it again. */
   #ownDatagram: { readonly payload: Uint8Array; readonly message: LogMessage } | null = null;
   readonly #commitNotes = new CommitNotes();
   #dueAsked: { readonly deadlineMs: number; readonly atMs: number } | null = null;

@@ -7,7 +7,7 @@ export interface Row {
   readonly value: string;
 }
 
-/** What a step of the state machine gives back to the replica that drives it. */
+/** The result of a state machine step, for the replica that drives it. */
 export interface Stepped<Result> {
   readonly changes: readonly { readonly table: string; readonly key: string; readonly value: string | null }[];
   readonly result: Result;

@@ -7,7 +7,7 @@ import type { UpdateTask, UpdateTaskResult } from "../model/update-tasks.ts";
 import { isFinal } from "../model/updates.ts";
 import type { RestartKind, UpdateSettings } from "../model/updates.ts";
 
-/** What the driver needs of its node. Callbacks are never called before the function has returned. */
+/** The driver's interface to its node. Callbacks are never called before the function has returned. */
 export interface UpdateEnvironment {
   readonly self: number;
   /** null = the node is in no active view. */

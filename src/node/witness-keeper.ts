@@ -34,7 +34,7 @@ export class WitnessKeeper {
   } | null = null;
   #probe: { readonly witness: string; readonly epoch: number; readonly sinceMs: number } | null = null;
   #nextMs = 0;
-  /** Of the keys that all members used at the last probe. */
+  /** The generation of the keys that all members used at the last probe. */
   #probedGeneration = 0;
   /** How long a failed one is left alone next time. */
   #pauseMs = PROBE_MS;

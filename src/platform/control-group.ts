@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmdirSync, writeFileS
 import { basename, dirname, join } from "node:path";
 import { sleepMs } from "./clock.ts";
 
-/** What the processes of a control group may take together; absent = as much as there is. */
+/** Limits for all processes of a control group together; absent = unlimited. */
 export interface GroupLimits {
   readonly memoryBytes?: number;
   /** 100 = one processor. */

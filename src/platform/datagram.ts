@@ -11,7 +11,7 @@ const SOCK_DGRAM = 2;
 const SOCK_CLOEXEC = 0o2000000;
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
-/** Of `sun_path`. */
+/** The size of `sun_path`. */
 const PATH_BYTES_MAX = 108;
 
 /**

@@ -4,7 +4,7 @@
  */
 
 const LOOK_MS = 20_000;
-/** Of one processor. An idle node takes a fifth of it. */
+/** A share of one processor. An idle node takes a fifth of it. */
 const CALM_SHARE = 0.08;
 /** Twice what the young generation of an idle process holds. */
 const GROWTH_BYTES = 2 * 1024 * 1024;

@@ -7,7 +7,7 @@ import type { KeyObject } from "node:crypto";
  */
 export type KeySource = Buffer | (() => readonly Buffer[]);
 
-/** What `derive` makes of each key of the source, in the same order. It is computed again when the keys change. */
+/** Applies `derive` to each key of the source, in order. It is computed again when the keys change. */
 export function derivedKeys<Derived>(source: KeySource, derive: (key: Buffer) => Derived): () => readonly Derived[] {
   const fixed = typeof source === "function" ? [] : [source];
   let keys: readonly Buffer[] | null = null;

@@ -1,6 +1,6 @@
 import { write, writeSync } from "node:fs";
 
-/** What waits while a disk stands still; more is dropped, and counted. */
+/** Lines buffered while a disk hangs; further lines are dropped and counted. */
 const LINES_MAX = 5_000;
 /** A write that is under way for longer hangs: the end of the process does not wait for it. */
 const HANGS_MS = 250;

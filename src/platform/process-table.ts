@@ -20,7 +20,7 @@ export interface ProcessEntry {
 }
 
 const KERNEL_THREADS_PARENT = 2;
-/** What the kernel shows to programs counts 100 of them a second, on every machine. */
+/** The kernel reports 100 ticks per second to programs, on every machine. */
 export const TICK_MS = 10;
 
 /** @returns null when there is no such process */

@@ -7,7 +7,7 @@ import koffi from "koffi";
  * next thread is made.
  */
 export interface RealTimeOutcome {
-  /** What the thread runs with; null = as everything else. */
+  /** The thread's real-time priority; null = normal scheduling. */
   readonly priority: number | null;
   /** The requested settings that failed; empty = none. */
   readonly problems: readonly string[];

@@ -3,7 +3,7 @@ import { readKernelFile, readKernelFileOrNull } from "./kernel-file.ts";
 import { readProcess, TICK_MS } from "./process-table.ts";
 import { parseProcessors } from "./usage-files.ts";
 
-/** What this machine or one of its processes uses. */
+/** The usage of this machine or one of its processes. */
 export interface Usage {
   /** Processor time since it began, of all processors together. */
   readonly busyMs: number;
@@ -22,7 +22,7 @@ export function machineProcessors(): { readonly busyMs: number; readonly count: 
   return found && { busyMs: found.busyTicks * TICK_MS, count: found.count };
 }
 
-/** What is in use. Caches that the kernel can drop do not count. */
+/** Memory in use. Caches that the kernel can drop do not count. */
 export function machineMemoryBytes(): number {
   return totalmem() - freemem();
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import koffi from "koffi";
 
-/** What the kernel is asked about a watchdog beside writing to its device (linux/watchdog.h). */
+/** The watchdog's control requests (linux/watchdog.h). */
 export interface WatchdogControl {
   /** Whether closing the device cleanly stops it. Asked before it is opened, because that starts it. */
   canStop(device: string): boolean;

@@ -17,10 +17,10 @@ export const AGENT_DEVICE = "agent";
  */
 const EMULATION_EXTRA_KIB = 8;
 
-/** What may differ between two starts of a machine. The guest sees none of it but `hasKvm`. */
+/** Settings that may differ between two starts of a machine. The guest sees only `hasKvm`. */
 export interface Launch {
   readonly name: string;
-  /** Of QEMU: "7.2.22". */
+  /** QEMU's version: "7.2.22". */
   readonly version: string;
   readonly hasKvm: boolean;
   readonly user: { readonly userId: number; readonly groupId: number };

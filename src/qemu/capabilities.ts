@@ -7,7 +7,7 @@ import { Qmp } from "./qmp.ts";
 
 export const QEMU_PROGRAM = "qemu-system-x86_64";
 
-/** What this node's QEMU can run. */
+/** The capabilities of this node's QEMU. */
 export interface QemuCapabilities {
   /** "7.2.22". */
   readonly version: string;
@@ -17,7 +17,7 @@ export interface QemuCapabilities {
   readonly machineTypes: string[];
   /** A model can run here if it misses no feature. */
   readonly cpuModels: { name: string; missingFeatures: string[] }[];
-  /** All that can be added to a model here. */
+  /** The features that can be added to a model here. */
   readonly cpuFeatures: string[];
   /** Which of the drivers "rbd" and "iscsi" it can load. Distributions package them separately. */
   readonly blockDrivers: string[];

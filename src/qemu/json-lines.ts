@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 
-/** What QMP and the guest agent's protocol share: one JSON object on each line, and answers matched by `id`. */
+/** The framing of QMP and the guest agent's protocol: one JSON object on each line, and answers matched by `id`. */
 
 export type Message = Readonly<Record<string, unknown>>;
 

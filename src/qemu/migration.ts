@@ -16,7 +16,7 @@ const STALL_MS = 10_000;
 /** The guest is paused while it switches, so that gets less time. MigrationDowntime is added. */
 const SWITCH_STALL_MS = 5_000;
 const PASSES_MAX = 30;
-/** Of the guest's memory. A pass over a large guest takes long. */
+/** In multiples of the guest's memory. A pass over a large guest takes long. */
 const COPIES_MAX = 5;
 const YANK_AFTER_MS = 500;
 /** QEMU flushes the disks at the switch, and a shared volume may be paused then. */

@@ -3,7 +3,7 @@ import { assignVotes } from "./assignment.ts";
 import type { VotingRules } from "./assignment.ts";
 import { totalVotes } from "./weights.ts";
 
-/** What a cluster can lose next without losing quorum (Windows: dynamic quorum "Consequences"). */
+/** The failures that a cluster can survive with quorum (Windows: dynamic quorum "Consequences"). */
 
 export interface Survival {
   /** V. */

@@ -1,6 +1,6 @@
 import type { Health, ResourceContext } from "../monitor/resource-type.ts";
 
-/** What both types of addresses share: an address that is held until it is released. */
+/** An address of either type, held until it is released. */
 export interface AddressClaim {
   /** Why it does not serve; null = it does. Costs nothing. */
   problem(): string | null;

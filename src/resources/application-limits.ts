@@ -3,7 +3,7 @@ import { writeSize } from "../model/sizes.ts";
 import type { PrivateValues, ProgramLimits, ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { monotonicMs } from "../platform/clock.ts";
 
-/** What bounds a program (MemoryMax, CPUQuota, TasksMax, LimitNOFILE), and how to see that it reached a bound. */
+/** A program's limits (MemoryMax, CPUQuota, TasksMax, LimitNOFILE), and how to detect that it reached one. */
 
 /** The errors that programs print when they hit a limit, the most conclusive first. */
 const COMPLAINTS: readonly (readonly [ProgramLimit, RegExp])[] = [

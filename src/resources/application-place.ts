@@ -40,7 +40,7 @@ export function environmentOf(values: PrivateValues): Record<string, string> {
   return environment;
 }
 
-/** What is missing here, as a clause; null = all is there. What a StopCommand lacks, StopSignal does. */
+/** Why the program cannot run here, as a clause; null = it can. StopSignal replaces a missing StopCommand. */
 export async function whyNotHere(values: PrivateValues, place: Examining): Promise<string | null> {
   const { probe } = place;
   const directory = directoryOf(values, place.workingDirectory);
@@ -66,7 +66,7 @@ export async function whyPortIsTaken(values: PrivateValues, { probe, mayRunHere 
 /** Programs whose first argument, unless it is an option, is a script that must exist. */
 const INTERPRETERS = /^(python[\d.]*|node|nodejs|sh|bash|dash|perl|ruby|php[\d.]*)$/;
 
-/** What a property with a command line lacks here, as a clause; null = nothing. @param path the variable PATH */
+/** Why a property's command line cannot run here, as a clause; null = it can. @param path the variable PATH */
 export async function whyNoCommand(
   values: PrivateValues,
   property: string,

@@ -97,7 +97,7 @@ export const fileServer = defineResourceType<FileServer>({
   close: (_context, { layout }) => removeNamespace(layout),
 });
 
-/** What both kinds of file server check. @throws MusterError naming the property */
+/** Validation common to both kinds of file server. @throws MusterError naming the property */
 export function validateShares(values: PrivateValues, isGated: boolean): void {
   if (!isGated) throw invalid("ServerName", "the nodes of this cluster share one machine. Use: muster lab up");
   checkServerName(text(values, "ServerName"), "ServerName");

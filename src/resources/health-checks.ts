@@ -49,7 +49,7 @@ export class HealthChecks {
     return this.#beside.has(session);
   }
 
-  /** All that the resource has. @returns what is wrong, as a clause; null = it is healthy */
+  /** Runs all checks of the resource. @returns what is wrong, as a clause; null = it is healthy */
   async problem(): Promise<string | null> {
     const { values, signal } = this.#context;
     const url = text(values, "HealthCheckUrl");

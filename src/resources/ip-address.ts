@@ -68,7 +68,7 @@ export const ipAddress = defineResourceType<AddressState>({
 /** Kept, because even to import what is loaded already takes milliseconds. */
 let claims: Promise<typeof import("./network-claim.ts")> | undefined;
 
-/** What addresses on adapters need; it is loaded only where nodes have gates. */
+/** The module for addresses on adapters; it is loaded only where nodes have gates. */
 export function networkClaims(): NonNullable<typeof claims> {
   claims ??= import("./network-claim.ts");
   return claims;

@@ -31,7 +31,7 @@ const CARRIER_LIMIT_MS = 3_000;
 const REPAIRS_MAX = 3;
 const REPAIR_PERIOD_MS = 60_000;
 
-/** Of this process: which role has what. Two resources of one node cannot have the same address. */
+/** The addresses claimed in this process, and their roles. Two resources of one node cannot share an address. */
 const claimed = new Map<string, string>();
 
 type ClaimWish = Wish & { readonly sourceFor?: readonly Subnet[] };

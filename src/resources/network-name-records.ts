@@ -170,7 +170,7 @@ export class NameRecords {
       throw new Error("another program changed it at the same time");
   }
 
-  /** What stands for another name is not ours, and stays. */
+  /** A record that points to another name is left alone. */
   async #unpoint(address: string): Promise<void> {
     const { name } = this.#configuration;
     await this.#update(

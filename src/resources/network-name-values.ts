@@ -8,7 +8,7 @@ import { isDomainName, isHostLabel, parseServer } from "../network/dns-text.ts";
 import type { ServerName } from "../network/dns-text.ts";
 import { builtIn } from "./built-in.ts";
 
-/** What the properties of a Network Name mean: pure. Nothing that passes here can be more than a name in a script. */
+/** Interprets the properties of a Network Name. Pure. An accepted value cannot inject commands into a script. */
 
 /** NetBIOS allows no more, and clients and scripts from Windows count on it (Windows: Network Name). */
 const NAME_CHARACTERS_MAX = 15;
@@ -31,7 +31,7 @@ export function fullName(values: PrivateValues): string {
   return uniqueValueOf(builtIn("Network Name"), values) ?? "";
 }
 
-/** Of values that {@link checkNameValues} let pass. */
+/** The values must have passed {@link checkNameValues}. */
 export function readConfiguration(values: PrivateValues): NameConfiguration {
   const server = String(values["DnsServer"]);
   return {

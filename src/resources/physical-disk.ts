@@ -35,7 +35,7 @@ interface Disk {
   isTaken: boolean;
   mounted: Mounted | null;
   defender: NodeJS.Timeout | null;
-  /** What is wrong although it works, as clauses. */
+  /** Problems of a disk that still works, as clauses. */
   readonly troubles: Record<"paths" | "space", string | null>;
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
 
 export interface FileCheck<Value> {
-  /** What the file should hold: "a private key". */
+  /** The expected content: "a private key". */
   readonly expected: string;
   /** Returns null, or throws, if the content is not that. */
   readonly parse: (content: Buffer) => Value | null;

@@ -15,7 +15,7 @@ export interface JoinToken {
   readonly secret: string;
 }
 
-/** What the Cluster Database keeps of a token: enough to know it again, too little to make it. */
+/** A token as the Cluster Database stores it: enough to verify it, but not to reconstruct it. */
 export interface StoredToken {
   readonly hash: string;
   readonly expiresAtWallMs: number;

@@ -3,7 +3,7 @@ import type { KeyPair } from "./certificates.ts";
 import { readChecked } from "./checked-file.ts";
 import type { FileCheck } from "./checked-file.ts";
 
-/** What the files with keys, tokens and certificates must contain. */
+/** Validates the content of key, token and certificate files. */
 
 /** corosync takes 128 to 4096 bytes. */
 export const ENGINE_KEY_BYTES = 256;

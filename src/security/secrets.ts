@@ -61,7 +61,7 @@ export class Secrets {
     return createHmac("sha256", this.#keys()[0]!.migrations).update(`${resource} ${attempt}`).digest("hex");
   }
 
-  /** What former releases kept as it was stays usable. */
+  /** Values that earlier releases stored unencrypted remain readable. */
   read(text: string): string {
     return this.open(text) ?? text;
   }

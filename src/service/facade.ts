@@ -44,7 +44,7 @@ export interface LinkView {
   readonly isConnected: boolean;
 }
 
-/** What the API may ask of the service of its node; there is no other entry point. */
+/** The API's interface to the service of its node; there is no other entry point. */
 export interface ServiceFacade {
   readonly nodeName: string;
   readonly configuration: ClusterConfiguration;
@@ -55,21 +55,21 @@ export interface ServiceFacade {
   readonly history: Pick<ServiceHistory, "list" | "find" | "at" | "failovers"> & {
     readonly events: Pick<EventLog, "list" | "listen" | "own" | "figures" | "repeated">;
   };
-  /** What the programs of roles wrote, on all nodes. */
+  /** The output of role programs, from all nodes. */
   readonly output: Pick<OutputOfNodes, "list" | "follow">;
-  /** What nodes and roles have used of processors, memory and disks. */
+  /** Processor, memory and disk usage of nodes and roles. */
   readonly usage: Pick<UsageOfNodes, "ofNode" | "ofRole" | "latest">;
   readonly alerts: Pick<AlertSender, "test">;
   readonly secrets: Secrets;
-  /** Those of the validations that this node has led. */
+  /** The reports of the validations that this node has led. */
   readonly validationReports: Reports;
   /** Hands the keys of a rotation to other nodes; null = all nodes are on this machine. */
   readonly keyKeeper: Pick<KeyKeeper, "offerTo"> | null;
   /** OCF agents that can become resource types. */
   readonly agents: Pick<AgentTypes, "installed" | "isUnregistered" | "show" | "callsHere">;
-  /** What this node finds wrong with itself at this moment; the others hear of it when it lasts. */
+  /** This node's current findings. Other nodes receive only those that persist. */
   findings(): readonly NodeFinding[];
-  /** What a single loss would do; null = not known for the cluster as it is now. */
+  /** The single points of failure; null = not known for the cluster as it is now. */
   risks(): Risks | null;
   /**
    * For reading only, and only until the next turn of the event loop. @throws MusterError MUSTER_NO_QUORUM while the
@@ -148,6 +148,6 @@ export interface ServiceFacade {
   lease(): Promise<LeaseView | null>;
   /** Links of the engine to the other nodes; null where it has none (the embedded engine). */
   links(): readonly LinkView[] | null;
-  /** What a cut of the network does under this token of the engine: the lengths are those of the lease. */
+  /** The effect of a network cut with this engine token: the lengths are those of the lease. */
   cutUnder(tokenMs: number): CutView;
 }

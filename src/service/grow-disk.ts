@@ -8,7 +8,7 @@ import { writeSize } from "../model/sizes.ts";
 import type { GrowOrder } from "../storage/grow.ts";
 import type { Rpc } from "./peers/rpc.ts";
 
-/** What a node answers when it is asked to rescan a disk. */
+/** A node's result of rescanning a disk. */
 export interface Rescanned {
   /** null = it does not have the disk. */
   readonly sizeBytes: number | null;

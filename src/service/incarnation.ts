@@ -69,7 +69,7 @@ export interface IncarnationOptions extends SubsystemOptions {
    */
   readonly nextIncarnation: (known: number) => number;
   readonly start?: "force" | "prevent";
-  /** What the incarnation before has left running, because the cluster is on hold. */
+  /** The roles that the previous incarnation left running, because the cluster is on hold. */
   readonly kept?: KeptRoles;
 }
 

@@ -55,7 +55,7 @@ export class SeparateMonitors {
     }
   }
 
-  /** What runs here and has been steady shares a monitor again, from its next start on. */
+  /** A resource that has been stable here shares a monitor again from its next start. */
   tick(nowMs: number): void {
     if (nowMs < this.#lookAtMs) return;
     this.#lookAtMs = nowMs + LOOK_MS;

@@ -46,18 +46,18 @@ import { WitnessCopy } from "./witness-copy.ts";
 interface Subsystem {
   /** Called on every turn of the service's loop. It must not block. */
   tick?(nowMs: number): void;
-  /** What is wrong with this node now, at most one finding per code. */
+  /** This node's current problems, at most one finding per code. */
   findings?(nowMs: number): readonly NodeFinding[];
   close?(): void | Promise<void>;
 }
 
-/** What subsystems need of the service. */
+/** The subsystems' interface to the service. */
 export interface SubsystemOptions {
   readonly directory: string;
   readonly node: { readonly id: number; readonly name: string };
   readonly engines: EngineSource;
   readonly secrets: Secrets;
-  /** What the directory of resource types holds; null = not known yet. */
+  /** The types in the resource type directory; null = not known yet. */
   readonly types: () => NodeTypes | null;
   readonly alerts: Pick<AlertSender, "problem" | "next">;
   readonly log: (line: string) => void;
@@ -68,7 +68,7 @@ export interface SubsystemOptions {
   readonly lasting: readonly (Pick<Subsystem, "tick" | "findings"> | null)[];
 }
 
-/** What subsystems need of their incarnation. */
+/** The subsystems' interface to their incarnation. */
 interface Parts {
   readonly member: Member;
   readonly node: ClusterNode;

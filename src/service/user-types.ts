@@ -25,7 +25,7 @@ export class UserTypes {
     this.#log = log;
   }
 
-  /** What the directory held when it was last read; null = not yet. */
+  /** The types in the directory when it was last read; null = not yet. */
   get loaded(): NodeTypes | null {
     return this.#loaded;
   }

@@ -58,7 +58,7 @@ export function detectionMs({ times }: EngineSource, incarnation: Incarnation | 
   return (times.timesUnder?.(incarnation?.node.replica.weights ?? []) ?? times).detectionMs;
 }
 
-/** What a node without a view knows by itself. */
+/** The local knowledge of a node without a view. */
 export function sightOf({ member, node, monitor, heard }: Incarnation, lostForMs: number | null): Sight {
   return {
     self: member.node,

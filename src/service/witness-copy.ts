@@ -17,7 +17,7 @@ export interface WitnessCopyOptions {
 const PAUSE_MS = 10_000;
 /** Making the backup of a large cluster takes at most this share of the main thread. */
 const SHARE = 0.01;
-/** What a backup is made of. */
+/** The tables in a backup. */
 const TABLES = [
   "cluster",
   "nodes",
@@ -79,7 +79,7 @@ export class WitnessCopy {
   }
 }
 
-/** What `muster cluster backup` saves. */
+/** Builds the backup that `muster cluster backup` saves. */
 export function backupOf(state: ClusterState): ClusterBackup {
   const { id: clusterId } = state.tables.cluster.get(ONLY)!;
   return { format: BACKUP_FORMAT, version, clusterId, madeAt: new Date().toISOString(), ...describeBackup(state) };

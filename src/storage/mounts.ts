@@ -20,7 +20,7 @@ export interface Mount {
   readonly path: string;
   /** The device, or what stands for it. */
   readonly source: string;
-  /** Of its file system. */
+  /** The file system's options. */
   readonly options: string;
 }
 

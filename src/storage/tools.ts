@@ -8,7 +8,7 @@ export interface ToolResult {
   /** null = it was killed, or did not exit in time. */
   readonly code: number | null;
   readonly output: string;
-  /** What it wrote to its standard error, in one line. */
+  /** The tool's standard error, in one line. */
   readonly errors: string;
 }
 

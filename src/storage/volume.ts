@@ -53,7 +53,7 @@ const UNBLOCK_AGAIN_MS = 5_000;
 const FREE_SHARE_MIN = 0.02;
 const PROBE_FILE = ".muster-check";
 
-/** What the file system needs on a node, each with Debian's package. */
+/** The programs that each file system needs, with their Debian packages. */
 export const PROGRAMS: Readonly<Record<FileSystem, Readonly<Record<string, string>>>> = {
   ext4: { "mkfs.ext4": "e2fsprogs", e2fsck: "e2fsprogs" },
   xfs: { "mkfs.xfs": "xfsprogs" },

@@ -8,7 +8,7 @@ import { mapSealed } from "../model/secrets.ts";
 import { Secrets } from "../security/secrets.ts";
 import { clusterPaths } from "../service/directory/cluster-files.ts";
 
-/** What the collector reads of a node's private files. None of it enters a bundle as it is. */
+/** Reads a node's private files for the collector. Their content never enters a bundle unchanged. */
 
 const COPY_ATTEMPTS = 3;
 

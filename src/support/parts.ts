@@ -1,4 +1,4 @@
-/** What a support bundle is made of, and how its parts are kept small. */
+/** The parts of a support bundle, and their size limits. */
 
 export interface BundleRequest {
   /** Wall time; 0 = as far back as the size limits allow. */

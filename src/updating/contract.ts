@@ -1,6 +1,6 @@
 import type { UpdateTask, UpdateTaskResult } from "../model/update-tasks.ts";
 
-/** What an update run needs of the machine that it updates. */
+/** An update run's interface to the machine that it updates. */
 export interface UpdatedMachine {
   /**
    * Carries out a task in a process that outlasts the service, one task at a time. Asked again with the same id, it

@@ -7,7 +7,7 @@ import { programPath } from "../platform/programs.ts";
 import { SERVICE_UNIT, WORKER_UNIT_PREFIX, unitOf } from "./outdated.ts";
 import type { TaskFiles } from "./task-files.ts";
 
-/** What the service asks of the system: to start a worker, to restart the service, and to reboot. */
+/** System operations of an update: start a worker, restart the service, reboot. */
 
 const CALL_LIMIT_MS = 30_000;
 

@@ -7,7 +7,7 @@ import type { Context, Plugin } from "./plugin.ts";
 
 /** The plug-ins `apt`, `dnf` and `folder`, written once for both package managers. */
 
-/** What to install. */
+/** The packages to install. */
 export type Selection =
   | { readonly kind: "all" }
   | { readonly kind: "names"; readonly names: readonly string[] }

@@ -14,7 +14,7 @@ import { SYSTEM_PATH, findExecutable } from "../platform/executables.ts";
 import type { Shell } from "./shell.ts";
 import { quoted } from "./shell.ts";
 
-/** What would forbid an installation. A scan checks it, so that no node is drained in vain. */
+/** Conditions that would prevent an installation. A scan checks them, so that no node is drained in vain. */
 
 const WRITABLE_BY_OTHERS = 0o022;
 const STICKY = 0o1000;

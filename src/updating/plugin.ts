@@ -1,7 +1,7 @@
 import type { PackageUpdate } from "../model/update-tasks.ts";
 import type { Shell } from "./shell.ts";
 
-/** What a plug-in may use. */
+/** The context of a plug-in. */
 export interface Context {
   readonly shell: Shell;
   readonly nodeName: string;
@@ -10,7 +10,7 @@ export interface Context {
   warn(text: string): void;
 }
 
-/** What a plug-in would install, or has installed. */
+/** The updates that a plug-in would install, or has installed. */
 export interface Changes {
   readonly updates: readonly PackageUpdate[];
   /** The installed files of these packages. */

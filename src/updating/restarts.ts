@@ -24,7 +24,7 @@ const LEFT_RUNNING =
   /^(.*getty.*|user@.*|sshd?@.*|[gx]dm3?|sddm|lightdm|rescue|emergency|corosync|pacemaker)\.service$/;
 const TOLERATED_MAX = 1_000;
 
-/** What a scan cannot see. It is valid until the next reboot. */
+/** State that a scan cannot detect. It is valid until the next reboot. */
 interface Notes {
   readonly boot: string;
   readonly reboot: string | null;
@@ -34,7 +34,7 @@ interface Notes {
 
 type Changed = Pick<Search, "files" | "untilTicks">;
 
-/** What needs a restart now, or because of the changed files and the pending updates. */
+/** Finds the restarts needed now, or because of the changed files and the pending updates. */
 export async function findRestarts(
   context: Context,
   order: Order,

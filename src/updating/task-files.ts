@@ -5,7 +5,7 @@ import { NO_RESTARTS, UPDATE_LIST_MAX, UPDATE_TEXT_MAX } from "../model/update-t
 
 /** The service and the worker communicate through files only, so that each can outlast the other. */
 
-/** What the worker is started with. */
+/** The worker's input. */
 export interface Order {
   readonly task: UpdateTask;
   readonly nodeName: string;

@@ -17,7 +17,7 @@ import { quoted } from "./shell.ts";
 import type { Order } from "./task-files.ts";
 import { bounded } from "./task-files.ts";
 
-/** What a task has found so far. It is reported even if a later step fails. */
+/** A task's result so far. It is reported even if a later step fails. */
 interface Progress {
   updates: readonly PackageUpdate[];
   restarts: Restarts;

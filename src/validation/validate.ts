@@ -8,7 +8,7 @@ import type { Reports } from "./reports.ts";
 import type { ClusterFacts, Link, Machine, Observed } from "./rules/facts.ts";
 import { compare, countOutcomes, judge, printable, summarize } from "./rules/judge.ts";
 
-/** What is validated: a cluster, or machines without one. */
+/** The subject of a validation: a cluster, or machines without one. */
 export interface Subject {
   readonly contacts: readonly Contact[];
   readonly reports: Reports;

@@ -20,7 +20,7 @@ import { positionOf } from "./record-store.ts";
 export interface WitnessDaemonOptions {
   readonly directory: string;
   readonly identity: KeyPair;
-  /** What a new cluster must show. The daemon's administrator passes it on. */
+  /** The code that a new cluster must present. The daemon's administrator passes it on. */
   readonly admissionCode: string;
   readonly log: (line: string) => void;
 }

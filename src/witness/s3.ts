@@ -28,7 +28,7 @@ export interface Answer {
   readonly body: string;
   /** The store's error code; "" = no error, or none was given. */
   readonly code: string;
-  /** What is wrong, and what would help. */
+  /** An error with the problem and its fix. */
   refusal(): Error;
 }
 

@@ -24,7 +24,7 @@ export function sharedDiskUrl(work: MachineWork, wanted: string): string {
   return `${ISCSI_PREFIX}${found.portals[0]}/${found.iqn}/${found.lun}`;
 }
 
-/** Those of Muster's own targets that serve one of the disks. */
+/** Muster's own targets that serve one of the disks. */
 function targetsOf(work: MachineWork, disks: readonly MachineDisk[]): IscsiTargetView[] {
   return describeIscsiTargets(work.state).filter(({ iqn }) =>
     disks.some(({ kind, source }) => kind === "iscsi" && source.includes(`/${iqn}/`)),

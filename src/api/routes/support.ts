@@ -21,7 +21,7 @@ const Query = Type.Object({
   direct: Flag("Fail instead of passing the request on to another node."),
 });
 
-/** What `muster support-bundle` collects. It needs no quorum. */
+/** Routes for `muster support-bundle`, which need no quorum. */
 export function supportRoutes(server: ApiServer, facade: ServiceFacade): void {
   let collectors = 0;
   server.get(

@@ -8,7 +8,7 @@ import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { json, talk } from "../output.ts";
 
-/** What an administrator has to do after a rotation. */
+/** The administrator's next steps after a rotation. */
 export const AFTER_ROTATION = [
   "Afterwards, take these files from /var/lib/muster of a node:",
   "  token          for clients that use the root token. Tokens of users stay valid",

@@ -23,7 +23,7 @@ export interface CreateReplicatedOptions extends ChangeOptions {
   readonly force?: true;
 }
 
-/** What the nodes see now. */
+/** Scans the devices of all nodes. */
 export async function scan(client: ClusterClient): Promise<Scan> {
   const [nodes, disks] = await Promise.all([discover(client), client.ask("disk list")]);
   return { nodes, disks };

@@ -62,7 +62,7 @@ function worryOfNode({ state, stopping, drainStatus, quarantinedUntil }: NodeVie
 /** The share of the screen that each part may have before the roles get the rest. */
 const SHARE = { worries: 4, nodes: 4, events: 5 } as const;
 const EVENTS_LEAST = 3;
-/** That of the roles, that of the events, and the keys. */
+/** Lines for the role heading, the event heading and the key help. */
 const HEADINGS = 3;
 
 /** @param lost why and since when no node responds; null = connected @returns one line for each row */
@@ -129,7 +129,7 @@ function nodeLines(nodes: readonly NodeView[], columns: number): Line[] {
     });
 }
 
-/** Those that fit the filter, in the order that was chosen. */
+/** The roles that match the filter, in the chosen order. */
 export function chosenRoles(roles: readonly GroupView[], { filter, order }: Look): GroupView[] {
   const wanted = filter.toLowerCase();
   const byName = (left: GroupView, right: GroupView): number => (left.name < right.name ? -1 : 1);

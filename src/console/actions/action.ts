@@ -9,7 +9,7 @@ import type { Kind } from "./kinds.ts";
  * carry it out. This folder has no browser code, so tests can run it directly.
  */
 export interface Action {
-  /** That of the command line: "role move". */
+  /** The command's name: "role move". */
   readonly name: string;
   /** On its button: "Move", "Create role". */
   readonly label: string;
@@ -82,7 +82,7 @@ export interface Filled extends Request {
 }
 
 export interface Outcome {
-  /** What was done, or would be. */
+  /** The result, or the plan of a dry run. */
   readonly text?: string | undefined;
   readonly plan?: Plan | null;
   /** Steps or results, one by one. */
@@ -118,7 +118,7 @@ export interface Input {
   readonly changedTo?: string | undefined;
   /** Filled in at first, and sent. */
   readonly preset?: string | undefined;
-  /** All that can be selected, or suggestions. */
+  /** The choices or suggestions. */
   readonly options?: readonly Option[] | undefined;
   readonly isRequired?: boolean;
   /** It is folded away under this heading. */

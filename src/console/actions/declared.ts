@@ -98,7 +98,7 @@ class DeclaredForm {
     this.isCreating = verb === "create" || verb === "add";
   }
 
-  /** Those that the user fills in. Of the fields for programs, only required ones or numbers could be. */
+  /** The fields that the user fills in. Of those meant for programs, only required ones and numbers qualify. */
   get #fields(): (readonly [string, Field])[] {
     const { declaration, named } = this.#found;
     const bags = bagsOf(declaration).map(([name]) => name);

@@ -7,7 +7,7 @@ import type { Action, Filled, Input, Values } from "./action.ts";
 
 /** From what stands in a form to what is sent, and to the command line that does the same. */
 
-/** What the field shows. */
+/** The text shown in the field. */
 export function textOf(input: Input, values: Values): string {
   const text = values[keyOf(input)] ?? input.preset ?? input.current ?? "";
   // The cluster's advice has flags as they are stored.

@@ -152,7 +152,7 @@ async function inputs(request: Request): Promise<Input[]> {
   ];
 }
 
-/** What the template or the service sets, as far as it is known yet. */
+/** The settings from the template or service, as far as they are known. */
 async function settingsOf(request: Request): Promise<RolePart["privateProperties"]> {
   const { part } = await baseOf(request, request.values);
   return { ...part?.settings, ...part?.privateProperties };

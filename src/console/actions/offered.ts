@@ -15,12 +15,12 @@ export interface Condition {
   readonly movingTo?: string | null;
   readonly isOnHold?: boolean;
   readonly stopping?: boolean;
-  /** Of a disk: it has copies. Of a role: it is a file server. Of a network: it carries cluster traffic. */
+  /** A disk has copies, a role is a file server, a network carries cluster traffic. */
   readonly isReplicated?: boolean;
   readonly isFileServer?: boolean;
   readonly isLink?: boolean;
   readonly hasCheckpoints?: boolean;
-  /** Of the witness or the domain: there is one. Of an update run: one is in progress. */
+  /** The witness or domain is configured, or an update run is in progress. */
   readonly exists?: boolean;
 }
 

@@ -11,7 +11,7 @@ import type { Adaptation } from "./declared.ts";
 import { input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
 import { encoded } from "./steps.ts";
 
-/** What file servers and iSCSI target servers serve. Each such thing is named by its role and its own name. */
+/** Actions on the objects of file servers and iSCSI target servers, identified by role and name. */
 
 const NO_SERVER = "There is none yet. Create a role of that type first.";
 

@@ -16,7 +16,7 @@ import { Sidebar } from "./Sidebar.tsx";
 import { Toast } from "./Toast.tsx";
 import { UserMenu } from "./UserMenu.tsx";
 
-/** What the Create button offers, by action. */
+/** The entries of the Create menu, by action. */
 const CREATED = {
   "role create": "Role",
   "vm create": "Virtual machine",

@@ -10,7 +10,7 @@ import { ask } from "../data/api.ts";
 import { sections } from "../pages/index.ts";
 import { hrefOf } from "./router.ts";
 
-/** What the search finds: pages, objects, and the actions on them. */
+/** Search entries: pages, objects, and the actions on them. */
 
 export interface Thing extends Condition {
   readonly kind: Kind;

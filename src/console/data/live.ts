@@ -21,7 +21,7 @@ export const overview = signal<Omit<OverviewView, "nodes" | "roles" | "gone"> | 
 export const nodes = signal<readonly OverviewNode[]>([]);
 export const roles = signal<readonly OverviewRole[]>([]);
 
-/** What has changed, for pages that ask for more than nodes and roles. */
+/** Receives changes, for pages that show more than nodes and roles. */
 type Listener = (changes: ClusterChange | null) => void;
 const listeners = new Set<Listener>();
 

@@ -15,7 +15,7 @@ import { Menu } from "./Menu.tsx";
 /** An object that something can be done to. */
 export interface Subject extends Condition {
   readonly name: string;
-  /** What else identifies it, such as its file server. */
+  /** Further values that identify the object, such as its file server. */
   readonly values?: Values;
 }
 

@@ -67,7 +67,7 @@ interface Props {
   /** The name of the downloaded file. */
   readonly name: string;
   readonly lines: readonly LogLine[];
-  /** What is missing, and why. */
+  /** A note on missing lines. */
   readonly note: string;
 }
 

@@ -6,7 +6,7 @@ interface Props {
   readonly state: string;
   /** Why it is in that state. */
   readonly text: string;
-  /** What the cluster advises. */
+  /** The suggested command. */
   readonly command?: string | null;
 }
 

@@ -108,7 +108,7 @@ function GraphCard({ graph, usage }: { readonly graph: Graph; readonly usage: Us
   );
 }
 
-/** What a list shows of each node. */
+/** The figures of a node that lists show. */
 export const NODE_FIGURES = [
   { title: "Processor", of: (one?: NodeUsage) => shareOf(one?.latest?.processors, one?.processors) },
   { title: "Memory", of: (one?: NodeUsage) => shareOf(one?.latest?.memoryBytes, one?.memoryBytes) },

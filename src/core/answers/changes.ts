@@ -14,7 +14,7 @@ export interface Touched {
 
 interface Watched {
   readonly object: ChangeObject;
-  /** What it means when a field of a record differs. */
+  /** The kind of change for each field of a record. */
   readonly fields: Readonly<Record<string, ChangeKind>>;
 }
 

@@ -58,7 +58,7 @@ export function describeDomain(state: ClusterState): DomainView {
   return { accessPoint, joined: { domain, workgroup, account, changedAtWallMs }, names };
 }
 
-/** What the cluster's account registers for its own name: nothing if a Network Name does that with its key. */
+/** The addresses that the cluster's account registers: none if a Network Name does that with its key. */
 export function ownAddresses(state: ClusterState): string[] {
   const address = ownAddressOf(state);
   return address === null || hasNetworkName(state) ? [] : [normalizeAddress(address)];

@@ -1,6 +1,6 @@
 import type { Effect, ReportInput } from "../../model/inputs.ts";
 
-/** What a monitor reports when an order has succeeded. */
+/** The report that a monitor sends when an order has succeeded. */
 export function expectedAnswer({ id, action, migration }: Effect): Pick<ReportInput, "effect" | "state" | "status"> {
   if (action === "receive") return { effect: id, state: "incoming", status: { ticket: "" } };
   if (migration === undefined)

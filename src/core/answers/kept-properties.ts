@@ -19,7 +19,7 @@ export interface KeptProperties {
 
 const NONE: KeptProperties = { table: [], kept: {} };
 
-/** What a command would change that may hold secrets; nothing for one that names what is not there. */
+/** The properties with possible secrets that a command would change; none if its object does not exist. */
 export function keptProperties(state: ClusterState, command: Command): KeptProperties {
   try {
     switch (command.verb) {

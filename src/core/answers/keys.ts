@@ -31,7 +31,7 @@ export function nodesInView(state: ClusterState): NodeId[] {
   return view === undefined ? [] : [...view.members.map(({ node }) => node), ...view.learners];
 }
 
-/** What a node in the active view has to do now; null = nothing. */
+/** The next key rotation step of a node in the active view; null = nothing. */
 export function keyDuty(state: ClusterState, self: NodeId, held: HeldKeys): KeyDuty | null {
   const node = state.tables.nodes.get(String(self));
   if (node === undefined) return null;

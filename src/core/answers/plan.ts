@@ -45,7 +45,7 @@ export function rehearse(
   return { plan: rehearsal.plan(), after: rehearsal.after };
 }
 
-/** What a command would do, or why it would be refused. Nothing is changed. */
+/** The plan of a command, or the reason for its refusal. Nothing is changed. */
 export function dryRun(state: ClusterState, command: Command, before: readonly Command[] = []): DryRun {
   return finish(dryRunSliced(state, command, before));
 }

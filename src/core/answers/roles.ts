@@ -69,7 +69,7 @@ function instanceOf(view: GroupView, place: number, primary: GroupView | null): 
   return { name: place === 0 ? `${name}#1` : name, node, isPrimary, state, reason };
 }
 
-/** That of the primary, or of an instance that serves. */
+/** The node of the primary, or of a serving instance. */
 function mainNode(instances: readonly InstanceView[], primary: GroupView | null): string | null {
   const main = instances.find((one) => one.state === "Online") ?? instances.find(isSomewhere);
   return primary?.ownerNode ?? main?.node ?? null;

@@ -19,7 +19,7 @@ import { updateSettings } from "../state/updates.ts";
 import { findUser } from "../state/users.ts";
 import { keptProperties } from "./kept-properties.ts";
 
-/** What a `set` command has changed: old and new values as people write them. */
+/** The changes of a `set` command: old and new values as people write them. */
 
 /** The properties that differ between two bags. */
 export function propertyChanges(table: PropertyTable, before: PropertyBag, after: PropertyBag): SettingChange[] {

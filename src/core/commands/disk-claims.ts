@@ -7,7 +7,7 @@ import { awaitedRecord, stopAwaiting } from "../storage/lost-claims.ts";
 import { forgetPromisesOf, notePromise } from "../storage/watchdogs.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
-/** What else decides when a disk without a fence may start: absent nodes, and watchdogs. */
+/** Commands that affect when a disk without a fence may start: absent nodes, and watchdogs. */
 export const diskClaimsHandlers = {
   "disk.await": awaitNodes,
   "disk.promise": promiseWatchdog,

@@ -9,7 +9,7 @@ import type { ClusterState } from "../state/state.ts";
  */
 export type Reaction = (context: StepContext) => string | null;
 
-/** What the configure phase may use: durable tables (the others refuse) and the stamp, which is part of the log. */
+/** The context of the configure phase: durable tables (the others refuse) and the stamp, which is part of the log. */
 export interface Configuring {
   readonly state: ClusterState;
   readonly stamp: Stamp;

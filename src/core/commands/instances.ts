@@ -25,7 +25,7 @@ import { leaveForbiddenNode } from "./resources.ts";
  * are derived from the durable records alone, so every node has the same.
  */
 
-/** What a command changed of the instances of one role. */
+/** A command's changes to the instances of one role. */
 interface Followed {
   readonly role: GroupId;
   readonly added: GroupRecord[];

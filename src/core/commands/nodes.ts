@@ -81,7 +81,7 @@ function takePauseFromUpdate(state: ClusterState, id: NodeId): void {
   if (row?.isPausedByRun === true) state.tables.nodeUpdates.put(key, { ...row, isPausedByRun: false });
 }
 
-/** Whatever keeps the node from hosting roles: it was paused, is quarantined, or was prepared for a stop. */
+/** Clears a node's pause, quarantine or prepared stop. */
 function resumeNode({ state }: Configuring, command: CommandOf<"node.resume">): Reaction {
   const node = findNode(state, command.node);
   const { quarantinedUntilWallMs, ...record } = node;

@@ -288,7 +288,7 @@ function runningOf(context: StepContext, resources: readonly ResourceRecord[]): 
 
 interface Restart {
   readonly group: GroupRecord;
-  /** Those that run. */
+  /** The running resources. */
   readonly resources: readonly ResourceRecord[];
   readonly cause: EventId;
   readonly ignoreLocked: boolean;

@@ -5,7 +5,7 @@ import type { ReasonRule } from "../../model/reasons.ts";
 import { titleOf } from "../state/instances.ts";
 import type { EventFields, StepContext } from "./context.ts";
 
-/** What a role does now, without its name: "moves from n1 to n2: an administrator asked for it." */
+/** A role's current activity, without its name: "moves from n1 to n2: an administrator asked for it." */
 export interface GroupNews extends Omit<EventFields, "group" | "text"> {
   readonly event: ClusterEventName;
   readonly rule: ReasonRule;

@@ -7,7 +7,7 @@ import { abortMigration, discardPausedCopy } from "../roles/migration.ts";
 import { trimEnd } from "../roles/reported-status.ts";
 import { activeMigration, hasIncoming, unansweredOrders } from "../state/migrations.ts";
 
-/** What the two nodes of a live migration report (docs/safety.md, "Live migration"). */
+/** Reports from the two nodes of a live migration (docs/safety.md, "Live migration"). */
 
 /** @returns whether the report or item is about a paused copy on the target of a migration, and so has been handled */
 export function noteIncoming(
@@ -35,7 +35,7 @@ export function noteIncoming(
   return true;
 }
 
-/** What the owner reports about a machine that is online. */
+/** Records the owner's migration report for an online machine. */
 export function noteSending(context: StepContext, machine: ResourceRecord, sending: SendingStatus | undefined): void {
   if (sending === undefined || context.resource(machine.id).state !== "Online") return;
   const row = activeMigration(context.state, machine.group);

@@ -118,7 +118,7 @@ function rolesLost(context: StepContext, { id, why, cause, hasLeft }: LostNode):
   for (const group of inPriority(context, state.groupIdsMovingTo(id))) targetLost(context, group, why, cause);
 }
 
-/** Those of the configuration, and evicted ones that have not left yet. */
+/** Configured nodes, and evicted ones that have not left yet. */
 function knownNodes(context: StepContext): NodeId[] {
   return [...new Set([...context.state.nodeIds(), ...context.state.tables.nodeRuntime.keys().map(Number)])].sort(
     (left, right) => left - right,

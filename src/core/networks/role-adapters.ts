@@ -19,7 +19,7 @@ export interface AdapterProblem {
   readonly text: string;
 }
 
-/** What keeps the address from the node; null = nothing that is known. */
+/** Why the node cannot host the address; null = no known reason. */
 export function adapterProblem(context: StepContext, resource: ResourceRecord, node: NodeId): AdapterProblem | null {
   const carriers = carriersOf(context, resource);
   if (carriers === null || !adaptersOf(context).known.has(node)) return null;

@@ -26,7 +26,7 @@ export interface Peer {
   readonly group: GroupId;
   readonly type: Exclude<AffinityRuleType, "None">;
   readonly hard: boolean;
-  /** What makes them peers, for people. */
+  /** The reason they are peers, for display. */
   readonly by: string;
 }
 

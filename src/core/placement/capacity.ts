@@ -28,7 +28,7 @@ function capacityOf(state: ClusterState, node: NodeId): number | null {
   return capacity === UNSET ? null : capacity;
 }
 
-/** Of all nodes; null = one of them has no limit. */
+/** The capacities of all nodes; null = one of them has no limit. */
 export function capacitiesOf(state: ClusterState): ReadonlyMap<NodeId, number> | null {
   if (!capacityMatters(state)) return null;
   const capacities = new Map<NodeId, number>();
@@ -64,7 +64,7 @@ export function takesCapacity(context: StepContext, id: GroupId): boolean {
   );
 }
 
-/** What the group itself adds to the loads, and where. */
+/** The group's own load, and where it counts. */
 export function ownLoad(
   context: StepContext,
   group: GroupRecord,

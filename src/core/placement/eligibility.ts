@@ -20,7 +20,7 @@ export function partyFor(context: StepContext, group: GroupRecord, ignoreAffinit
   return { ...partyWith(context, party), company: leaves ? companyOf(context, party) : null };
 }
 
-/** What keeps the role, or one that has to go along, from a node. */
+/** The obstacle on a node for the role, or for one that must move with it. */
 export function obstacleOf(context: StepContext, group: GroupRecord, node: NodeId, party: PartyRules): Obstacle | null {
   const isOpen = (other: NodeId): boolean => firmObstacle(context, group, other, party) === null;
   return firmObstacle(context, group, node, party) ?? readinessObstacle(context, group, party.groups, node, isOpen);
@@ -54,7 +54,7 @@ function obstacleThere(
   return capacityLeft === null ? sizeObstacle(context, groups, node) : { code: "room", text: capacityLeft };
 }
 
-/** What keeps a group, or one that must go along, from a node now; null = nothing. */
+/** The current obstacle on a node for a group, or for one that must move with it; null = none. */
 export function obstacleFor(
   context: StepContext,
   group: GroupRecord,

@@ -15,7 +15,7 @@ interface InstanceObstacle {
   readonly text: string;
 }
 
-/** What keeps one group of a role from a node because of the others; null = nothing. */
+/** The obstacle that the role's other instances cause on a node; null = none. */
 export function obstacleOfInstance(context: StepContext, group: GroupRecord, node: NodeId): InstanceObstacle | null {
   if (isOfPrimary(group))
     return hostOf(context, group, node) === undefined ? { code: "noInstance", text: "has no instance of it" } : null;

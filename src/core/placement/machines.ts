@@ -34,7 +34,7 @@ function sumOf(state: ClusterState, groups: Iterable<GroupId>): Size {
   return { memoryMib: add("memoryMib"), processors: add("processors") };
 }
 
-/** What the other machines on the node take. One that is moving counts on both nodes. */
+/** The capacity used by the node's other machines. One that is moving counts on both nodes. */
 function takenOn(context: StepContext, node: NodeId, party: readonly GroupRecord[]): Size {
   const { state } = context;
   const there = new Set([...state.groupIdsOwnedBy(node), ...state.groupIdsMovingTo(node)]);

@@ -1,4 +1,4 @@
-/** What one node found out about a resource that is to be made or changed. */
+/** One node's result for a resource that is about to be created or changed. */
 export interface ExaminationResult {
   /** Why it could not run there as it is; null = it could, or there is none yet. */
   readonly before: string | null;

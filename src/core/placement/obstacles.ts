@@ -15,7 +15,7 @@ import { whyNoVolume } from "./volumes.ts";
 
 /** Obstacles for a role on a node, other than capacity and roles that have to move along. */
 
-/** What keeps a group from a node. */
+/** A reason why a node cannot host a group. */
 export interface Obstacle {
   readonly code: ObstacleCode;
   /** The end of a sentence "node X …". */

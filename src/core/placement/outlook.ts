@@ -16,7 +16,7 @@ import { unitOf } from "./units.ts";
  * this checks whether the others still have one then.
  */
 
-/** What a step has found out so far. */
+/** The results of a step so far. */
 interface Findings {
   readonly steps: Steps;
   /** The latest placement found for all roles. */

@@ -15,7 +15,7 @@ import { unitOf } from "./units.ts";
 export interface Rearrangement {
   /** Where the role gets its place. */
   readonly node: NodeId;
-  /** Those that have to leave their nodes. */
+  /** The groups that must leave their nodes. */
   readonly others: readonly GroupRecord[];
 }
 

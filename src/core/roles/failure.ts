@@ -19,7 +19,7 @@ import { sparesTheRest } from "./additions.ts";
 import { companionsOf, move } from "./moving.ts";
 import { failedOnHold, keepFailed } from "./on-hold.ts";
 
-/** What follows from a failure: restart, failover, or staying failed (Windows: restart and failover policy). */
+/** The response to a failure: restart, failover, or staying failed (Windows: restart and failover policy). */
 
 /** The shortest pause between attempts in place, while no other node can run the role. */
 const PAUSE_MIN_MS = 1_000;
@@ -28,7 +28,7 @@ const PAUSE_MIN_MS = 1_000;
 interface Failure {
   readonly group: GroupRecord;
   readonly resource: ResourceRecord;
-  /** What went wrong, for people. */
+  /** The cause, for display. */
   readonly why: string;
   /** The event that reported it: the cause of what follows. */
   readonly event: EventId;
@@ -277,7 +277,7 @@ function interruptedBy(context: StepContext, group: GroupRecord, to: NodeId): Gr
   return [...companionsOf(context, group), ...company].filter(({ id }) => hasRunning(context.state, id));
 }
 
-/** What keeps a failed role on its node, as a clause; null = nothing does. */
+/** Why a failed role stays on its node, as a clause; null = it may move. */
 export function whyStays(context: StepContext, group: GroupRecord): string | null {
   return whyCopyKeeps(context.state, group) ?? whyCompanionStays(context, companionsOf(context, group), whyPinned);
 }

@@ -21,7 +21,7 @@ import { whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { companionsOf, move } from "./moving.ts";
 
-/** What a role that follows the instances of another (`placement/following.ts`) does at run time. */
+/** Run-time behavior of a role that follows the instances of another (`placement/following.ts`). */
 
 /**
  * Moves a role that has lost the instance on its node to another online instance. Without one, `advanceGroup` stops it.

@@ -32,7 +32,7 @@ export function promisedBy(state: ClusterState, node: NodeId): NonNullable<Takeo
 export interface UnprobedLoss {
   readonly member: Member;
   readonly addresses: readonly string[];
-  /** Of the present view. */
+  /** The epoch of the current view. */
   readonly epoch: number;
 }
 

@@ -15,7 +15,7 @@ import { whyInstanceIsMissing } from "./following.ts";
 import { changeOwner, isStopped, move } from "./moving.ts";
 import { whyVolumeIsOffline } from "./volumes.ts";
 
-/** What only roles on several nodes do at run time. */
+/** Run-time behavior of roles with several instances. */
 
 /**
  * Stops an instance that must leave its node and has no other, as long as another instance serves. It starts again as

@@ -134,7 +134,7 @@ export function whyStartWaits(context: StepContext, resource: ResourceId): strin
     : `an earlier copy on ${context.nodeName(place.node)} is still being stopped`;
 }
 
-/** What is left of another instance on the node where this one is to start: the two would get in each other's way. */
+/** A leftover of another instance on the node where this one is to start: the two would conflict. */
 function otherInstanceHere(context: StepContext, resource: ResourceId): LeftoverPlace | undefined {
   const { leftovers, resources } = context.state.tables;
   const group = leftovers.size === 0 ? undefined : resources.get(resource)?.group;

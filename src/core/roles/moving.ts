@@ -78,7 +78,7 @@ function takeCompany(
   return company;
 }
 
-/** Those that go where the group goes; none when an administrator does not mind the rules. */
+/** The groups that move with this one; none if the administrator overrides the rules. */
 export function companionsOf(context: StepContext, group: GroupRecord, flags: MoveFlags = {}): readonly GroupRecord[] {
   return flags.ignoreAffinity === true ? [] : partyOf(context, group).filter(({ id }) => id !== group.id);
 }

@@ -9,7 +9,7 @@ import type { ClusterState } from "../state/state.ts";
 import { ownerLost } from "./moving.ts";
 import { endOwnerWait } from "./owner-wait.ts";
 
-/** What happens to roles while nothing is decided about them (docs/safety.md, "On hold"). */
+/** Behavior of roles on hold (docs/safety.md, "On hold"). */
 
 /** Whether the role is left as it is. A transition that was in progress when the hold began finishes first. */
 export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {

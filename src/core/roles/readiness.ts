@@ -11,7 +11,7 @@ import { sparesTheRest } from "./additions.ts";
 import { whyStays } from "./failure.ts";
 import { move } from "./moving.ts";
 
-/** What happens to a role that has failed on a node which is not ready for it. */
+/** Handles a role that has failed on a node which is not ready for it. */
 
 /**
  * The role leaves for a node that is ready. The fault is the node's, so this uses up neither restarts nor the

@@ -58,7 +58,7 @@ export interface Protected {
   readonly protection: ProtectionClass;
 }
 
-/** What protects each resource of a role that no fence covers, on the node that had it before. */
+/** The protection of each unfenced resource of a role on its previous node. */
 export function protectedResources(state: ClusterState, group: GroupId): readonly Protected[] {
   const types = resourceTypes(state);
   const resources = state.resourceIdsOf(group).flatMap((id) => state.tables.resources.get(id) ?? []);

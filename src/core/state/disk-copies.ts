@@ -62,7 +62,7 @@ export function incompleteDiskOn(state: ClusterState, group: GroupRecord, node: 
   return replicatedDisks(state, group).find(isIncomplete) ?? null;
 }
 
-/** What the log knows of the copies of a disk that has fewer than two complete ones, in whole sentences. */
+/** Describes the copies of a disk that has fewer than two complete ones, in whole sentences. */
 export function describeCopies({ resource, copies, ledger }: ReplicatedDisk): string {
   const [first, second] = copies.map(nodeOfCopy);
   if (ledger.complete.length === 0)

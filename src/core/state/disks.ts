@@ -14,7 +14,7 @@ export function diskRecord(state: ClusterState, id: string): DiskRecord {
   return state.tables.disks.get(id) ?? UNUSED;
 }
 
-/** What the next start of the resource may do to its disk; undefined = it is no disk. */
+/** The consent for the next start of a disk resource; undefined = it is not a disk. */
 export function diskConsentOf(state: ClusterState, resource: ResourceRecord): DiskConsent | undefined {
   const disk = diskOf(resource);
   return disk === null ? undefined : diskRecord(state, disk.id).consent;

@@ -87,7 +87,7 @@ export function receiveOrder(row: MigrationRow, resource: ResourceRecord): Order
   return { node: target, action: "receive", generation: attempt, resource, migration: { attempt, address }, reason };
 }
 
-/** What the source has to do now; null = nothing. It may be ordered any number of times, with any id. */
+/** The source's next order; null = none. It may be sent any number of times, with any id. */
 export function sourceOrder(row: MigrationRow): Order | null {
   const { attempt, source: node, generation, machine: resource, ticket, sending } = row;
   const order = { node, generation, resource, reason: row.text };

@@ -6,11 +6,11 @@ import type { ReadinessRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline, wantsAnything } from "./wanted.ts";
 
-/** What nodes have reported about their readiness to start roles (docs/how-to/readiness.md). */
+/** The nodes' reports of their readiness to start roles (docs/how-to/readiness.md). */
 
 export type KnownProblem = ReadinessRow["problems"][string];
 
-/** What the node has found, if that is about the resource as it is configured now. */
+/** The problem that the node reported, if it applies to the resource's current configuration. */
 export function readinessProblem(state: ClusterState, resource: ResourceRecord, node: NodeId): KnownProblem | null {
   const problem = state.tables.readiness.get(String(node))?.problems[resource.id];
   return problem !== undefined && problem.digest === readinessDigestOf(resource) ? problem : null;

@@ -18,7 +18,7 @@ import type { Release } from "../../model/version.ts";
 // ---- durable ---------------------------------------------------------------
 
 export interface AuditRow extends AuditEntry {
-  /** Of the request; absent for actions outside the log. */
+  /** The request id; absent for actions outside the log. */
   readonly id?: string;
 }
 
@@ -60,7 +60,7 @@ export interface ViewRow {
   readonly inventoryDeadlineMs: number | null;
 }
 
-/** What the votes depend on beside the configuration. */
+/** State that affects the votes, besides the configuration. */
 export interface QuorumRow {
   /** The copies of the full members. */
   readonly stores: readonly (readonly [NodeId, string])[];
@@ -92,7 +92,7 @@ export interface TakeoverWaitRow {
   readonly permitUntilMs: number;
   /** Until when the `promised` resources may run. Both are absent if there are none. */
   readonly freezeUntilMs?: number;
-  /** What the node had promised to freeze when it was lost (docs/safety.md, "Frozen programs"). */
+  /** The resources that the node had promised to freeze when it was lost (docs/safety.md, "Frozen programs"). */
   readonly promised?: Readonly<Record<ResourceId, true>>;
   /** Its machine did not answer. Only then do the promises count. */
   readonly isUnreachable?: true;
@@ -100,10 +100,10 @@ export interface TakeoverWaitRow {
   readonly nextMs: number | null;
 }
 
-/** What an incarnation of a node has announced (docs/safety.md, "Isolated machines"). */
+/** The announcement of one incarnation of a node (docs/safety.md, "Isolated machines"). */
 export interface ResiliencyRow {
   readonly incarnation: number;
-  /** That of the announcement's own entry. */
+  /** The generation of the announcement's log entry. */
   readonly generation: number;
   readonly periods: Periods;
 }
@@ -252,15 +252,15 @@ export interface MigrationRow {
   readonly address: string;
   /** The resources of the role as they run, providers first. */
   readonly toReceive: readonly ResourceRecord[];
-  /** Those that the target was ordered to start. */
+  /** The copies that the target was ordered to start. */
   readonly copies: readonly {
     readonly resource: ResourceRecord;
     readonly effect: EffectId;
     readonly isReady: boolean;
   }[];
-  /** What the target has answered for the source; null = nothing yet, or the source never got it. */
+  /** The target's ticket for the source; null = nothing yet, or the source never got it. */
   readonly ticket: string | null;
-  /** What the source has reported last; null = nothing yet. */
+  /** The source's last report; null = nothing yet. */
   readonly sending: SendingStatus | null;
   /** The target was lost before it had reported that its copy is gone. */
   readonly isInDoubt: boolean;
@@ -295,7 +295,7 @@ export interface ResourceRow extends ResourceRuntime {
   readonly pauseMs: number | null;
   /** It was added to a group of which something had been online. */
   readonly isAddition: boolean;
-  /** What its ScoreCommand has answered since its last start; absent or null = nothing. */
+  /** The result of its ScoreCommand since its last start; absent or null = nothing. */
   readonly score?: Score | null;
   /** As it was last reported while it is online: `ReportedStatus`. */
   readonly freezeProblem?: string;
@@ -401,7 +401,7 @@ export interface FindingsRow {
   readonly findings: readonly (NodeFinding & { readonly sinceMs: number })[];
 }
 
-/** What a node has reported last about the resources that it could not start. It outlasts the node's restart. */
+/** A node's last report of the resources that it could not start. It outlasts the node's restart. */
 export interface ReadinessRow {
   readonly incarnation: number;
   /** The digest of the configuration that it has checked completely; null = none. */
@@ -437,7 +437,7 @@ export interface WatchdogPromiseRow {
 
 /** The nodes that disks without a fence wait for after a forced start or a restore. */
 export interface AwaitedNodesRow {
-  /** Of the last forced start that is recorded here; 0 = none. */
+  /** The lineage of the last recorded forced start; 0 = none. */
   readonly lineage: number;
   readonly names: readonly string[];
 }

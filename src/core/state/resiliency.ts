@@ -47,7 +47,7 @@ export function periodsOf(state: ClusterState, groups: readonly GroupId[]): Peri
   return periods;
 }
 
-/** What a node should have announced: the periods of its machines that are online and not moving. */
+/** The periods that a node should have announced, for its machines that are online and not moving. */
 export function wantedPeriods(state: ClusterState, node: NodeId): Periods {
   const { groupRuntime, resourceRuntime, resources } = state.tables;
   return Object.fromEntries(

@@ -14,7 +14,7 @@ export interface Sight {
   readonly heard: readonly NodeId[];
   /** Nodes without which no view forms, as the votes are now: the copy of the state may have older ones. */
   readonly waitsFor: readonly NodeId[];
-  /** What its resource monitor has that is not offline. */
+  /** The resources in its monitor that are not offline. */
   readonly runs: ReadonlyMap<ResourceId, ReportedState>;
   /** Its roles keep running without a majority, because the cluster is on hold. */
   readonly isOnHold: boolean;

@@ -18,7 +18,7 @@ export function staleValuesOf(state: ClusterState, resource: ResourceRecord): Pr
   return differing(state, row.startedWith, resource, (name) => name in row.startedWith!);
 }
 
-/** What its row must record when a command has turned `before` into `after`. */
+/** The start values to record when a command has turned `before` into `after`. */
 export function startedWithAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
   return differing(state, asRunning(state, before).privateProperties, after, () => true);
 }

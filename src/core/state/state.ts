@@ -275,7 +275,7 @@ export class ClusterState {
     return groupsByOwner.sum(key, weigh) + groupsByTarget.sum(key, weigh);
   }
 
-  /** What placement looks up: rules and classes by group, groups that may fail back, groups that wait. */
+  /** Indices for placement: rules and classes by group, groups that may fail back, groups that wait. */
   get placement(): PlacementIndices {
     return this.#indices.placement;
   }

@@ -117,7 +117,7 @@ export class Table<Row extends object> {
     this.#hook?.(before, undefined, key);
   }
 
-  /** What the step has changed so far, as it was before; undefined = there was none. */
+  /** The previous values of the rows that this step has changed; undefined = there was none. */
   get former(): ReadonlyMap<string, Row | undefined> {
     return this.#before;
   }

@@ -84,7 +84,7 @@ export interface Rows {
   readonly keys: DatabaseValue;
   /** By the id of the resource. */
   readonly checkpoints: CheckpointRecord;
-  /** What a resource keeps for its next start, by its id. */
+  /** Data for a resource's next start, by resource id. */
   readonly memos: { readonly text: string };
   /** By the id of the disk, so that a claim outlasts its resource. */
   readonly disks: DiskRecord;

@@ -7,7 +7,7 @@ import { isOfPrimary } from "./instances.ts";
 import type { ClusterState } from "./state.ts";
 import { resourceWantedOnline } from "./wanted.ts";
 
-/** What is known of services that run without the cluster (docs/safety.md, "Copies that the cluster did not start"). */
+/** State of services that run outside the cluster (docs/safety.md, "Copies that the cluster did not start"). */
 
 /** Why a role does not start. */
 export interface CopyWait {

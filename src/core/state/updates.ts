@@ -43,7 +43,7 @@ export function listOption(run: UpdateRun, name: UpdateOption): readonly string[
 
 const [REBOOT_NEVER, REBOOT_ALWAYS] = [0, 2];
 
-/** What the node has to restart, by its last report; null = nothing. */
+/** The restart that the node needs, by its last report; null = none. */
 export function restartOf(run: UpdateRun, { restarts, restarted }: NodeUpdate): RestartKind | null {
   const reboot = numberOption(run, "Reboot");
   if (reboot === REBOOT_ALWAYS && restarted !== "reboot") return "reboot";

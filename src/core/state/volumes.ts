@@ -20,7 +20,7 @@ export interface RunningServer {
   readonly node: NodeId;
   /** Differs for each start. */
   readonly start: string;
-  /** What its node has confirmed for this start; null = nothing yet. */
+  /** The node's confirmation for this start; null = nothing yet. */
   readonly report: ServerReport | null;
 }
 

@@ -77,7 +77,7 @@ function isRedundant(status: DrbdStatus | null): boolean {
   return hasPeer || /^(Inconsistent|Outdated)$/.test(status.disk);
 }
 
-/** What only a struck copy has was never acknowledged, or an administrator has given it up. */
+/** Data found only on a struck copy was never acknowledged, or an administrator has given it up. */
 export function isStruck({ complete }: CopiesLedger, copy: string): boolean {
   return complete.length > 0 && !complete.includes(copy);
 }

@@ -1,6 +1,6 @@
 import type { VolumeDuty } from "./volume-duties.ts";
 
-/** What a node does with its own mount of a shared volume. The service carries the steps out one at a time. */
+/** Steps for a node's own mount of a shared volume. The service carries the steps out one at a time. */
 
 /** A mount that alone gets no answer for this long is given up, so that its roles can move. */
 export const UNREACHABLE_MS = 60_000;

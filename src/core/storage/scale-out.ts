@@ -13,7 +13,7 @@ import { mayRunOn } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isNodeInView, runningServer, validClients, volumeNamed } from "../state/volumes.ts";
 
-/** What CTDB needs from the cluster: its nodes, its lock, and which nodes are lost. */
+/** CTDB's input from the cluster: its nodes, its lock, and which nodes are lost. */
 
 /** The resources of all its instances. */
 export function scaleOutResources(state: ClusterState): ResourceRecord[] {

@@ -9,7 +9,7 @@ import { isNodeInView, mountOn, runningServer, sharedVolumes, usersOfVolume } fr
 import { answersOn, validClients, volumesOn, volumeStateOn } from "../state/volumes.ts";
 import type { RunningServer, SharedVolume } from "../state/volumes.ts";
 
-/** What a node has to do for each shared volume, as the log has it (docs/safety.md, "Shared volumes"). */
+/** A node's duties for each shared volume, according to the log (docs/safety.md, "Shared volumes"). */
 
 export interface VolumeDuty {
   readonly volume: VolumeSpec;
@@ -19,7 +19,7 @@ export interface VolumeDuty {
   readonly isClosing: boolean;
   /** Where requests go; null = nowhere, so that a former coordinator cannot answer them with errors. */
   readonly coordinator: NodeId | null;
-  /** Of the server that is online; null = none is. */
+  /** Identifies the start of the online server; null = none is. */
   readonly start: string | null;
   /** The clients that this start has admitted. */
   readonly admitted: readonly string[];
@@ -80,7 +80,7 @@ export function clientsToAdmit({ clients, unknown }: ServingDuty, before: readon
   return [...clients, ...before.filter((client) => unknown.includes(nodeOfClient(client)))];
 }
 
-/** What the node reports when it has done all its duties. A node that cannot mount a volume still cannot. */
+/** The node's report once it has done all its duties. A node that cannot mount a volume still cannot. */
 export function expectedVolumesReport(state: ClusterState, node: NodeId): VolumesReport {
   const duties = volumeDuties(state, node);
   const mounts = duties.flatMap(({ volume: { name }, isWanted, start }): MountReport[] => {

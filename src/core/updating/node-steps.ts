@@ -37,7 +37,7 @@ export type NodeStep =
       readonly mark: string;
       /** Why it must not begin to restart now; null = it may. */
       readonly obstacle: string | null;
-      /** What it reports instead of waiting for the obstacle to pass; null = it waits. */
+      /** The error to report instead of waiting for the obstacle to clear; null = it waits. */
       readonly refusal: string | null;
     }
   /** The orderer records this. */

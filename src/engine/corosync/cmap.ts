@@ -44,7 +44,7 @@ export class LinkReader {
     return descriptor[0]!;
   }
 
-  /** Those that corosync does not have are left out. @throws CorosyncCallError */
+  /** Links that corosync does not have are omitted. @throws CorosyncCallError */
   read(names: readonly LinkName[]): LinkState[] {
     // A node without links asks, too: this is how a corosync that hangs is noticed.
     if (names.length === 0) this.#isConnected({ node: 0, link: 0 });

@@ -52,7 +52,7 @@ export function whoStandsAside(self: NodeId, rows: readonly Row[], votes: KnownV
   }
 }
 
-/** All that are reached from one node, through others if need be. */
+/** The nodes reachable from `start`, directly or through others. */
 function componentOf(start: NodeId, nodes: readonly NodeId[], reach: (a: NodeId, b: NodeId) => boolean): NodeId[] {
   const found = new Set([start]);
   for (const node of found) for (const other of nodes) if (!found.has(other) && reach(node, other)) found.add(other);

@@ -31,7 +31,7 @@ const SALT_AT = INCARNATION_AT + NUMBER_BYTES;
 const NUMBER_AT = SALT_AT + SALT_BYTES;
 /** Node, incarnation, salt of the sender's incarnation, number of the message. */
 const HEADER_BYTES = NUMBER_AT + NUMBER_BYTES;
-/** What a message grows by. */
+/** Encryption overhead per message. */
 export const SEAL_BYTES = HEADER_BYTES + TAG_BYTES;
 
 export class DatagramCipher {

@@ -7,7 +7,7 @@ import { DatagramCipher } from "./datagram-cipher.ts";
 import { Paced } from "./paced.ts";
 
 export interface DatagramOptions {
-  /** Of the cluster. */
+  /** The cluster key. */
   readonly key: KeySource;
   /** The same on all nodes. */
   readonly port: number;
@@ -82,7 +82,7 @@ export class Datagrams {
     if (awaitedBy !== undefined) this.#unawaited.give(() => sendWhere(false));
   }
 
-  /** What the machine refuses to send one way goes the next; what gets lost on its way is lost. */
+  /** Tries the next address if the kernel refuses to send. Lost datagrams are not repeated. */
   #sendTo(addresses: readonly string[], message: Buffer): void {
     const address = addresses[0];
     if (address === undefined) return;

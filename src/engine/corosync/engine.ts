@@ -277,7 +277,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
     this.#ownBytes += payload.length;
   }
 
-  /** Those that the listener sends meanwhile wait for the next turn of the event loop. */
+  /** Messages that the listener sends meanwhile wait for the next turn of the event loop. */
   #deliverOwn(): void {
     const own = this.#own;
     this.#own = [];

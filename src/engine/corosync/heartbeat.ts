@@ -90,7 +90,7 @@ type Stranger = {
 
 /** Windows sends one a second (Windows: heartbeats). Four, so that a cut is seen before a node loses patience. */
 const PERIOD_MS = 250;
-/** What the others answer to the first one is news for a node that was down. */
+/** Replies to the first heartbeat bring a restarted node up to date. */
 const FIRST_MS = 20;
 /** Messages grow with the number of nodes, and so does their number. */
 const PERIOD_OF_MANY_MS = 500;

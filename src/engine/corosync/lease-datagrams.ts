@@ -3,7 +3,7 @@ import { sameMember } from "../../model/identifiers.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { Datagrams } from "./datagrams.ts";
 
-/** What ticks need to travel past the group. */
+/** Options for sending ticks directly, outside the group. */
 export interface LeaseDatagramOptions {
   readonly clusterId: string;
   readonly self: Member;
@@ -14,7 +14,7 @@ export interface LeaseDatagramOptions {
   readonly addresses: NodeAddresses;
 }
 
-/** What a sender knows of how its last ticks went. */
+/** The sender's delivery state for its recent ticks. */
 export interface TickCare {
   readonly isUnanswered: boolean;
   /** In a healthy cluster, messages from each member arrive more often than this. */

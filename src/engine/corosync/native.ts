@@ -1,6 +1,6 @@
 import koffi from "koffi";
 
-/** What the bindings of corosync's libraries share. Loaded in threads and children of their own only. */
+/** Common code of the corosync bindings. Loaded only in dedicated threads and child processes. */
 
 /** Results of corosync's libraries (corotypes.h); only those that are handled separately. */
 export const Result = { ok: 1, library: 2, tryAgain: 6, badHandle: 9, access: 11, notExist: 12, exist: 14 } as const;

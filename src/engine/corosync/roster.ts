@@ -21,7 +21,7 @@ interface Process extends ProcessAddress {
   isReplaced: boolean;
 }
 
-/** What a hello means for this process. */
+/** The effect of a hello on this process. */
 export type Meaning =
   | { readonly kind: "nothing" }
   /** The members have changed, or one of them has gone and returned. */

@@ -6,7 +6,7 @@
 export const Word = {
   /** Messages of the engine that the thread has done with. */
   beat: 0,
-  /** What the thread waits for: see {@link Waits}. */
+  /** The thread's wait state: see {@link Waits}. */
   waits: 1,
   /** Descriptors of its connections, -1 without one. */
   groupDescriptor: 2,

@@ -10,7 +10,7 @@ import { networkInterfaces } from "node:os";
  * which is later than the others wait for the token. So what would be refused goes to the loopback, which drops it.
  */
 export interface SilentLossOptions {
-  /** Of this node, link 0 first. */
+  /** This node's addresses, link 0 first. */
   readonly addresses: readonly string[];
   /** UDP ports of the links. */
   readonly ports: readonly number[];

@@ -60,7 +60,7 @@ const FAILURE_CHARACTERS_MAX = 1_000;
 export class Transfer {
   readonly #options: TransferOptions & Identity;
   readonly #servers = new Map<string, Server>();
-  /** Those that could not be listened on yet are among them. */
+  /** Includes addresses that could not be bound yet. */
   readonly #listening = new Set<string>();
   readonly #callers = new Set<Socket>();
   readonly #fetches = new Set<(problem: string) => void>();

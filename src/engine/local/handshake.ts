@@ -23,7 +23,7 @@ export type Role = (typeof Role)[keyof typeof Role];
 
 export const Refusal = { key: 1, version: 2, replaced: 3, busy: 4 } as const;
 
-/** What every party of a cluster shares. */
+/** The credentials shared by all members of a cluster. */
 export interface Credentials {
   readonly key: Buffer;
   readonly self: Member;

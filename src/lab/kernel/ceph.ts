@@ -23,11 +23,11 @@ const CLIENTS = {
   "client.muster": { mon: 'profile rbd, allow command "osd blocklist"', osd: `profile rbd pool=${CEPH_POOL}` },
 };
 
-/** What the scripts need to know. */
+/** Parameters of the scripts. */
 export interface CephPlan {
   /** Random. */
   readonly id: string;
-  /** Of the monitor. */
+  /** The monitor's address. */
   readonly address: string;
 }
 

@@ -19,7 +19,7 @@ const LIST_PROCESSES = ["ps", "--deselect", "--pid", "1,2", "--ppid", "2", "-ww"
 
 /** A host that runs user-mode Linux (`boot.ts`). Process numbers are those of its own kernel. */
 export class KernelHost extends LabHost {
-  /** What the kernel has printed since the host was last switched on. */
+  /** The kernel's console output since the last power-on. */
   get console(): string {
     return readFileSync(consoleFile(this.record, this.name), "utf8");
   }
@@ -99,7 +99,7 @@ export class KernelHost extends LabHost {
     return diskFiles(this.record, this.name);
   }
 
-  /** What the host starts once its kernel runs. */
+  /** Starts the host's services once its kernel runs. */
   protected startServices(): Promise<void> {
     return Promise.resolve();
   }

@@ -18,7 +18,7 @@ export interface Kit {
   readonly kernel: string;
   /** The unpacked packages of QEMU, if the hosts run in that. */
   readonly qemu?: string;
-  /** What a host has as /usr/lib/modules. */
+  /** The directory mounted at /usr/lib/modules in a host. */
   readonly modules: string;
   /** Unpacked packages. A host sees them on top of the files of the machine. */
   readonly tools: string;

@@ -9,7 +9,7 @@ import type { KitOptions } from "./kit.ts";
 /** Options for a lab whose hosts have their own kernel. */
 
 export interface KernelOptions extends KitOptions {
-  /** Of each host. */
+  /** Memory per host. */
   readonly memoryMb?: number;
   /** Disks that all hosts share, in bytes. Without `storage` they are /dev/ubdb, /dev/ubdc and so on. */
   readonly disks?: readonly number[];

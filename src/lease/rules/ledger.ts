@@ -55,7 +55,7 @@ export class LeaseLedger {
     this.#startedAtMs = startedAtMs;
   }
 
-  /** What is in force here now; empty = this incarnation has not been in a view. */
+  /** The weights currently in force on this node; empty = this incarnation has not been in a view. */
   get weights(): WeightsInForce {
     return this.#terms?.weights ?? [];
   }

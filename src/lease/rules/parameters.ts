@@ -28,7 +28,7 @@ export interface LeaseParameters {
   readonly freezeWaitMs: number;
   /** Main loop that stands still for longer: the worker closes the gate and exits. */
   readonly mainLoopLimitMs: number;
-  /** What does not follow from the token. */
+  /** The bounds that are independent of the token. */
   readonly bounds: Required<Omit<LeaseSettings, "tokenMs">>;
 }
 
@@ -47,7 +47,10 @@ export interface LeaseSettings {
 /** Slots of the gate: tick k arms slot k mod 8, and the ticks of one lease fill them once. */
 export const GATE_SLOTS = 8;
 export const DEFAULT_DRIFT_PER_MILLE = 100;
-/** Of kernel timers at HZ 250. A node with slower timers makes up for the rest itself: {@link gateTimeoutMs}. */
+/**
+ * The granularity of kernel timers at HZ 250. A node with slower timers makes up for the rest itself: {@link
+ * gateTimeoutMs}.
+ */
 export const GRANULARITY_HZ_250_MS = 30;
 /** The same in ticks of the kernel: 70 ms at HZ 100. */
 const GRANULARITY_TICKS = 7;

@@ -28,11 +28,11 @@ export type LeaseStep =
   /** The main thread hands the worker new terms; what it handed before arrives before. */
   | { readonly do: "post"; readonly terms: LeaseTerms };
 
-/** What evidence allows the processes of this node. Times are of its own clock. */
+/** How long the evidence allows this node's processes to run, by its own clock. */
 export interface Permit {
   /** They are killed then. */
   readonly untilMs: number;
-  /** Those that can be frozen are frozen then, which is not later. */
+  /** When freezable processes are frozen. It is never after the permit expires. */
   readonly freezeAtMs: number;
 }
 
@@ -66,7 +66,10 @@ export interface LeaseMember extends Member {
   readonly store: string;
 }
 
-/** What leases are given under: the newest delivered ACTIVE that lists this node, and the weights appended since. */
+/**
+ * The terms under which leases are granted: the newest delivered ACTIVE that lists this node, and the weights appended
+ * since.
+ */
 export interface LeaseTerms {
   /** Rises with every change of epoch or W number, not when weights become known to be committed. */
   readonly number: number;

@@ -66,7 +66,7 @@ export class TakeoverWaitBook {
     if (known !== undefined && known.incarnation !== null && known.incarnation <= incarnation) this.#until.delete(node);
   }
 
-  /** What is left, sorted by node. */
+  /** The remaining waits, sorted by node. */
   remaining(nowMs: number): TakeoverWait[] {
     return [...this.#until.values()]
       .map((until) => shifted(until, -nowMs))

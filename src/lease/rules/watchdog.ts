@@ -1,6 +1,6 @@
 import type { LeaseParameters } from "./parameters.ts";
 
-/** What is known of the node's watchdog when the next step is chosen. Times are CLOCK_MONOTONIC milliseconds. */
+/** The watchdog's state when the next step is chosen. Times are CLOCK_MONOTONIC milliseconds. */
 export interface WatchdogSight {
   readonly isOpen: boolean;
   /** It could not be opened, or failed. */

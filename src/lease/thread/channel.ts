@@ -13,7 +13,7 @@ export interface LeaseChannel {
   start(onMessage: (bytes: Uint8Array) => void): void | Promise<void>;
   /** To all others. Never throws for what the network does. @param care absent = every way there is */
   send(bytes: Uint8Array, care?: TickCare): void;
-  /** Those that messages are for; absent = it finds them by itself. */
+  /** Sets the recipients; absent = the channel finds them itself. */
   follow?(members: readonly Member[]): void;
   /** Where the nodes are reached has changed. */
   reach?(addresses: NodeAddresses): void;
@@ -29,7 +29,7 @@ export interface ModuleDescription {
   readonly group: string;
   /** URL of a module with `openLeaseChannel(description): LeaseChannel`, or a promise of one. */
   readonly module: string;
-  /** What it needs to send past the group, as the module has it; absent = the group alone. */
+  /** The module's options for sending outside the group; absent = the group alone. */
   readonly datagrams?: {
     readonly clusterId: string;
     readonly self: Member;

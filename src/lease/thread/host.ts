@@ -59,7 +59,7 @@ export interface LeaseHostOptions {
   onExit(reason: string): void;
 }
 
-/** What an incarnation of the service adds. */
+/** The callbacks of one incarnation of the service. */
 export type LeaseListener = Pick<LeaseHostOptions, "heldUntilMs" | "onPermit" | "onExit" | "onReleased">;
 
 /** For `muster lease show`. */

@@ -11,7 +11,7 @@ import type { ChannelDescription, NodeAddresses } from "./channel.ts";
 import type { LeaseFigures } from "./statistics.ts";
 import type { WatchdogOrder } from "./watchdog.ts";
 
-/** What the worker is started with. */
+/** The worker's start options. */
 export interface WorkerOptions {
   readonly self: Member;
   readonly clusterId: string;
@@ -28,7 +28,7 @@ export interface WorkerOptions {
   readonly heldUntilMs: number | null;
 }
 
-/** What the worker knows; the rest of a status is the host's. */
+/** The worker's part of the status. The host adds the rest. */
 export interface WorkerStatus {
   readonly figures: LeaseFigures;
   readonly terms: Pick<LeaseTerms, "number" | "epoch" | "members"> | null;

@@ -1,6 +1,6 @@
 import type { Renewal } from "../rules/late-renewals.ts";
 
-/** What the worker remembers of its renewals, for people. Times in ms. */
+/** Renewal statistics, for display. Times in ms. */
 export interface LeaseFigures {
   /** Ticks armed, and tick numbers confirmed. */
   readonly armed: number;

@@ -4,7 +4,7 @@ import { kernelWatchdog } from "../../platform/watchdog-control.ts";
 import type { WatchdogControl } from "../../platform/watchdog-control.ts";
 import { watchdogStep } from "../rules/watchdog.ts";
 
-/** What the main thread wants of the watchdog. */
+/** The main thread's order for the watchdog. */
 export interface WatchdogOrder {
   /** null = none is used. */
   readonly device: string | null;
@@ -41,7 +41,7 @@ export class WatchdogKeeper {
   #order: WatchdogOrder = { device: null, isNeeded: false };
   #descriptor: number | null = null;
   #seconds: number | null = null;
-  /** What the device was asked for; it may have taken another time. */
+  /** The requested timeout; the device may have chosen another. */
   #wantedSeconds = 0;
   /** Why it cannot be used; null = it can, as far as is known. */
   #refusal: string | null = null;

@@ -5,7 +5,7 @@ const TEXT_MAX = 255;
 const names = (words: string) => data<readonly string[]>(words, { type: "array", items: { type: "string" } });
 const whole = (words: string) => data<number>(words, { type: "integer" });
 
-/** What decides when a disk without a fence may start after the loss of a node. People do not type these. */
+/** Internal commands that decide when a disk without a fence may start after the loss of a node. */
 export const diskClaimCommands = {
   /** Sent by a restore, and by the core after a forced start. */
   "disk.await": command({

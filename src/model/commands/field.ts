@@ -71,7 +71,7 @@ export const name = (words: string) => field<string>(NAME_SCHEMA, words, "text")
 export const names = (words: string, most: number) =>
   field<readonly string[]>({ type: "array", items: NAME_SCHEMA, maxItems: most }, words, "list");
 
-/** Of files and directories. */
+/** A list of file and directory paths. */
 export const paths = (words: string, most: number, longest: number) =>
   field<readonly string[]>(
     { type: "array", items: { type: "string", minLength: 1, maxLength: longest }, maxItems: most },

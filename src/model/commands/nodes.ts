@@ -67,7 +67,7 @@ export const nodeCommands = {
     },
     settles: "broughtBack",
   }),
-  /** What it ran on hold, or without the cluster, may be started elsewhere. */
+  /** Anything that the node ran on hold, or outside the cluster, may start elsewhere. */
   "node.declareOff": command({
     names: [{ name: "node declare-off", said: "Node {node} counts as off. What it ran is started elsewhere." }],
     api: "POST /nodes/:node/declare-off",

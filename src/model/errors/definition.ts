@@ -3,6 +3,6 @@ export interface ErrorDefinition {
   readonly exitCode: number;
   /** `{name}` is replaced from the details. */
   readonly message: string;
-  /** What to do first, with a command that can be pasted. */
+  /** The first step to take, with a command that can be pasted. */
   readonly next: string;
 }

@@ -1,6 +1,6 @@
 import type { ErrorDefinition } from "./definition.ts";
 
-/** What management tools ask for over CIM-XML and WS-Management, and cannot have. */
+/** Errors of CIM-XML and WS-Management requests. */
 export const toolErrors = {
   MUSTER_CIM_NAMESPACE_NOT_FOUND: {
     httpStatus: 404,

@@ -13,7 +13,7 @@ import { monitorPrefix } from "./token.ts";
  */
 
 interface Node {
-  /** Of the cluster. */
+  /** The cluster directory. */
   readonly directory: string;
   readonly clusterId: string;
   readonly nodeId: NodeId;

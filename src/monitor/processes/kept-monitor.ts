@@ -11,7 +11,7 @@ import type { NodeId, ResourceId } from "../../model/identifiers.ts";
  */
 
 export interface NodePlace {
-  /** Of the cluster. */
+  /** The cluster directory. */
   readonly directory: string;
   readonly nodeId: NodeId;
 }

@@ -38,11 +38,11 @@ export interface LeftoverResult {
   readonly ended: readonly number[];
   /** Processes that would not exit; empty = proven: nothing is left. */
   readonly remaining: readonly number[];
-  /** What else could not be taken away, as sentences; empty = nothing is left. */
+  /** Other leftovers that could not be removed, as sentences; empty = nothing is left. */
   readonly problems: readonly string[];
 }
 
-/** What is still there, in words; null = it is proven that nothing is. */
+/** Describes the leftovers; null = it is proven that there are none. */
 export function leftText({ remaining, problems }: LeftoverResult): string | null {
   const processes = remaining.length === 0 ? [] : [`processes that do not exit: ${remaining.join(", ")}`];
   return processes.length + problems.length === 0 ? null : [...processes, ...problems].join("; ");

@@ -16,7 +16,7 @@ export interface KeptLimits {
   readonly group: ControlGroup | null;
   /** Options of prlimit(1). */
   readonly options: readonly string[];
-  /** What is not limited as it should be, as a sentence; null = all is. */
+  /** The limits that could not be applied, as a sentence; null = all apply. */
   readonly problem: string | null;
 }
 

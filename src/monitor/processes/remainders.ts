@@ -28,7 +28,7 @@ interface Remainder extends Remedy {
 }
 
 interface Owner {
-  /** Of the cluster. */
+  /** The cluster directory. */
   readonly directory: string;
   readonly clusterId: string;
   readonly node: NodeId;

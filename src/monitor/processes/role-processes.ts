@@ -19,7 +19,7 @@ export interface RoleSelector {
 
 export interface FoundProcess {
   readonly processId: number;
-  /** Of its token or mark; null when it was found by descent only. */
+  /** The generation in its token or mark; null when it was found by descent only. */
   readonly generation: number | null;
 }
 
@@ -121,13 +121,13 @@ export function killProcess(processId: number): boolean {
   }
 }
 
-/** What is named as still there while systemd has something to do for the role. */
+/** The process id reported as remaining while systemd has work for the role. */
 const SYSTEMD = 1;
 
 export interface EndResult {
   /** Everything that was sent SIGKILL. */
   readonly ended: readonly number[];
-  /** What was still there when the time was up; empty = proven gone. */
+  /** The processes remaining at the timeout; empty = proven gone. */
   readonly remaining: readonly number[];
   /** A process of a higher generation than the selector's was seen (and left alone); null = none. */
   readonly newerGeneration: number | null;

@@ -22,7 +22,7 @@ export interface RoleUnit {
 }
 
 const DIRECTORY = "/run/systemd/system";
-/** What the names of these files begin with. The last file counts: names like override.conf come before it. */
+/** The prefix of the drop-in files. The last file wins, and names like override.conf sort before it. */
 const DROP_IN = "zz-muster-";
 const PART_NOTE = "# It stops with the unit that the role names.";
 const CALL_LIMIT_MS = 5_000;

@@ -25,7 +25,7 @@ export function formatRoleToken(token: RoleToken): string {
   return `${rolePrefix(token.clusterId, token.resource)}${token.generation}`;
 }
 
-/** What all tokens of a resource start with. */
+/** The prefix of all tokens of a resource. */
 export function rolePrefix(clusterId: string, resource: ResourceId): string {
   return `${encodePart(clusterId)}:${encodePart(resource)}:`;
 }
@@ -48,7 +48,7 @@ export function formatMonitorToken(clusterId: string, node: NodeId, incarnation:
   return `${monitorPrefix(clusterId, node)}${incarnation}:${number}`;
 }
 
-/** What the names of all monitors of a node start with; without a node: of all nodes of the cluster. */
+/** The name prefix of all monitors of a node; without a node: of all nodes of the cluster. */
 export function monitorPrefix(clusterId: string, node: NodeId | null): string {
   return node === null ? `${encodePart(clusterId)}:` : `${encodePart(clusterId)}:${node}:`;
 }

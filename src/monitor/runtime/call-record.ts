@@ -5,7 +5,7 @@ import { CallCounter } from "../call-figures.ts";
 import type { CallOutcome } from "../call-figures.ts";
 import type { Call, CallJournal } from "../call-journal.ts";
 
-/** What is noted of the calls into one resource. */
+/** The record of the calls into one resource. */
 export interface CallNotes {
   /** Makes the call; all that it leaves running (timers, handlers) is known as its own. */
   make<Answer>(entry: string, call: () => Promise<Answer>): Promise<Answer>;

@@ -8,10 +8,10 @@ import { nextProcessSearch } from "../processes/role-processes.ts";
 
 /** Freezes and thaws the programs of one monitor (docs/safety.md, "Frozen programs"). Times are CLOCK_MONOTONIC ms. */
 
-/** What runs for a resource. */
+/** The processes of a resource. */
 export interface Census {
   readonly processes: readonly ProcessEntry[];
-  /** Those that are in none of its control groups. */
+  /** Processes outside its control groups. */
   readonly strays: readonly ProcessEntry[];
 }
 
@@ -78,7 +78,7 @@ export class FreezeWatch {
     this.#watch();
   }
 
-  /** What runs for the resource now. */
+  /** Lists the resource's current processes. */
   async census(resource: ResourceId): Promise<Census> {
     return (await this.#nextCensus())(resource);
   }

@@ -24,7 +24,7 @@ const DEADLINE_POLL_MS = 50;
 
 export interface MonitorDependencies {
   readonly options: MonitorOptions;
-  /** What {@link MonitorDependencies.loadTypes} gave at the start. */
+  /** The result of {@link MonitorDependencies.loadTypes} at the start. */
   readonly types: LoadedTypes;
   readonly loadTypes: () => Promise<LoadedTypes>;
   readonly guard: Guard;

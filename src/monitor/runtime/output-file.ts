@@ -3,7 +3,7 @@ import { mkdir, open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import { stamped } from "./output-lines.ts";
 
-/** What waits for the disk, of one resource and of all: a disk that hangs must not take the monitor's memory. */
+/** Limits of buffered output, per resource and in total: a disk that hangs must not take the monitor's memory. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 const ALL_WAITING_BYTES_MAX = 64 * 1024 * 1024;
 let allWaitingBytes = 0;

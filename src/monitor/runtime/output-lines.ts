@@ -13,7 +13,7 @@ const DASH = 45;
 const LETTER_T = 84;
 const STAMPED = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z) (\S+) ?(.*)$/s;
 const OURS_BEFORE = /^\[muster (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z) (\S+)\] (.*)$/s;
-/** What is longer is cut when it is read. */
+/** Longer lines are truncated when they are read. */
 const TEXT_MAX = 8_192;
 
 /**

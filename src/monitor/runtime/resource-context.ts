@@ -30,7 +30,7 @@ interface ContextOptions {
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
 }
 
-/** What one lifecycle of a resource does for its type. What can change while it runs is asked for each time. */
+/** The services of a resource lifecycle for its type. Values that can change are read on each use. */
 interface ContextHost {
   readonly resource: () => ResourceRecord;
   readonly values: () => PrivateValues;
@@ -50,7 +50,7 @@ interface ContextHost {
   readonly disown: (address: string) => Promise<void>;
 }
 
-/** What a resource type sees of Muster. */
+/** Builds a resource type's interface to Muster. */
 export function resourceContext(
   options: ContextOptions,
   output: RoleOutput,
@@ -119,7 +119,7 @@ export function resourceContext(
 
 const STATUS_NAMES: readonly string[] = ["locked", "networkFailure", "osHeartbeat", "applicationReady", "busy"];
 
-/** What a module written elsewhere hands over. @throws Error naming what is wrong */
+/** Validates a status from a third-party module. @throws Error naming what is wrong */
 function checkStatus(status: TypeStatus): ReportedStatus {
   for (const [name, value] of Object.entries(status)) {
     if (!STATUS_NAMES.includes(name)) throw new Error(`setStatus: '${name}' is not one of ${STATUS_NAMES.join(", ")}`);

@@ -7,14 +7,14 @@ import type { Health } from "../resource-type.ts";
 import type { Census, Freezable, FreezeWatch } from "./freeze-watch.ts";
 import type { RolePrograms } from "./role-programs.ts";
 
-/** What freezing needs of one start of a resource. */
+/** The interface between freezing and one start of a resource. */
 export interface FreezingHost {
   readonly resource: ResourceId;
   readonly watch: FreezeWatch;
   readonly programs: RolePrograms;
   /** Aborted when its processes are killed. */
   readonly signal: AbortSignal;
-  /** What its type has set up that keeps working while its processes are frozen; null = nothing. */
+  /** Names anything that its type has set up which keeps working while its processes are frozen; null = nothing. */
   readonly typeProblem: () => string | null;
   readonly needsLastingProcess: boolean;
   readonly onPromise: (problem: string) => void;
@@ -32,7 +32,7 @@ export class ResourceFreezing implements Freezable {
   readonly #host: FreezingHost;
   /** When it came online; null = not yet. */
   #onlineAtMs: number | null = null;
-  /** What it reports when it comes online. */
+  /** The promise reported when the resource comes online. */
   firstPromise: Pick<ReportedStatus, "freezeProblem"> = {};
 
   constructor(host: FreezingHost) {

@@ -43,9 +43,9 @@ export interface IncarnationOptions {
   readonly monitor: MonitorOptions;
   readonly type: ResourceType;
   readonly resource: ResourceRecord;
-  /** What it depends on, as it was when the order was given. */
+  /** The resource's dependencies when the order was given. */
   readonly providers: readonly ProviderRecord[];
-  /** What %ADDRESS% stands for in its values; absent = it depends on no address. */
+  /** The value of %ADDRESS%; absent = it depends on no address. */
   readonly address?: string | undefined;
   readonly groupName: string;
   readonly instance: InstanceInfo | null;
@@ -363,7 +363,7 @@ export class ResourceLifecycle {
     this.#options.onLingering(problem);
   }
 
-  /** What is still there keeps the resource from being offline, and so from starting elsewhere. */
+  /** Leftovers keep the resource from being offline, and so from starting elsewhere. */
   async #clear(gone: Promise<void>): Promise<void> {
     const { type } = this.#options;
     const context = this.#context;
@@ -567,7 +567,7 @@ export class ResourceLifecycle {
     });
   }
 
-  /** What another program starts for the resource does not begin in a frozen group. */
+  /** A process that another program starts for the resource does not begin in a frozen group. */
   #mayStartOutside(): void {
     this.#refuseStart(true);
     if (this.#options.freezeWatch?.isFrozen === true) throw new Error("not started: the node has no valid lease");

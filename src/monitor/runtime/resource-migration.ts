@@ -9,7 +9,7 @@ import type { Sending } from "../resource-type.ts";
 /** Each report of progress is an entry in the log. */
 const PROGRESS_MS = 1_000;
 
-/** What one start of a resource does for its migrations. */
+/** The interface between migrations and one start of a resource. */
 export interface MigratingResource {
   send(sending: Sending): Promise<string>;
   /** It was sent: no checks until `resume`. */

@@ -18,7 +18,7 @@ export function outputPath(directory: string, resource: ResourceId): string {
 
 const OUR_LINE = "[muster] ";
 const TAIL_BYTES = 8192;
-/** What a pipe holds. */
+/** The capacity of a pipe. */
 const read = Buffer.allocUnsafeSlow(64 * 1024);
 /** Bounds the wait for a process that writes continuously. */
 const READS_MAX = 16;

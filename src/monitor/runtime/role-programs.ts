@@ -22,7 +22,7 @@ export interface RoleProgramsOptions {
   readonly freezeWatch: FreezeWatch | null;
 }
 
-/** What a start of a program needs from the lifecycle that it belongs to. */
+/** The interface between a program's start and its lifecycle. */
 export interface Surrounding {
   readonly output: RoleOutput;
   readonly resourceName: string;

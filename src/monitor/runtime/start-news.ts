@@ -18,7 +18,7 @@ export class StartNews {
     this.#tell = tell;
   }
 
-  /** What the others know; null = nothing yet, or the start is over. */
+  /** The last report to the other nodes; null = nothing yet, or the start is over. */
   get told(): string | null {
     return this.#told;
   }

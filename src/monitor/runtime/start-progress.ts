@@ -6,7 +6,7 @@ export const PROGRESS_MARK = "MUSTER_PROGRESS=";
 /** Reports restart PendingTimeout until the start has taken that many times as long. */
 const TIMES_MAX = 20;
 
-/** What is known of a start that takes its time, and how long it may take (Windows: resource API, check points). */
+/** The progress and deadline of a slow start (Windows: resource API, check points). */
 export class StartProgress {
   readonly #calls: EntryCalls;
   readonly #pendingMs: () => number;

@@ -9,7 +9,7 @@ import { killProcess } from "../processes/role-processes.ts";
 
 const EXIT_POLL_MS = 10;
 
-/** What the service uses of a monitor's process. It emits "message", "exit" and "error", like a child process. */
+/** The service's handle on a monitor process. It emits "message", "exit" and "error", like a child process. */
 export interface MonitorHandle extends EventEmitter {
   readonly pid?: number | undefined;
   readonly exitCode: number | null;

@@ -5,7 +5,7 @@ import { programPath } from "../../platform/programs.ts";
 import type { TypeProblem } from "../type-loader.ts";
 
 export interface TypeDescriptions {
-  /** Of the types in the directory; the built-in ones are in the model. */
+  /** The types in the directory; the built-in ones are in the model. */
   readonly records: readonly ResourceTypeRecord[];
   readonly problems: readonly TypeProblem[];
 }

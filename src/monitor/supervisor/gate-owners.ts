@@ -6,7 +6,7 @@ export class GateOwners<Owner> {
   readonly #complain: (problem: string) => void;
   /** As each monitor last reported them. */
   readonly #owned = new Map<Owner, readonly string[]>();
-  /** All that the present process of each may have put on an adapter. */
+  /** All addresses that each owner's current process may have put on an adapter. */
   readonly #had = new Map<Owner, Set<string>>();
   #last: Promise<unknown> = Promise.resolve();
 

@@ -13,7 +13,7 @@ import { MONITOR_VARIABLE } from "../processes/token.ts";
 import type { MonitorHandle } from "./adopted-process.ts";
 
 export interface MonitorProcessOptions {
-  /** What the next process is started with. Its token is its own. */
+  /** The options of the next process, with its own token. */
   readonly next: () => Omit<MonitorOptions, "hasJournal">;
   readonly limits: () => TimeLimits;
   readonly diesWithParent: boolean;
@@ -128,7 +128,7 @@ export class MonitorProcess {
     this.#pump();
   }
 
-  /** What waits for a process that cannot be started; it is given up. */
+  /** Drops and returns the orders that wait for a process which cannot be started. */
   giveUp(): readonly MonitorOrder[] {
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -24,10 +24,10 @@ export interface Trial {
 }
 
 export interface TrialStep {
-  /** What it should do: "comes online". */
+  /** The expected behavior: "comes online". */
   readonly step: string;
   readonly tookMs: number;
-  /** What it did instead; null = it did. */
+  /** The actual behavior; null = as expected. */
   readonly problem: string | null;
 }
 

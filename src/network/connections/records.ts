@@ -17,7 +17,7 @@ export const REMOTE_PORT_AT = 34;
 /** The first byte of such a datagram; those of the log are text. */
 export const CONNECTIONS_MARK = 1;
 const RECORDS_PER_DATAGRAM = 1_300;
-/** Of one node. */
+/** Per node. */
 const CONNECTIONS_MAX = 20_000;
 /** This many bytes may pass before the numbers are sent again: a firewall in between takes them as belonging to it. */
 const NUMBERS_STEP = 16 * 1024;

@@ -23,7 +23,7 @@ export class ConnectionWatch {
   readonly #thread: ConnectionsThread;
   readonly #known = new KnownConnections();
   #own: readonly string[] = [];
-  /** What the thread knows of them. */
+  /** The list that was last sent to the thread. */
   #told: readonly string[] = [];
   #starting: NodeJS.Timeout | undefined;
 

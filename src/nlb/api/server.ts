@@ -20,7 +20,7 @@ import { requestComponents } from "./schemas.ts";
 
 export interface NlbApiOptions {
   readonly token: string;
-  /** Of the host; absent = there is no console. */
+  /** The host's directory; absent = there is no console. */
   readonly directory?: string;
 }
 

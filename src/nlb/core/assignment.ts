@@ -9,7 +9,7 @@ import { EQUAL_WEIGHT, isTied, partsOf } from "./parameters.ts";
 /** 0 = no host. */
 export type Owners = Uint8Array;
 
-/** What a host reports about a rule, in every heartbeat. */
+/** A host's report about a rule, in every heartbeat. */
 export interface RuleReport {
   /**
    * In the mode multiple the load weight, 0 to 100, {@link EQUAL_SHARE} = an equal one; in the mode single the handling
@@ -135,7 +135,7 @@ export function assignRule(
   );
 }
 
-/** Of one rule: who owned its parts, and who may own them now. */
+/** One rule, with the previous and the eligible owners of its parts. */
 export interface RuleToAssign {
   readonly rule: PortRule;
   readonly previous: Owners;

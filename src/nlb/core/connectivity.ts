@@ -51,7 +51,7 @@ function graph(state: NlbState): {
 
 export type Standing = "stay" | "standAside" | "return";
 
-/** What this host has to do about it now. */
+/** Decides how this host responds to the current connectivity. */
 export function judgeConnectivity({ state, nowMs }: Turn): Standing {
   const isAside = state.out.reason === "standsAside";
   if (!isRunning(state) || (state.out.reason !== "none" && !isAside)) {

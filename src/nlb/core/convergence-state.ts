@@ -22,7 +22,7 @@ export interface Configuration {
   /** Distinguishes clusters on one network: hosts with another primary address are another cluster. */
   readonly tag: number;
   readonly timing: NlbTiming;
-  /** Of each rule, in the same order. */
+  /** The text of each rule, in the same order. */
   readonly ruleTexts: readonly string[];
   readonly ruleKeys: readonly string[];
 }
@@ -67,7 +67,7 @@ export interface NlbState {
   /** The former life whose rules this one clears at its begin; 0 = none. */
   readonly cleared: number;
   wanted: Configuration;
-  /** What the map is made for. */
+  /** The configuration that the map is built for. */
   active: Configuration | null;
   mode: Mode;
   isLinkUp: boolean;

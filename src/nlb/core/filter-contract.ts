@@ -120,7 +120,9 @@ export interface FilterDone {
   readonly problem: string | null;
 }
 
-/** What a new incarnation finds and must do before its first heartbeat: `close`, then an empty plan of its own. */
+/**
+ * The filter state that a new incarnation finds. Before its first heartbeat it must `close`, then apply an empty plan.
+ */
 export interface FilterLeftover {
   /**
    * The life that loaded what was found; null = nothing was found. The filter keeps it in the kernel beside the rules.

@@ -156,7 +156,7 @@ function candidatesOf(heartbeat: Heartbeat): HostLifecycle[] {
   return lives.sort((a, b) => a.host - b.host);
 }
 
-/** All that this host would be in a map with see the same set as it does. */
+/** Whether all hosts that would share a map with this one see the same set of hosts. */
 export function isAgreed(state: NlbState): boolean {
   return state.candidates.every(
     (life) =>

@@ -13,7 +13,7 @@ import { HOST_STATES, OUT_REASONS } from "./states.ts";
  * rules.
  */
 
-/** What a host reports about another one. */
+/** A host's report about another host. */
 export interface PeerReport extends HostLifecycle {
   /** The newest heartbeat of it that was heard; 0 = none for the silence time. */
   readonly sequence: number;
@@ -21,7 +21,7 @@ export interface PeerReport extends HostLifecycle {
   readonly isMutual: boolean;
   /** I would be in a map with it. The set of these, and myself, is my mutually-heard set. */
   readonly isCandidate: boolean;
-  /** That heartbeat carried the map that this one carries, and here all is released for it: this is an echo. */
+  /** The peer's heartbeat carried the same map, and this host has released everything for it. */
   readonly isEcho: boolean;
   /** It is in my map. */
   readonly isMember: boolean;
@@ -53,9 +53,9 @@ export interface Heartbeat extends HostLifecycle {
   /** With a counter alone: it has no map, and adopts none that is not above. */
   readonly map: MapId;
   readonly predecessor: Digest;
-  /** All that the map gives to others is released in the kernel. */
+  /** All parts that the map gives to other hosts are released in the kernel. */
   readonly isReleased: boolean;
-  /** All that the map gives to it is taken. */
+  /** The host has taken all parts that the map gives to it. */
   readonly isTaken: boolean;
   /** For the rules of `wanted`, in canonical order. */
   readonly rules: readonly RuleReport[];

@@ -6,11 +6,11 @@ import type { PortRule } from "./parameters.ts";
 import { keyOfText, partsOf } from "./parameters.ts";
 import { coverSame } from "./validation.ts";
 
-/** What a host holds, may keep, and has lost: parts of rules, by the text of the rule. */
+/** The parts of rules that a host holds, may keep and has lost, by the text of the rule. */
 
 const NOTHING: Holdings = new Map();
 
-/** All that a map gives to a host. */
+/** The parts that a map gives to a host. */
 export function givenBy(map: NlbMap, configuration: Configuration, host: number): Holdings {
   const given = new Map<string, Uint8Array>();
   map.owners.forEach((owners, position) =>
@@ -32,7 +32,7 @@ export function union(a: Holdings, b: Holdings): Holdings {
   return combine(a, b, (left, right) => left | right);
 }
 
-/** What is in `a` and not in `b`. */
+/** The parts in `a` that are not in `b`. */
 export function difference(a: Holdings, b: Holdings): Holdings {
   return combine(a, b, (left, right) => left & (1 - right));
 }

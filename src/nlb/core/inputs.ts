@@ -43,7 +43,7 @@ export type Command =
   | { readonly verb: "start" | "stop" | "drainstop" | "suspend" | "resume" }
   | { readonly verb: "enable" | "disable" | "drain"; readonly rule: string | null };
 
-/** What was persisted of a host: its mode, for the next start. */
+/** A host's mode, which is saved for its next start. */
 export type Mode = "stopped" | "started" | "draining" | "suspended";
 
 /**

@@ -34,7 +34,7 @@ export interface NlbMap {
   readonly defaultHost: HostId;
   /** For each rule, in canonical order, the owner of each part. */
   readonly owners: readonly Owners[];
-  /** What it was made from: for each rule the report of each member, so that each host can explain it. */
+  /** The map's input: for each rule the report of each member, so that each host can explain it. */
   readonly reports: readonly (readonly RuleReport[])[];
 }
 
@@ -115,7 +115,7 @@ function previousOwners(rule: PortRule, base: MapProposal["base"]): Owners {
   return position === -1 ? new Uint8Array(0) : base!.map.owners[position]!;
 }
 
-/** What is known of a host that reports for other rules. A rule that is new to it, it does not take. */
+/** The assumed report of a host that reports for other rules. It takes no part of a rule that is new to it. */
 function carriedOver(rule: PortRule, host: HostId, base: MapProposal["base"]): RuleReport {
   const position = base?.rules.findIndex((other) => ruleKey(other) === ruleKey(rule)) ?? -1;
   const place = base?.map.members.findIndex((member) => member.host === host) ?? -1;

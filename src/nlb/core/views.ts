@@ -63,7 +63,7 @@ export interface RuleView {
     readonly isHealthy: boolean;
     readonly capacity: number;
   }[];
-  /** Of this host. */
+  /** This host's health. */
   readonly health: Health;
   readonly openConnections: number;
   readonly taken: number;
@@ -81,7 +81,7 @@ export interface NlbEvent {
   readonly next: string | null;
 }
 
-/** What commands would change in the map, by the code that makes maps. */
+/** The predicted effect of commands, computed by the code that builds maps. */
 export interface Forecast {
   readonly rules: readonly RuleForecast[];
   /** The host for traffic that no rule covers; 0 = no host. */

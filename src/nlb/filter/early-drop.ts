@@ -10,7 +10,7 @@ import { foreignTest } from "./rule-lines.ts";
 export interface EarlyDrop {
   /** For the hook. */
   readonly lines: readonly string[];
-  /** That they lead to, by `netdev name`. */
+  /** The chains that they lead to, by `netdev name`. */
   readonly chains: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -82,7 +82,7 @@ function hashed(version: Version, affinity: Affinity): string {
   return version === 4 ? "@nh,96,24" : "@nh,64,64";
 }
 
-/** Whom extended affinity remembers: the client, or its network. */
+/** The key of extended affinity: the client, or its network. */
 function client(version: Version, affinity: Affinity): string {
   if (version === 4) return affinity === "network" ? "ip saddr & 255.255.255.0" : "ip saddr";
   return affinity === "network" ? "ip6 saddr & ffff:ffff:ffff:ffff::" : "ip6 saddr";

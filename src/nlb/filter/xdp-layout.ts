@@ -5,7 +5,7 @@ import type { FilterPlan, FilterRule } from "../core/filter-contract.ts";
 import { BUCKETS } from "../core/filter-contract.ts";
 import type { OpenFlow } from "./xdp-connections.ts";
 
-/** What goes into the program's maps, byte by byte: pure. The other side of it is xdp/layout.h. */
+/** Encodes the program's maps. Pure. The layout must match xdp/layout.h. */
 
 export const RULES_MAX = 64;
 export const DEFAULT_NUMBER = RULES_MAX;

@@ -16,7 +16,7 @@ export const OBJECT_PATH = fileURLToPath(new URL("./xdp/nlb.bpf.o", import.meta.
 export const PROGRAM = "muster_nlb";
 const LEASE_MAP = "nlb_lease";
 const Flags = { unlessThere: 1, stack: 2, driver: 4 } as const;
-/** Of the kernel's description of a program, and of a map. */
+/** Layouts of the kernel's descriptions of a program and a map. */
 const PROGRAM_INFO = { bytes: 80, mapCountAt: 52, mapsAt: 56, nameAt: 64 } as const;
 const MAP_INFO = { bytes: 40, nameAt: 24 } as const;
 const NAME_BYTES = 16;

@@ -24,7 +24,7 @@ export class HostControl {
   readonly #log: (line: string) => void;
   /** Drain deadlines by rule key. They apply even if connections are open. */
   readonly #deadlines = new Map<string, NodeJS.Timeout>();
-  /** Of commands: a deadline that comes while it is undone does not count. */
+  /** Serializes commands, so that a deadline has no effect while it is being canceled. */
   readonly #turns = new Turns();
 
   constructor(

@@ -96,7 +96,7 @@ export interface ConnectionsQuery {
   readonly rule: string | null;
   /** So many of each host at most. */
   readonly limit: number;
-  /** Of this host alone. */
+  /** Only this host. */
   readonly isLocal: boolean;
 }
 

@@ -31,7 +31,7 @@ export interface BalancedHost {
   readonly host: HostParameters;
 }
 
-/** What the host was doing, and under which number; written by the agent alone. */
+/** The host's last mode and its number; written by the agent alone. */
 export interface HostLifecycleRecord {
   readonly incarnation: number;
   readonly mode: Mode | null;

@@ -9,7 +9,7 @@ import type { Forecast, RuleForecast } from "../core/views.ts";
 import type { BalancerSnapshot } from "./messages.ts";
 import type { Trial } from "./trial.ts";
 
-/** What a host, according to its current reports, would bring into a map. */
+/** A host's contribution to a map, according to its current reports. */
 interface Standing extends HostLifecycle {
   readonly isRunning: boolean;
   readonly isDraining: boolean;

@@ -52,7 +52,7 @@ function targetOf(target: XmlElement): CimPath {
   return readPath(named);
 }
 
-/** Of INSTANCENAME and CLASSNAME, and of what they stand in. */
+/** Reads INSTANCENAME, CLASSNAME, or an element that contains one. */
 export function readPath(element: XmlElement): CimPath {
   if (element.name === "CLASSNAME") return { className: element.attributes.get("NAME") ?? "", keys: [] };
   if (element.name !== "INSTANCENAME") {

@@ -156,7 +156,7 @@ export class Provider {
     return { className: of.name, keys };
   }
 
-  /** Of events, which the first namespace has. */
+  /** Checks a query for events, which are in the first namespace. */
   #checkQuery(text: string): void {
     const query = parseQuery(text);
     const of = this.class(this.first, query.className);

@@ -142,7 +142,7 @@ export interface CimAssociation<View = unknown> {
   names(view: View): readonly string[] | null;
 }
 
-/** What is served under one name. */
+/** The classes served under one name. */
 export interface Namespace {
   /** "root/MSCluster"; tools write it in any case, and with `\` too. */
   readonly name: string;

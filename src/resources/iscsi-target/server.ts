@@ -18,7 +18,7 @@ export interface Site {
   readonly portals: readonly string[];
 }
 
-/** What could not be set up, and why. */
+/** The targets and disks that could not be set up, with the reasons. */
 export type Problems = Map<IscsiTarget | IscsiDisk, string>;
 
 interface Store {
@@ -65,7 +65,7 @@ export class Server {
     return saveAll(mapped, isWhole);
   }
 
-  /** What another program has removed or disabled, as a clause; null = nothing. */
+  /** Names anything that another program has removed or disabled, as a clause; null = nothing. */
   async whyNotServing(): Promise<string | null> {
     for (const iqn of this.#served) {
       const luns = this.#storesOf(iqn).map(({ disk }) => `lun/lun_${disk.lun}/disk`);

@@ -33,7 +33,7 @@ export function installedAgents(): string[] {
     .map(agentTypeName);
 }
 
-/** What begins with a dot are parts of agents. */
+/** Files that begin with a dot are helpers, not agents. */
 function list(directory: string): string[] {
   try {
     return readdirSync(directory)

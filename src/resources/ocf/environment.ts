@@ -3,7 +3,7 @@ import { AgentProperty } from "../../model/agents.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 
-/** What an agent is given: this, and nothing of the environment of the service. */
+/** An agent's environment. It inherits nothing from the service. */
 
 /** As Pacemaker knows it; some distributions have another one. */
 export const OCF_ROOT = process.env["OCF_ROOT"] ?? "/usr/lib/ocf";
@@ -19,7 +19,7 @@ export interface AgentCall {
   readonly name: AgentName;
   /** Names the files in which agents keep what they know. It never changes, and no other resource has it. */
   readonly instance: string;
-  /** What the administrator set, and nothing else: without a value agents decide for themselves. */
+  /** Only the values that the administrator set: agents apply their own defaults. */
   readonly values: PropertyBag;
   /** 0 = once, to find out: agents ask less of themselves then. */
   readonly intervalMs: number;

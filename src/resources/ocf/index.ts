@@ -47,7 +47,7 @@ interface Service {
   /** It did not answer the last time it was asked. */
   isSilent: boolean;
   doubt: string | null;
-  /** What came of the stop, when there was one. */
+  /** The result of the stop, if there was one. */
   stopped: Answer | null;
 }
 
@@ -284,7 +284,7 @@ async function tell(
   return { ...exit, reason: reasonIn(output) };
 }
 
-/** What the administrator set, as far as that can be inferred from all values. */
+/** The values that the administrator set, as far as that can be inferred. */
 function given({ privateProperties }: ResourceTypeRecord, values: PrivateValues): PropertyBag {
   const defaults = new Map(privateProperties.map((property) => [property.name, property.default]));
   return Object.fromEntries(Object.entries(values).filter(([name, value]) => value !== defaults.get(name)));

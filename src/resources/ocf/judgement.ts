@@ -1,6 +1,6 @@
 import { describeExit } from "../../monitor/resource-type.ts";
 
-/** What the answers of an agent are worth. Its exit codes are claims; what the kernel shows is not. */
+/** Interprets an agent's results. Its exit codes are checked against the kernel's state. */
 
 /** An answer: how the agent's process exited, null = it did not answer in time. */
 export interface Answer {
@@ -29,7 +29,7 @@ const REFUSALS: readonly number[] = [2, 3, 4, NOT_INSTALLED, 6];
 /** Software that is not installed cannot run. Whether anything runs is verified anyway. */
 export const STOPPED_CODES: readonly number[] = [0, NOT_INSTALLED];
 
-/** What an agent answered, for people: its own sentence counts most. */
+/** Describes an agent's result, preferring the agent's own message. */
 export function say(answer: Answer | null): string {
   if (answer === null) return "the agent did not answer in time";
   const { code, signal, reason } = answer;
@@ -96,7 +96,7 @@ export function hasStopped(answer: Answer | null, processes: Evidence["processes
   return processes === "gone" || (processes === "none" && answer?.code === NOT_RUNNING);
 }
 
-/** What is there after a stop. Processes are no part of it: they have been killed, and that was proven. */
+/** Leftovers after a stop, apart from processes, which are proven to be gone. */
 export interface Remains {
   /** Addresses, mounts and sockets that it had and that are still there, in words. */
   readonly traces: readonly string[];

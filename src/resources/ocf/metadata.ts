@@ -11,7 +11,7 @@ import { QUESTION, waitFor } from "./environment.ts";
 const DESCRIPTION_MAX = 600;
 const STOP_SECONDS = 20;
 const CHECK_SECONDS = 20;
-/** Of resource types: a check by an agent costs several processes. */
+/** The default interval for these types: a check by an agent costs several processes. */
 const IS_ALIVE_MS = 60_000;
 const NUMBER_MAX = 1_000_000_000_000;
 

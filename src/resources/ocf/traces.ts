@@ -5,7 +5,7 @@ import { openSockets } from "../../platform/listening-ports.ts";
 import type { ListeningSocket } from "../../platform/listening-ports.ts";
 import { parseMounts } from "../../storage/mounts.ts";
 
-/** What a service may leave behind beside processes, and how to see it without its agent. */
+/** Detects a service's leftovers other than processes, without its agent. */
 
 /** Parameters with an address that the agent puts on an adapter. */
 const ADDRESSES: Readonly<Record<string, string>> = { IPaddr: "ip", IPaddr2: "ip", IPv6addr: "ipv6addr" };
@@ -48,7 +48,7 @@ export function heldIn(lines: string, address: string): Held[] {
     .filter((held) => held.address.split("/")[0]!.toLowerCase() === address.toLowerCase());
 }
 
-/** What of it is still there, each with the command that helps. */
+/** The remaining leftovers, each with a command that fixes it. */
 export function tracesOf(
   { agent }: AgentName,
   values: PropertyBag,

@@ -50,7 +50,7 @@ export async function whyNotHere(name: AgentName, parameters: PropertyBag, place
   return paths.some((path) => problem?.includes(String(path)) && probe.follows(String(path))) ? null : problem;
 }
 
-/** Of files that parameters name, only their presence counts: data and logs change all the time. */
+/** For files that parameters name, only their presence counts: data and logs change all the time. */
 async function versionsOf(probe: Probe, own: readonly string[], named: readonly string[]): Promise<string> {
   const [files, others] = await Promise.all(
     [own, named].map((paths) => Promise.all(paths.map((path) => probe.file(path)))),

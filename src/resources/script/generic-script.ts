@@ -14,7 +14,7 @@ import { ScriptChannel } from "./script-channel.ts";
 
 interface Script {
   readonly user: SystemUser | null;
-  /** Of a module; null = it has none, because it is a program or was not started. */
+  /** The channel to a module; null = it has none, because it is a program or was not started. */
   channel: ScriptChannel | null;
   /** How its process exited, as a clause. */
   end: Promise<string> | null;

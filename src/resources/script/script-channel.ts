@@ -43,7 +43,7 @@ export class ScriptChannel {
     return { [SCRIPT_SOCKET]: path, [SCRIPT_KEY]: this.#key };
   }
 
-  /** What the module has, once it is loaded. @throws Error with what is wrong with it */
+  /** The module's entry points, once it is loaded. @throws Error with what is wrong with it */
   get entries(): Promise<ReadonlySet<ScriptEntry>> {
     return this.#entries.promise;
   }

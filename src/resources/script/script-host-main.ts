@@ -21,7 +21,7 @@ function say(message: ScriptMessage): void {
   socket.write(`${JSON.stringify(message).slice(0, MESSAGE_LENGTH_MAX)}\n`);
 }
 
-/** What Windows' script host has under this name; properties last as long as the script is loaded. */
+/** The object of the same name in Windows' script host; properties last as long as the script is loaded. */
 const resource: Record<string, unknown> = {
   Name: process.env["MUSTER_RESOURCE"] ?? "",
   LogInformation: (text: unknown) => say({ kind: "log", text: String(text).slice(0, MESSAGE_LENGTH_MAX / 8) }),

@@ -1,4 +1,4 @@
-/** What services that Muster knows need in a role, in addition to their own configuration. Pure. */
+/** Settings that known services need in a role, in addition to their own configuration. Pure. */
 
 export interface KnownService {
   /** As systemd has it; other distributions may call it by another of these names. */

@@ -24,7 +24,7 @@ import { knownServiceOf } from "./known-services.ts";
 import type { KnownService, RoleAddress } from "./known-services.ts";
 import { bindLine } from "./unit-settings.ts";
 
-/** What a service finds in a role instead of what is on the node. The files of the node are never changed. */
+/** Overrides of a service's configuration inside a role. The files of the node are never changed. */
 
 /** The data may be large, so a copy in progress has no time limit. */
 const PROGRESS_MS = 1_000;

@@ -51,7 +51,7 @@ export interface UnitView {
   readonly needs: UnitNeeds;
 }
 
-/** What must exist on the machine for a unit to start, beside its programs. */
+/** The prerequisites of a unit, besides its programs. */
 export interface UnitNeeds {
   /** "" = none, or systemd creates it. */
   readonly user: string;
@@ -157,7 +157,7 @@ export function unitNameOf(text: string): string {
 
 /** Whose a unit is on this node at the moment. */
 export interface UnitOwner {
-  /** What runs is part of a role. */
+  /** The running unit is part of a role. */
   readonly isCluster: boolean;
   /** Another copy does no harm: it is stopped when the role starts. */
   readonly mayRun: boolean;

@@ -135,7 +135,7 @@ export interface Inspection {
   readonly running: readonly string[];
   /** Its daemons that run without systemd. Their units are among `running`. */
   readonly processes: readonly ProcessCopy[];
-  /** What runs or would start it without the cluster; null = nothing. */
+  /** A copy or trigger outside the cluster; null = nothing. */
   readonly beside: Beside | null;
 }
 

@@ -20,7 +20,7 @@ import { connectWithin } from "../../qemu/json-lines.ts";
  * processes touch them. Those that change what a later start finds belong to the role, and are killed with it.
  */
 
-/** What is stored with the guest's memory. */
+/** The metadata stored with the guest's memory. */
 export interface SavedState {
   readonly spec: MachineSpec;
   /** The start generation of the copy that was saved. */
@@ -40,7 +40,7 @@ async function shell(context: ResourceContext, what: string, script: string, ...
   return child.output();
 }
 
-/** Those of the machine's files that support O_DIRECT. @throws Error if a file is missing */
+/** The machine's files that support O_DIRECT. @throws Error if a file is missing */
 export async function directFilesOf(context: ResourceContext, spec: MachineSpec): Promise<string[]> {
   const files = blockFilesOf(spec);
   if (files.length === 0) return [];

@@ -2,14 +2,14 @@ import { createHash } from "node:crypto";
 import { quoteWord } from "../../model/quote.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 
-/** What the target of a migration reports to the source. QEMU itself compares neither disks nor processors. */
+/** The target's report to the source of a migration. QEMU itself compares neither disks nor processors. */
 export interface Ticket {
   readonly address: string;
   readonly port: number;
   readonly hardware: Hardware;
 }
 
-/** What must be equal on both sides. */
+/** The hardware that must match on both sides. */
 export interface Hardware {
   /** A digest of the spec that QEMU was started with. */
   readonly spec: string;

@@ -14,7 +14,7 @@ const MIB = 1024 ** 2;
 /** A readiness check that takes 10 s has no result. */
 const IMAGE_LIMIT_MS = 9_000;
 
-/** What this node lacks for the machine, as a clause; null = nothing. @throws Error, as a clause, without QEMU */
+/** Why this node cannot run the machine, as a clause; null = it can. @throws Error, as a clause, without QEMU */
 export async function whyNotHere(spec: MachineSpec, probe: Probe): Promise<string | null> {
   let problem = await whyNoHardware(spec, totalmem(), "has");
   for (const [property, path] of bootFilesOf(spec)) problem ??= about(property, await probe.whyNoFile(path));

@@ -47,7 +47,9 @@ export class AgentTypes {
     return name !== null && agentTypeOf(this.#state(), agentTypeName(name)) === undefined;
   }
 
-  /** What is needed to make it known. @throws MusterError MUSTER_TYPE_NOT_FOUND when no node has the agent */
+  /**
+   * The command that registers the agent's type. @throws MusterError MUSTER_TYPE_NOT_FOUND when no node has the agent
+   */
   async registration(name: AgentName): Promise<Extract<Command, { verb: "type.register" }>> {
     return { verb: "type.register", type: await this.#find(name) };
   }

@@ -23,10 +23,10 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
 import { Probe } from "../../platform/probe.ts";
 
-/** What a node is asked about a resource before it is made or changed. */
+/** A request to check a resource on a node before it is created or changed. */
 export interface Examination {
   readonly type: string;
-  /** Of an OCF agent: what monitors make the type from. */
+  /** For an OCF agent, the record from which monitors build the type. */
   readonly record?: ResourceTypeRecord;
   /** Its private properties; null = there is none yet. */
   readonly before: PropertyBag | null;
@@ -41,7 +41,7 @@ export interface Proposed extends Examination {
   readonly name: string;
   /** Names of its possible owners. */
   readonly nodes: readonly string[];
-  /** Those among them that another resource of its role keeps it from, with the reason. */
+  /** The nodes excluded by another resource of its role, with the reason. */
   readonly excluded: ReadonlyMap<string, string>;
 }
 
@@ -84,7 +84,7 @@ export async function refuseNowhere({ name, nodes, excluded, ...examination }: P
   if (reasons !== null) throw new MusterError("MUSTER_RUNS_NOWHERE", { name, reasons });
 }
 
-/** What the nodes are to be asked; null = the command is not about that, or it is forced. */
+/** The examination that a command needs; null = none, or the command is forced. */
 export function proposedBy(state: ClusterState, given: Command): Proposed | null {
   // Its file system is not checked yet.
   if (given.verb === "disk.add") return proposedBy(state, resourceOfDisk(given, "-"));

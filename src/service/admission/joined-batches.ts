@@ -12,7 +12,7 @@ export type SendBatch = (batch: Batch, timeoutMs: number) => Promise<CommandOutc
 
 /** Longest wait for the batch before, and for its writers to come back. */
 const WAIT_MS = 20;
-/** What is joined still travels as one datagram, and has fewer operations than a batch may have. */
+/** A joined batch still fits in one datagram, and stays below the limit on operations. */
 const BYTES_MAX = ENTRIES_BYTES_MAX / 2;
 /** The core has refused an operation, and changed nothing. After all other errors, a batch must not be sent again. */
 const REFUSALS: readonly string[] = ["MUSTER_INVALID_ARGUMENT", "MUSTER_LIMIT"];

@@ -11,7 +11,7 @@ import type { Command } from "../../model/inputs.ts";
  */
 
 export interface RestoreChecks {
-  /** What must be registered before the command: the type of an OCF agent. @throws MusterError if no node has it */
+  /** The registration that must precede the command: the type of an OCF agent. @throws MusterError if no node has it */
   readonly registration: (command: Command) => Promise<Command | null>;
   /** The checks that need this machine, such as the proof of a witness. @throws MusterError */
   readonly admit: (state: ClusterState, command: Command) => Promise<void>;

@@ -1,6 +1,6 @@
 import type { ClusterEvent } from "../../model/events.ts";
 
-/** What one message reports. */
+/** The content of one message. */
 export interface Report {
   /** The most important event. */
   readonly event: ClusterEvent;
@@ -20,13 +20,13 @@ export function reportOf(event: ClusterEvent): Report {
   return { event, status: "event", incident: null, more: [] };
 }
 
-/** What is sent of a report, as JSON. It is documented in docs/how-to/alerts.md. */
+/** A report as it is sent, in JSON. It is documented in docs/how-to/alerts.md. */
 export interface AlertMessage extends Pick<Report, "status" | "incident"> {
   /** For people: chat services show it as it is. */
   readonly text: string;
   readonly cluster: string;
   readonly level: ClusterEvent["level"];
-  /** What happened, in a sentence. */
+  /** The event, in a sentence. */
   readonly event: string;
   /** The command that helps; null = nothing has to be done. */
   readonly next: string | null;

@@ -30,7 +30,7 @@ export interface AlertSenderOptions {
   readonly known: (query: EventQuery) => Promise<readonly ClusterEvent[]>;
   readonly command: (command: Command, timeoutMs: number) => Promise<unknown>;
   readonly rpc: Pick<Rpc, "askOthers">;
-  /** What a listener of a management tool is sent of an event; null = its query does not pick it. */
+  /** The indication for a management tool's listener; null = its query does not match the event. */
   readonly indicationOf?: (query: string, event: ClusterEvent) => string | null;
   readonly deliver?: typeof deliver;
   readonly pauseMs?: number;
@@ -59,7 +59,7 @@ interface Work {
   failures: number;
   problem: string | null;
   timer: NodeJS.Timeout | null;
-  /** What was sent and may not be noted in the state yet, by its source. */
+  /** Sent reports that may not be recorded in the state yet, by source. */
   readonly sent: Map<string, string>;
   /** Changes of incidents that are not noted in the state yet, by their key. */
   readonly incidents: Map<string, Incident>;
@@ -101,7 +101,7 @@ export class AlertSender {
     this.#watchEnds();
   }
 
-  /** What keeps alerts from being sent, in whole sentences; null = nothing does. */
+  /** Why alerts cannot be sent, in whole sentences; null = they can. */
   get problem(): string | null {
     const problems = this.#alerts.flatMap(({ id, name }) => {
       const problem = this.#work.get(id)?.problem ?? null;

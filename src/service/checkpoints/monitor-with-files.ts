@@ -17,7 +17,7 @@ import type { ResourceFiles } from "./resource-files.ts";
 type OnlineOrder = Extract<MonitorOrder, { readonly kind: "online" }>;
 type StateReport = Extract<MonitorReport, { readonly kind: "state" }>;
 
-/** What an incarnation of the service does for the files of its resources. */
+/** The checkpoint operations of one incarnation of the service. */
 export interface IncarnationFiles {
   readonly files: Pick<ResourceFiles, "take" | "save" | "noteWorked">;
   readonly nodeName: string;
@@ -44,10 +44,10 @@ export class MonitorWithFiles implements MonitorHost {
   #listener: MonitorListener | null = null;
   /** Orders whose files are on their way; of several for one resource the newest counts. */
   readonly #starting = new Map<ResourceId, OnlineOrder>();
-  /** What is under way for a resource: the next start waits for it. */
+  /** Work in progress for each resource: the next start waits for it. */
   readonly #taking = new Map<ResourceId, Promise<void>>();
   readonly #followed = new Map<ResourceId, FileFollower>();
-  /** What resources were started with, or changed to since. */
+  /** The current order of each started resource. */
   readonly #orders = new Map<ResourceId, OnlineOrder>();
 
   constructor(monitor: MonitorHost, incarnation: IncarnationFiles) {

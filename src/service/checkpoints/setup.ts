@@ -14,7 +14,7 @@ import { askNode } from "../peers/rpc.ts";
 import type { IncarnationFiles } from "./monitor-with-files.ts";
 import { ResourceFiles } from "./resource-files.ts";
 
-/** What of an incarnation is needed; its parts are there when they are asked for. */
+/** The interface to an incarnation. Its parts exist by the time they are used. */
 interface FilesHost {
   readonly member: Member;
   readonly node: ClusterNode;

@@ -6,7 +6,7 @@ import { clusterProperties } from "../../model/properties.ts";
 const DELAY_MS = 250;
 const LEASE_PER_TOKEN = 1.5;
 
-/** What keeps the lease from being renewed in time, now or on the next busy day. @param nodes how many there are */
+/** Conditions that delay lease renewals, now or under load. @param nodes how many there are */
 export function leaseFindings(
   name: string,
   lease: Pick<LeaseHost, "late" | "realTimeProblem">,

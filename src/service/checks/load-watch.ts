@@ -17,7 +17,7 @@ export interface LoadWatchOptions {
   readonly system?: Pick<typeof platform, "machineSize" | "machineUsage" | "processUsage">;
 }
 
-/** What was used between two looks. */
+/** The usage between two measurements. */
 interface Sample {
   readonly otherMillicores: number;
   readonly otherMemoryMib: number;

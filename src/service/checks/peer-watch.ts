@@ -7,7 +7,7 @@ import { ClockDifference } from "./clock-difference.ts";
 
 export interface PeerWatchOptions {
   readonly self: NodeId;
-  /** Those in the view; none while there is none. */
+  /** The members of the view; none while there is none. */
   readonly members: () => readonly Member[];
   readonly nameOf: (node: NodeId) => string;
   /** Whether heartbeats of the node come. */
@@ -17,7 +17,7 @@ export interface PeerWatchOptions {
   readonly ports: { readonly heartbeats: number; readonly datagrams: number };
 }
 
-/** Of the node whose incarnation this is. */
+/** Watches the peers of this incarnation's node. */
 export function watchPeers(
   { node: self, engines }: { readonly node: { readonly id: NodeId }; readonly engines: Pick<EngineSource, "hears"> },
   incarnation: { readonly node: ClusterNode; readonly engine: Pick<Engine, "datagram"> },
@@ -135,7 +135,7 @@ class Arrivals {
     if (this.#lastMs.has(node)) this.#lastMs.set(node, nowMs);
   }
 
-  /** Those who fell silent together are named together, although they are not heard in the same moment. */
+  /** Nodes that fell silent together are reported together, although they are heard at different times. */
   missing(nowMs: number): readonly NodeId[] {
     const silent = [...this.#lastMs].map(([node, lastMs]) => ({ node, forMs: nowMs - lastMs }));
     if (!silent.some(({ forMs }) => forMs > SILENT_MS)) return [];

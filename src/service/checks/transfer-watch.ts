@@ -5,7 +5,7 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 
 export interface TransferWatchOptions {
   readonly self: NodeId;
-  /** Those in the view; none while there is none. */
+  /** The members of the view; none while there is none. */
   readonly members: () => readonly Member[];
   readonly nameOf: (node: NodeId) => string;
   /** Connects, and asks for nothing. @throws MusterError */

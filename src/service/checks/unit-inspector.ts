@@ -7,7 +7,7 @@ import type { Beside } from "../../resources/systemd/unit-view.ts";
 export interface UnitSighting {
   /** Names of all its units. */
   readonly units: readonly string[];
-  /** Those that run without the cluster. */
+  /** The units that run outside the cluster. */
   readonly running: readonly string[];
   readonly beside: Beside | null;
 }

@@ -30,7 +30,7 @@ export interface UnitWatchOptions {
   readonly run?: (words: readonly string[]) => Promise<void>;
 }
 
-/** What is to be left to the cluster, beside the services that are part of a role already. */
+/** The units to leave to the cluster, besides those that are already part of a role. */
 export interface UnitFixRequest {
   readonly units: readonly string[];
   readonly dryRun: boolean;
@@ -58,7 +58,7 @@ export class UnitWatch {
   readonly #problems = new Map<string, string>();
   readonly #changed = new Set<string>();
   #mounts: readonly UnmanagedCopy[] = [];
-  /** Of the last tick; null = there was none, or the watch is closed. */
+  /** The time of the last tick; null = there was none, or the watch is closed. */
   #nowMs: number | null = null;
   #lookAtMs = Number.NEGATIVE_INFINITY;
   #recheckAtMs = Number.NEGATIVE_INFINITY;

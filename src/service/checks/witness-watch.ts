@@ -17,7 +17,7 @@ export interface WitnessWatchOptions {
 
 const LOOK_MS = 60_000;
 
-/** Of the node whose incarnation this is. */
+/** Watches the witness from this incarnation's node. */
 export function watchWitness(
   {
     node,
@@ -56,7 +56,7 @@ export class WitnessWatch {
     this.#options = options;
   }
 
-  /** What is wrong and what to do, whole sentences; null = nothing is known to be. */
+  /** The problem and its fix, in whole sentences; null = none is known. */
   get problem(): string | null {
     return this.#problem;
   }

@@ -25,7 +25,7 @@ export interface ClusterConfiguration {
   readonly nodes: readonly FoundingNode[];
   /** The functional level that it was created with; never changed either. Absent = `FIRST_LEVEL`. */
   readonly level?: number;
-  /** What this machine is in it; absent = the embedded engine, all nodes on this machine. */
+  /** This machine's settings as a node; absent = the embedded engine, all nodes on this machine. */
   readonly host?: HostSettings;
 }
 

@@ -27,19 +27,19 @@ const KEY_RECORD = jsonCheck<KeyRecord>(
     [...formerKeys, ...machines, sums.key, sums.token, sums.engineKey].every((one) => /^[0-9a-f]{64}$/.test(one)),
 );
 
-/** Of a cluster on one machine. */
+/** The key of a single-machine cluster. */
 export function readKey(directory: string): Buffer {
   const remedy = "Restore it from a file system backup: the cluster's secrets are encrypted with it.";
   return Buffer.from(readChecked(clusterPaths.key(directory), CLUSTER_KEY, remedy), "hex");
 }
 
-/** Of a cluster on one machine. */
+/** The token of a single-machine cluster. */
 export function readToken(directory: string): string {
   const path = clusterPaths.token(directory);
   return readChecked(path, ROOT_TOKEN, `Make a new one: openssl rand -hex 24 > ${path}`);
 }
 
-/** Of a machine that is a node. A directory of an earlier release has no record, and so has generation 0. */
+/** The keys of a machine that is a node. A directory of an earlier release has no record, and so has generation 0. */
 export function readKeySet(directory: string): KeySet {
   const recordPath = clusterPaths.keyRecord(directory);
   const record = existsSync(recordPath) ? readChecked(recordPath, KEY_RECORD, COPY_KEYS) : null;

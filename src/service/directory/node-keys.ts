@@ -89,7 +89,7 @@ export class NodeKeys {
     return this.#next;
   }
 
-  /** What this node shows in TLS. */
+  /** This node's TLS identity. */
   get identity(): KeyPair {
     return { certificate: this.#certificate, key: this.#ownKey };
   }

@@ -8,7 +8,7 @@ import type { Member } from "../../model/identifiers.ts";
 import { ACCEPTED_MEMBERS_KEY } from "../../node/recovery.ts";
 import { clusterPaths } from "./cluster-files.ts";
 
-/** What a node whose service does not run would begin with, were it forced to start. */
+/** The data that a stopped node would use in a forced start. */
 export interface OwnCopy {
   /** Version of the database, as `accepted:last`: the higher one of two is newer. */
   readonly version: readonly [accepted: number, last: number];

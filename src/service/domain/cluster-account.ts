@@ -10,7 +10,7 @@ import type { Done, DryRun } from "../../model/explanations.ts";
 import type { RunSliced } from "../../model/sliced.ts";
 import type { Secrets } from "../../security/secrets.ts";
 
-/** What the work in a domain needs of the service. */
+/** The service's interface for domain operations. */
 export interface DomainService {
   readonly secrets: Secrets;
   state(): ClusterState;

@@ -224,7 +224,7 @@ function markOf(service: DomainService, kind: "Cluster" | "Role"): string {
   return `${kind} name account of Muster cluster ${describeCluster(service.state()).id}`;
 }
 
-/** What restarts it, if it runs. @throws MusterError if the cluster would refuse that, as on hold */
+/** The restart of the server, if it is running. @throws MusterError if the cluster would refuse that, as on hold */
 function restartOf(service: DomainService, { resource }: DomainMember): () => Promise<Pick<DomainOutcome, "restart">> {
   if (describeResource(service.state(), resource.name).state === "Offline") return async () => ({});
   const command: Command = { verb: "resource.restart", resource: resource.name };

@@ -25,7 +25,7 @@ export class DomainKeeper {
   #lookAtMs = 0;
   #roundAtMs = 0;
   #refreshAtMs = 0;
-  /** What the last round worked on. */
+  /** The input of the last round. */
   #known = "";
   #isRunning = false;
   #problem: MusterError | null = null;

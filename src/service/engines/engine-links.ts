@@ -40,7 +40,7 @@ export class EngineLinks {
       .sort((a, b) => a.node - b.node || a.link - b.link);
   }
 
-  /** Those first that corosync has a link to. */
+  /** A node's addresses, those with a corosync link first. */
   addressesOf(id: NodeId): readonly string[] {
     const [nodes, states] = [this.#nodes(), this.#states()];
     if (this.#ways?.nodes !== nodes || this.#ways.states !== states)
@@ -57,7 +57,7 @@ export class EngineLinks {
     ];
   }
 
-  /** Of each node the addresses in links that corosync has; all of them while it has none. */
+  /** Each node's addresses on corosync's links; all of them while it has none. */
   working(): readonly (readonly [NodeId, readonly string[]])[] {
     return this.#nodes().map((node) => {
       const working = node.addresses.filter((_, place) => this.#isConnected(node.id, [linksOf(node)[place]!]));

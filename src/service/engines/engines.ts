@@ -13,7 +13,7 @@ import type { Witness } from "../../quorum/witness.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { readKey } from "../directory/key-files.ts";
 
-/** What the log's clocks are set to, which depends on how soon the engine notices what. */
+/** The log's timeouts, which depend on the engine's detection times. */
 export type LogTimes = Omit<LogOptions, "self" | "store" | "start" | "diskLimitMs">;
 
 /** Makes the engine of each incarnation; what outlasts an incarnation (a daemon, a configuration) is its own. */
@@ -58,7 +58,7 @@ export interface EngineSource {
   followAddresses?(state: ClusterState): void;
   /** Whether an address of a role is still on this machine: then its gate must stay. */
   isAddressLeft?(): boolean;
-  /** What adapters this machine has; absent = all that the system shows. */
+  /** Reads this machine's adapters; absent = all that the system shows. */
   readonly adapters?: AdapterReader;
   /** A way to the witness; absent = there is none for any kind. */
   readonly connectWitness?: (record: WitnessRecord) => Witness | null;

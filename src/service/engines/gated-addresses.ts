@@ -88,7 +88,7 @@ export class GatedAddresses {
     this.#kept = null;
   }
 
-  /** What a new gate is made with. */
+  /** The initial addresses of a new gate. */
   initial(): { readonly clustered: readonly string[]; readonly exempt: readonly string[] } {
     return { clustered: this.#gated(), exempt: this.#own() };
   }

@@ -432,7 +432,7 @@ export class HostEngines implements EngineSource {
 /** So many ticks are sent in the time after which a silent member is missed. */
 const TICKS_IN_DETECTION = 4;
 
-/** What the log goes by follows from the lengths of the lease. */
+/** Derives the log's timeouts from the lengths of the lease. */
 function tokenTimes(lengths: LeaseLengths, weights: WeightsInForce): TokenTimes {
   const { detectionMs, takeoverWaitMs, permitWaitMs } = lengths.waiting(weights);
   return {

@@ -10,14 +10,14 @@ const KEPT_MAX = 10_000;
 
 type Listener = (change: ClusterChange) => void;
 
-/** What each entry of the log has changed, in order; kept for a while, so that no watcher misses any. */
+/** The changes of each log entry, in order; kept for a while, so that no watcher misses any. */
 export class ChangeLog {
   readonly #listeners = new Set<Listener>();
   #state: ClusterState | null = null;
   #touched: Touched[] = [];
   #kept: ClusterChange[] = [];
   #keptCount = 0;
-  /** What came until then is not known here. */
+  /** Changes up to this point are unknown here. */
   #knownAfter = NOTHING;
   #newest = NOTHING;
   /** The states that were sent last: many changes of resources leave the state of their role as it was. */
@@ -78,7 +78,7 @@ export class ChangeLog {
     return this.#newest;
   }
 
-  /** What came after an entry; first of all that some is missing, when it is. */
+  /** The changes after an entry, preceded by a marker if some are missing. */
   since(id: string): readonly ClusterChange[] {
     // Most ask for the last few of thousands.
     const later = this.#kept.slice(this.#kept.findLastIndex((change) => compareOrdinalIds(change.id, id) <= 0) + 1);

@@ -2,7 +2,7 @@ import type { StepResult } from "../../core/index.ts";
 import type { LogEntry } from "../../log/types.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 
-/** What one entry of the log changed in the key-value store of the Cluster Database. */
+/** One log entry's changes to the key-value store. */
 export interface DatabaseChange {
   /** Position of the entry; grows. */
   readonly at: { readonly epoch: number; readonly index: number };

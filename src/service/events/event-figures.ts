@@ -9,7 +9,7 @@ export interface Outages {
   readonly lastMs: number;
 }
 
-/** What has happened since the service of this node was started, as numbers. */
+/** Event counters since this node's service started. */
 export class EventFigures {
   readonly #levels = new Map<EventLevel, number>(EVENT_LEVELS.map((level) => [level, 0]));
   readonly #outages = new Map<string, Outages>();

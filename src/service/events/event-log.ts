@@ -96,7 +96,7 @@ export class EventLog {
     }, ASK_AFTER_MS).unref();
   }
 
-  /** What happened to this node alone. */
+  /** Records an event that concerns only this node. */
   own(name: OwnEventName, text: string, fields: OwnFields = {}): void {
     const { next = null, group = null, atMs = Date.now(), lasted } = fields;
     const { code, level } = EventCatalogue[name];
@@ -140,7 +140,7 @@ export class EventLog {
     return () => this.#listeners.delete(listener);
   }
 
-  /** What this node alone remembers; without a usable file, the newest ones of the cluster. */
+  /** The events stored on this node; without a usable file, the newest ones of the cluster. */
   async known(query: EventQuery): Promise<readonly ClusterEvent[]> {
     try {
       return await this.#options.store.events(query);
@@ -150,7 +150,7 @@ export class EventLog {
     }
   }
 
-  /** What all nodes remember together. */
+  /** The merged events of all nodes. */
   async list({ after, before, ...rest }: EventRequest): Promise<EventPage> {
     const query: EventQuery = {
       ...rest,

@@ -43,7 +43,7 @@ const KINDS = { role: explainRole, resource: explainResource, node: explainNode 
 
 export interface PastRequest {
   readonly atMs: number;
-  /** What is to be explained: a name, or "quorum". */
+  /** The subject to explain: a name, or "quorum". */
   readonly about: string | null;
   readonly of: keyof typeof KINDS | null;
 }
@@ -66,13 +66,13 @@ const STARTS_MAX = 1_000;
 /** Each replay builds a whole state, so they run one at a time. */
 const REPLAYS_WAITING_MAX = 8;
 
-/** What the service of a node remembers, over all its incarnations, and what the others remember with it. */
+/** A node's history over all its incarnations, combined with that of the other nodes. */
 export class ServiceHistory {
   readonly #options: ServiceHistoryOptions;
   readonly #store: HistoryStore;
   readonly #recorder: HistoryRecorder;
   readonly events: EventLog;
-  /** Of this node alone. */
+  /** This node's own events. */
   readonly own: OwnEvents;
   #lastReplay = Promise.resolve();
   #replaysWaiting = 0;
@@ -129,7 +129,7 @@ export class ServiceHistory {
     };
   }
 
-  /** What this node alone remembers; without a usable file nothing. */
+  /** The failovers stored on this node; none without a usable file. */
   failoversHere(query: FailoverQuery): Promise<readonly Failover[]> {
     return this.#store.failovers(query).catch(() => []);
   }
@@ -164,7 +164,7 @@ export class ServiceHistory {
     return answer;
   }
 
-  /** What this node alone remembers of a moment, or why it has no answer. Other nodes can request this too. */
+  /** This node's view of a past moment, or why it has none. Other nodes can request this too. */
   async pastHere(request: PastRequest): Promise<PastView | ErrorBody> {
     if (this.#replaysWaiting >= REPLAYS_WAITING_MAX)
       return new MusterError("MUSTER_BUSY", {

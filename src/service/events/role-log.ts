@@ -28,7 +28,7 @@ export interface OutputAnswer {
 }
 
 export const OUTPUT_LINES_MAX = 10_000;
-/** Of each file and its older part. */
+/** Per file, with its rotated part. */
 const TAIL_BYTES_MAX = 1_024 * 1_024;
 const LOOK_EVERY_MS = 200;
 /** How long a node waits for new output before it answers that there is none. */

@@ -25,13 +25,13 @@ export interface FencingOptions {
   readonly nowMs: () => number;
 }
 
-/** What is remembered of the agent of one node. */
+/** The state of one node's fence agent. */
 interface Watched {
   readonly id: NodeId;
   readonly name: string;
   readonly agent: FenceAgent;
   isTrusted: boolean;
-  /** What the agent is doing; null = nothing. */
+  /** The agent's running call; null = none. */
   asking: Promise<void> | null;
   askedMs: number;
   problem: string | null;

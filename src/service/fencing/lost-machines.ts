@@ -7,7 +7,7 @@ import { withinMs } from "../../platform/clock.ts";
 export interface LostMachinesOptions {
   /** null = this node is not the orderer of an active view. */
   readonly state: () => ClusterState | null;
-  /** That of the API, which every node listens on. */
+  /** The API port, which every node listens on. */
   readonly port: number;
   readonly limitMs: () => number;
   readonly onUnreachable: (member: Member) => void;

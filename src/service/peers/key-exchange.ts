@@ -17,7 +17,7 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 export interface KeyOffer {
   /** null = the first keys of the cluster, which every node has. */
   readonly current: KeySet | null;
-  /** Of a rotation that is under way. */
+  /** The new keys of a rotation in progress. */
   readonly next: KeySet | null;
 }
 

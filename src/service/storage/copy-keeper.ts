@@ -12,7 +12,7 @@ import { isHandlerInstalled, questionsOf, startOf } from "../../storage/drivers/
 import { statusOf } from "../../storage/drivers/drbd/status.ts";
 import type { DeviceStatus, DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
-/** What this node's copy of a disk is to be, as the log has it now. */
+/** The desired state of this node's copy of a disk, according to the log. */
 export interface CopyPlan {
   readonly ledger: CopiesLedger;
   readonly lineage: number;
@@ -59,7 +59,7 @@ export class CopyKeeper {
   /** It is about to be initialized, so it need not work yet. */
   #awaitsConfirmation = false;
   #last: DeviceStatus | null = null;
-  /** What the kernel's configuration was last compared with. */
+  /** The plan that the kernel's configuration was last compared with. */
   #comparedWith = "";
   #connectedWith = "";
   /** When the device was last seen Secondary, or with a start that has it. */
@@ -157,7 +157,7 @@ export class CopyKeeper {
     await demote(names);
   }
 
-  /** What is observed counts only if it is about the devices and nodes that the log means. */
+  /** An observation counts only if its devices and nodes match the log. */
   async #compare({ own, endpoints }: CopyPlan, wanted: string): Promise<void> {
     const { names } = this.#options;
     const problem = await whyNoDrbd();

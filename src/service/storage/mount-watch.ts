@@ -17,7 +17,7 @@ export class MountWatch {
   readonly #onAnswer: () => void;
   readonly #probe: VolumeProbe;
   #answeredBy: string | null;
-  /** Of the probe that is under way; null = none is. */
+  /** The start time of the running probe; null = none. */
   #askedAtMs: number | null = null;
   #aloneSinceMs = 0;
   #nextAtMs = 0;

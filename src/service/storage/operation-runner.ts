@@ -57,7 +57,7 @@ export class OperationRunner {
     for (const command of duties.slice(0, COMMANDS_MAX)) this.#send(command);
   }
 
-  /** Of the operations that this node works on, by their ids. */
+  /** The progress of this node's operations, by id. */
   progress(): Record<number, OperationProgress> {
     return Object.fromEntries([...this.#samples].map(([id, samples]) => [id, progressOf(samples)]));
   }

@@ -17,7 +17,7 @@ export class ScaleOutKeeper {
   readonly #options: ScaleOutKeeperOptions;
   readonly #lane: Lane;
   #read: { readonly revision: number; readonly duty: ScaleOutDuty | null } | null = null;
-  /** What has been carried out, as text. null = nothing yet, so an earlier run of the service may have left files. */
+  /** The last applied plan, as text. null = nothing yet, so an earlier run of the service may have left files. */
   #done: string | null = null;
   #reset = "";
 

@@ -23,7 +23,7 @@ export function growthOf(before: Counters | undefined, now: Counters): number | 
   );
 }
 
-/** What counters have taken over from those that disappeared, as far as it was counted already. */
+/** The already counted amounts that counters have inherited from those that disappeared. */
 function inheritance(before: Counters, now: Counters): Map<string, number> {
   const inherited = new Map<string, number>();
   for (const [key, counter] of before) {

@@ -16,7 +16,7 @@ export class Ring {
   readonly #values = new Float32Array(STEPS_KEPT * FIELDS.length);
   /** The step that was written last. */
   newest = 0;
-  /** What `diskUsedBytes` was part of when it was last measured. */
+  /** The disk capacity when `diskUsedBytes` was last measured. */
   diskBytes: number | null = null;
 
   put(step: number, figures: Figures, diskBytes: number | null): void {
@@ -29,7 +29,7 @@ export class Ring {
     this.diskBytes = diskBytes ?? this.diskBytes;
   }
 
-  /** What it has of the `count` steps that end with `last`, oldest first. */
+  /** The stored figures of the `count` steps up to `last`, oldest first. */
   read(last: number, count = STEPS_KEPT): (Figures & { readonly step: number })[] {
     const steps = Array.from({ length: count }, (_, at) => last - count + 1 + at);
     return steps

@@ -22,7 +22,7 @@ export interface SamplerOptions {
   readonly log: (line: string) => void;
 }
 
-/** What one node asks another. */
+/** A request from one node to another. */
 export type UsageRequest = { readonly of: "node" | "latest" } | { readonly of: "role"; readonly role: GroupId };
 export type UsageAnswer = Omit<UsageView, "missing">;
 

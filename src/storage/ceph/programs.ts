@@ -78,7 +78,7 @@ export function runAll(target: CephTarget, commands: readonly string[]): Promise
   return startBatch(target)(commands);
 }
 
-/** What the key needs, as the words of `ceph auth`. */
+/** The capabilities that the key needs, as arguments of `ceph auth`. */
 export function rightsOf(target: CephTarget): string {
   const { user } = target;
   if ("pool" in target)

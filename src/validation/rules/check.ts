@@ -5,7 +5,7 @@ import type { RepairName } from "./repairs.ts";
 /** How a check is written. */
 
 export interface Problem {
-  /** What it is about, without measurements, so that the next report recognizes it. */
+  /** The subject, without measurements, so that the next report recognizes it. */
   readonly subject: string;
   readonly text: string;
   readonly command: string;

@@ -2,7 +2,7 @@ import type { FenceTest } from "../../model/fence-test.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 
-/** What validation observes. Gathering it decides nothing, and judging it touches nothing. */
+/** The facts that validation observes. Gathering them makes no decisions, and judging them has no side effects. */
 
 /** A value, or why it could not be found out, as a clause. */
 export type Fact<Value> = { readonly value: Value } | { readonly problem: string };
@@ -50,7 +50,10 @@ export interface MachineValues {
     readonly restartsMuster: boolean;
   };
   readonly stateDirectory: { readonly path: string; readonly fileSystem: string; readonly freeBytes: number };
-  /** Of small synchronous writes to the state directory. No median = a write has not returned after `worstMs`. */
+  /**
+   * The latency of small synchronous writes to the state directory. No median = a write has not returned after
+   * `worstMs`.
+   */
   readonly syncLatency: { readonly medianMs: number | null; readonly worstMs: number };
   /** The device that the node property Watchdog names; null = it names none. */
   readonly watchdog: { readonly device: string; readonly isPresent: boolean } | null;
@@ -97,7 +100,7 @@ export interface KnownRisks {
   readonly accepted: number;
 }
 
-/** What happened when a node was taken down. Times are from the kill; null = not within the limit. */
+/** The result of taking a node down. Times are from the kill; null = not within the limit. */
 export interface Failover {
   readonly node: string;
   readonly limitMs: number;
@@ -105,7 +108,7 @@ export interface Failover {
   readonly roles: readonly { readonly name: string; readonly on: string | null; readonly onlineMs: number | null }[];
 }
 
-/** What the cluster knows itself. Its rules are in the core, and are not repeated here. */
+/** Facts from the cluster itself. Its rules are in the core, and are not repeated here. */
 export interface ClusterFacts {
   readonly name: string;
   /** All nodes are processes of one machine. */

@@ -22,7 +22,7 @@ const TAKE_LIMIT_MS = 30_000;
 const LOCAL_WAIT_SECONDS = 10;
 const BUSY = 1n;
 
-/** What the holder of the lock can do. */
+/** The operations available to the lock holder. */
 export interface Held {
   /** @throws Error, also if the lock was lost. The data may or may not have been written */
   write(offset: number, data: Buffer): Promise<void>;

@@ -71,7 +71,7 @@ test("what is said of the data: its age, and who had newer data as far as that i
     notes(["n1"]),
     /n1 was in it too\. If it continued without n2, it has newer data, and what is newer would be lost\./,
   );
-  assert.match(notes(["n1", "n3"]), /n1, n3 were in it too\. If one of them went on/);
+  assert.match(notes(["n1", "n3"]), /n1, n3 were in it too\. If one of them continued/);
   assert.match(notes([], { node: "n3", isNewer: true }), /n3 is not down: it answers, and has newer data/);
   assert.match(notes([], { node: "n3", isNewer: false }), /n3 is not down: it answers\. Start/);
   assert.match(dataNotes("n2", { own: null, answering: [] }, 0).join(), /has no data, or it cannot be read/);

@@ -66,7 +66,7 @@ export function consoleLink(options: NlbOptions): Promise<ConsoleLink> {
   return plainly(options, (client) => client.send<ConsoleLink>("POST", "/v1/session/link", { timeoutMs: TIMEOUT_MS }));
 }
 
-/** What this machine's host reports, live. */
+/** Streams the reports of the local host. */
 export function watch<Item>({ directory }: NlbOptions): AsyncGenerator<Item> {
   return clientOf(directory).stream<Item>("/v1/nlb/watch", {});
 }

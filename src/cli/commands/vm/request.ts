@@ -9,7 +9,7 @@ import { print } from "../../common.ts";
 import type { ChangeOptions } from "../../common.ts";
 import { talk } from "../../output.ts";
 
-/** What the `vm` commands share: reading their options, and reporting what the cluster did. */
+/** Helpers of the `vm` commands: reading their options, and reporting what the cluster did. */
 
 const MIB = 1024 ** 2;
 

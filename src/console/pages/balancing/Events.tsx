@@ -8,7 +8,7 @@ import { momentText } from "../../parts/moments.ts";
 const EVERY_MS = 3_000;
 const SHOWN = "8";
 
-/** What happened to this host recently, the newest first: health, convergences, changes. */
+/** Recent events of this host, newest first: health, convergences, changes. */
 export function Events() {
   const read = () => call<readonly NlbEvent[]>("GET", "/nlb/events", { query: { limit: SHOWN } });
   const events = useFresh(read, "events", { everyMs: EVERY_MS }).value;

@@ -15,7 +15,7 @@ const SHOWN_MAX = 20;
 
 type Line = HealthLine & Partial<Pick<RiskLine, "accept">>;
 
-/** All that is not as usual, the worst first. */
+/** Problems, risks and maintenance, worst first. */
 export function Problems({ health: { broken, risks, maintenance = [] } }: { readonly health: HealthView }) {
   return (
     <>

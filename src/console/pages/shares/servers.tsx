@@ -4,7 +4,7 @@ import { useAnswer } from "../../data/answers.ts";
 import type { Answered } from "../../data/answers.ts";
 import { Empty } from "../../parts/Empty.tsx";
 
-/** That a server has applied a change is in no change of the cluster, so it is asked regularly. */
+/** Polls the file servers, because the change feed does not report when a server has applied a change. */
 export function useFileServers(): Answered<readonly FileServerView[]> {
   return useAnswer("share list", "", { on: ["resource", "role"], everyMs: 2_000 });
 }

@@ -3,7 +3,7 @@ import type { Changes, CimClass, CimProperty, CimValue, Request } from "../../..
 import { loadAllSettings, lookAt, nameOf } from "./view.ts";
 import type { View } from "./view.ts";
 
-/** What is set for the cluster, and for the host that answers. */
+/** Settings of the cluster and of the responding host. */
 
 const name: CimProperty<View> = {
   name: "Name",

@@ -2,7 +2,7 @@ import type { Read } from "../../../providers/schema/definition.ts";
 import type { HostView, NlbStatus } from "../../host/facade.ts";
 import type { BalancedHost } from "../../host/files.ts";
 
-/** What the classes of load balancing are read from. Settings and rules are those of the host that answers. */
+/** The data source of the load balancing classes. Settings and rules are those of the host that answers. */
 export interface View {
   readonly status: NlbStatus;
   readonly configuration: BalancedHost;

@@ -84,7 +84,7 @@ export const affinityRule: CimClass<AffinityRuleView> = {
   remove: ({ name }) => [command({ verb: "affinity.delete", rule: name })],
 };
 
-/** What Windows counts in thousands. */
+/** Windows counts these levels in thousands. */
 const LEVEL = 1_000;
 
 export const faultDomain: CimClass<FaultDomainView> = {

@@ -35,7 +35,7 @@ export interface Endpoints {
   readonly remote: string;
 }
 
-/** What the kernel has of a resource. */
+/** The kernel's configuration of a resource. */
 export interface Configured {
   /** The path of the device that holds the copy; null = none is attached. */
   readonly backing: string | null;

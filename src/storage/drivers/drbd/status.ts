@@ -5,7 +5,7 @@ import type { DrbdStatus } from "../../../model/drbd.ts";
 /** The state of DRBD devices, from /proc/drbd. One read is one snapshot of each device, and starts no process. */
 
 export interface DeviceStatus extends DrbdStatus {
-  /** What a resynchronization has yet to copy, or a verification has found to differ. */
+  /** Data that a resynchronization has yet to copy, or that a verification has found to differ. */
   readonly outOfSyncKib: number;
   /** From and to the local disk. */
   readonly readKib: number;
@@ -16,7 +16,7 @@ export interface DeviceStatus extends DrbdStatus {
   readonly fraction: number | null;
 }
 
-/** What DRBD calls a disk on this node. */
+/** DRBD's names for a disk on this node. */
 export interface DrbdNames {
   readonly resource: string;
   readonly minor: string;

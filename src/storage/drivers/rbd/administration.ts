@@ -8,7 +8,7 @@ import { contentOf } from "../../content.ts";
 import { ask, requireImage, watchersOf } from "./images.ts";
 import { mapImage, unmap } from "./mappings.ts";
 
-/** What `disk create`, `disk add` and `disk grow` have a node do with an image. */
+/** The image operations behind `disk create`, `disk add` and `disk grow`. */
 
 const EXPIRY = "rbd_blocklist_expire_seconds";
 

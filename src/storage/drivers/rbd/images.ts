@@ -3,7 +3,7 @@ import type { RbdImage } from "../../../model/rbd.ts";
 import { commandFor, requirePrograms, run } from "../../ceph/programs.ts";
 import { runTool } from "../../tools.ts";
 
-/** What Ceph knows about an image. */
+/** Queries Ceph about an image. */
 
 const MODULE_LIMIT_MS = 10_000;
 

@@ -10,7 +10,7 @@ export interface Mapping {
   readonly device: string;
   /** `IP:0/NONCE`. */
   readonly client: string;
-  /** Of the start that mapped it. */
+  /** The cluster of the start that mapped it. */
   readonly cluster: string;
   readonly generation: number;
 }

@@ -12,7 +12,7 @@ import type { Owner, Starter } from "./owners.ts";
 const WATCH_MS = 35_000;
 const LOOK_MS = 1_000;
 
-/** What a claim needs from the start that it belongs to. */
+/** The interface between a claim and its start. */
 export interface ClaimWork {
   readonly signal: AbortSignal;
   /** @throws Error unless this node may still start the resource */

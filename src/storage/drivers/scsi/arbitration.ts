@@ -8,7 +8,7 @@ import type { Key, Registrations, Reservation, Step } from "./keys.ts";
 export interface ReservationCommands {
   readonly readHolder: (path: string) => Promise<Reservation | null>;
   readonly readKeys: (path: string) => Promise<readonly Key[]>;
-  /** Whatever key the path had. */
+  /** Replaces any key that the path had. */
   readonly register: (path: string, own: Key) => Promise<boolean>;
   readonly reserve: (path: string, own: Key) => Promise<boolean>;
   readonly preempt: (path: string, own: Key, other: Key) => Promise<boolean>;

@@ -16,7 +16,7 @@ export interface Reservation {
   readonly isRegistrantsOnly: boolean;
 }
 
-/** What a disk reports. */
+/** The registrations that a disk reports. */
 export interface Registrations {
   readonly keys: readonly Key[];
   readonly holder: Reservation | null;

@@ -11,9 +11,9 @@ import { runTool } from "../../tools.ts";
 const LIMIT_MS = 30_000;
 
 export interface Paths {
-  /** Those that carry I/O. */
+  /** The paths that carry I/O. */
   readonly usable: readonly string[];
-  /** Those that take commands. This includes a path that is back, before multipathd reinstates it. */
+  /** The paths that accept commands. This includes a path that is back, before multipathd reinstates it. */
   readonly connected: readonly string[];
 }
 

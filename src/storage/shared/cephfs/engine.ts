@@ -53,7 +53,7 @@ function cephSiteOf({ clusterId, volume }: Site): CephSite {
   return { clusterId, name: volume.name, ceph: volume.ceph! };
 }
 
-/** What is not installed, as a clause; null = nothing. */
+/** The missing software, as a clause; null = nothing. */
 export function whyNoClient(): string | null {
   try {
     requirePrograms();

@@ -11,7 +11,7 @@ import { admitClients, endGrace } from "./server.ts";
 /** A volume on a cluster disk, which its coordinator serves by the kernel's NFS 4.2. */
 
 const LIMIT_MS = 30_000;
-/** What VXLAN adds to a packet. */
+/** VXLAN's overhead per packet. */
 const HEADER_BYTES = { ipv4: 50, ipv6: 70 };
 
 /**
