@@ -143,7 +143,7 @@ function commandsIn(words: string): string {
     .join(", ");
 }
 
-/** From what tests of the lab have seen: one line of `muster status` for each bad moment. */
+/** One line of `muster status` for each fault that the lab tests have recorded. */
 function momentsTable(): string {
   const rows = new Map<string, { readonly is: string[]; readonly next: Set<string> }>();
   for (const file of globSync("test/lab/moments/*.txt", { cwd: root }).sort()) {
@@ -156,7 +156,7 @@ function momentsTable(): string {
     rows.set(seen, row);
   }
   return table(
-    ["`muster status` shows", "what it is", "what to do"],
+    ["`muster status` shows", "cause", "what to do"],
     [...rows].map(([seen, { is, next }]) => [
       seen.replaceAll(/\b(AGE|N|TIME)\b/g, "…"),
       is.join("; or: "),
@@ -165,18 +165,19 @@ function momentsTable(): string {
   );
 }
 
-/** The line that speaks of what `why` was asked about, or else the first one. */
+/** The status line about the subject of `why`, or else the first one. */
 function seenIn(text: string): { readonly seen: string; readonly next: string | null } {
   const [, subject = ""] = /\$ muster why (\S+)/.exec(text) ?? [];
-  const [, notWell = ""] = text.split(/Not healthy:|In maintenance:/);
-  const lines = [...notWell.matchAll(/^ {2}(\S.*)(?:\n {4}Next: (.*))?$/gm)].map(([, seen = "", next = null]) => ({
+  const [, problems = ""] = text.split(/Not healthy:|In maintenance:/);
+  const lines = [...problems.matchAll(/^ {2}(\S.*)(?:\n {4}Next: (.*))?$/gm)].map(([, seen = "", next = null]) => ({
     seen,
     next,
   }));
   const found = lines.find(({ seen }) => seen.includes(` ${subject} `)) ?? lines[0];
   if (found !== undefined && !/^ON HOLD|To let it join again/m.test(text)) return found;
   const [, seen = "", next = ""] =
-    /^((?:ON HOLD|This machine is) .*?)\. (?:End it|To let it join again): (.*)$/m.exec(text) ?? [];
+    /^((?:ON HOLD|This machine is) .*?)\. (?:Release it|To let it join again): (.*)$/m.exec(text) ?? [];
+  if (seen === "") throw new Error(`No status message was found for: ${text.split("\n")[0]}`);
   return { seen: `${seen}.`, next: next.split(" with a new token")[0]! };
 }
 

@@ -30,6 +30,9 @@ const QUESTIONS: Readonly<Record<string, string>> = {
   "backup cluster configuration": "how-to/backup",
   "migrating from pacemaker": "how-to/migrate-from-pacemaker",
   "load balance a web server": "how-to/nlb",
+  "floating IP address": "how-to/run-program",
+  "forgot admin password": "how-to/users",
+  "keep two services on different nodes": "how-to/affinity",
 };
 
 const ADDRESS = "127.0.79.1";

@@ -228,9 +228,9 @@ esac
         sleep 0.5
       done
       muster status
-      kill -INT $trial; wait $trial && echo it ended well`);
+      kill -INT $trial; wait $trial && echo exited cleanly`);
     assert.match(stdout, /^n3 +Up/m);
-    assert.match(stdout, /it ended well/);
+    assert.match(stdout, /exited cleanly/);
   });
 
   test(

@@ -27,7 +27,7 @@ export function nlbProxyRoutes(server: ApiServer, facade: Pick<ServiceFacade, "d
       schema: {
         operationId: `balancing${words.replaceAll(/(?:^| )(.)/g, (_, letter: string) => letter.toUpperCase())}`,
         tags: ["balancing"],
-        summary: `Load balancing, if this machine is a host of it too: ${words}, as its own API answers`,
+        summary: `Forwarded to this machine's load balancing host: ${words}`,
         response: { 200: Type.Unknown(), ...failures },
       },
       handler: (request, reply) => passOn(join(facade.directory, "nlb", "api.sock"), request, reply),

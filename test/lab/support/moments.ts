@@ -138,7 +138,7 @@ export const MOMENTS: readonly Moment[] = [
   {
     name: "lost-node",
     isSampled: true,
-    is: "A machine has lost power, or stands still",
+    is: "A machine has lost power, or hangs",
     why: "n3",
     begin: faults.poweredOff,
   },
