@@ -115,7 +115,7 @@ export function sendOwed(state: LogState, from?: number): void {
  */
 export function resendOverdue(state: LogState, view: View): void {
   const { direct } = view;
-  // What came while this node stood still has not been heard yet.
+  // What came while this node stalled has not been heard yet.
   direct.isHearing = state.sinceTickMs > RESEND_MS && !direct.isHearing;
   if (direct.isHearing) return;
   const isStuck = ({ node }: Member): boolean => {

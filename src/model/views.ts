@@ -364,7 +364,7 @@ export interface NodeInformation {
   readonly memoryBytes: number;
 }
 
-/** The device that resets a node that stands still. */
+/** The device that resets a node that stalls. */
 export interface WatchdogView {
   readonly device: string;
   /** It counts while something of a role runs on the node. */

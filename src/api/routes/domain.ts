@@ -41,7 +41,7 @@ export function domainRoutes(server: ApiServer, facade: ServiceFacade): void {
     domain: line("Its name in DNS."),
     user: line("A user who may create the computer object, or has full control of a prestaged one."),
     password: line("It is not stored."),
-    name: Type.Optional(line("Of the computer object; default: the name of the cluster.")),
+    name: Type.Optional(line("The name of the computer object; default: the name of the cluster.")),
     ou,
   });
   server.post(
@@ -72,7 +72,11 @@ function roleRoutes(server: ApiServer, facade: ServiceFacade): void {
         ...answering,
         operationId: "domainCheckName",
         summary: "Whether a role with this name could join the domain",
-        body: Type.Object({ name: line("Of the server."), addresses: Type.Array(line("Of the role.")), ou }),
+        body: Type.Object({
+          name: line("The server's name."),
+          addresses: Type.Array(line("An address of the role.")),
+          ou,
+        }),
       },
     },
     async ({ body }) => mutable(await checkRoleName(facade, body)),

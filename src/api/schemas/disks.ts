@@ -20,7 +20,7 @@ export const DiskSchema = component(
     mountPoint: Type.String(),
     reachedBy: Type.Array(text("A node that has checked within the last minute that it reaches the disk.")),
     copies: Type.Array(Type.Object({ node: Type.String(), device: Type.String(), isComplete: Type.Boolean() }), {
-      description: "Of a replicated disk; otherwise empty.",
+      description: "The copies of a replicated disk; otherwise empty.",
     }),
     reason: Type.String(),
   }),
@@ -42,7 +42,7 @@ export const SeenDiskSchema = Type.Object({
   id: Type.String(),
   device: Type.String(),
   sizeBytes: Type.Number(),
-  drivers: Type.Array(choice(DISK_DRIVER_NAMES), { description: "Those that could use it, the safest first." }),
+  drivers: Type.Array(choice(DISK_DRIVER_NAMES), { description: "The drivers that could use it, the safest first." }),
   links: Type.Optional(Type.Array(Type.String(), { description: "Its other names, in /dev/mapper and /dev/disk." })),
   initiators: Type.Optional(Type.Array(Type.String(), { description: "The iSCSI names of the node for it." })),
   paths: Type.Optional(Type.Array(PathSchema, { description: "The members of a dm-multipath device." })),

@@ -139,7 +139,7 @@ export const DocumentChangesSchema = Type.Object({
       words: text("As it is typed."),
     }),
   ),
-  others: Type.Array(text("What is there and not in the document, such as 'role web'.")),
+  others: Type.Array(text("An object that exists but is not in the document, such as 'role web'.")),
   restartPending: Type.Optional(PendingChangesSchema),
   warnings: Type.Optional(Type.Array(text("About a value that may not mean what its author thinks."))),
 });

@@ -8,7 +8,7 @@ import type { Same } from "./common.ts";
 export const FailoverSchema = component(
   "Failover",
   Type.Object({
-    id: text("Of the event that decided it."),
+    id: text("The id of the event that decided it."),
     role: Type.String(),
     kind: choice(["failover", "move"]),
     text: text("Why, in a sentence."),

@@ -22,20 +22,20 @@ export const LeaseSchema = component(
     gate: orNull(
       Type.Object({
         open: Type.Boolean(),
-        leftMs: number("Of the slot that decides; 0 = closed."),
+        leftMs: number("Time left in the deciding slot; 0 = closed."),
         owned: Type.Array(Type.String(), { description: "Addresses that pass while it is open." }),
         clustered: Type.Array(Type.String(), { description: "Addresses the gate is for." }),
-        droppedPackets: number("That did not pass, since the service started."),
+        droppedPackets: number("Packets dropped since the service started."),
       }),
     ),
     margin: orNull(
       Type.Object(
         { minimumMs: Type.Number(), medianMs: Type.Number(), renewals: Type.Number() },
-        { description: "What was left of the lease whenever it was renewed." },
+        { description: "The remaining lease time at each renewal." },
       ),
     ),
     evidenceAgeMs: orNull(number("Age of the newest tick that a quorum answered.")),
-    epoch: orNull(number("Of the view under which it is given.")),
+    epoch: orNull(number("The epoch of the view that grants it.")),
     confirmed: Type.Number(),
     reopened: number("Confirmations that came after the lease had run out: the gate had been closed in between."),
     repairs: number("How often another program changed the gate's tables."),

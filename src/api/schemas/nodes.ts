@@ -14,7 +14,7 @@ export const InformationSchema = Type.Object({
   node: Type.String(),
   version: Type.String(),
   build: text("The version and a digest of the sources. All nodes should run the same build."),
-  processId: number("Of the Cluster Service."),
+  processId: number("The process id of the Cluster Service."),
   monitorProcessIds: Type.Array(Type.Number()),
   tag: text("Version of its copy of the database: promised:epoch:sequence."),
   committed: Type.Number(),

@@ -13,7 +13,7 @@ const Wanted = Type.Unsafe<"Online" | "Offline">({ type: "string", enum: ["Onlin
 const glance = {
   id: Type.String(),
   name: Type.String(),
-  lastState: orNull(text("What the responding node knew last, when it cannot know; null = it knows.")),
+  lastState: orNull(text("The last known state; null = the current state is known.")),
   reason: text("The reason for its state, in a sentence."),
   command: orNull(text("The one command that helps.")),
   sinceMs: number("Cluster time."),

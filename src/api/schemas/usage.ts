@@ -13,13 +13,13 @@ const SampleSchema = Type.Object({
   node: text("Where it was measured."),
   processors: figure("Busy on average since the previous sample: 0.25 is a quarter of one."),
   memoryBytes: figure("Without caches that the kernel can drop."),
-  diskUsedBytes: figure("Of a node: the file system of the state directory. Of a role: its mounted cluster disks."),
+  diskUsedBytes: figure("For a node: the file system of the state directory. For a role: its mounted cluster disks."),
   diskBytesPerS: figure("Read and written."),
 });
 
 const capacity = {
-  processors: figure("What the node has; null for a role."),
-  memoryBytes: figure("What the node has; null for a role."),
+  processors: figure("The node's capacity; null for a role."),
+  memoryBytes: figure("The node's capacity; null for a role."),
   diskBytes: figure("The size that diskUsedBytes is part of."),
 };
 

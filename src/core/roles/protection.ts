@@ -5,7 +5,7 @@ import type { TakeoverWaitRow } from "../state/records.ts";
  * What a start waits for after a node was left out, by what protects the resource (docs/safety.md, "The lease").
  *
  * - `gatedNetwork`: the kernel's gate closes when the lease of that node runs out. A guest that is frozen as a whole is
- *   not covered: its clocks stand still too.
+ *   not covered: its clocks stop too.
  * - `process`: the monitor of that node kills the processes when their permit expires. A monitor that is frozen too is
  *   not covered: only a watchdog or fencing stops the copy then. A promise to freeze them shortens the wait
  *   (`frozen-programs.ts`).

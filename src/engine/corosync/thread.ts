@@ -267,7 +267,7 @@ export class CorosyncThread {
     if (!this.#isOver) this.#options.onAlone(problem);
   }
 
-  /** It is held up when it has work and finishes none. While this process itself stands still nothing is counted. */
+  /** It is held up when it has work and finishes none. While this process itself stalls nothing is counted. */
   #look(): void {
     const beat = Atomics.load(this.#words, Word.beat);
     if (beat !== this.#lastBeat || distance(this.#posted, this.#words, Word.beat) === 0) {

@@ -76,7 +76,7 @@ function waiting<Result>(what: number, call: () => Result): Result {
 function connect(): void {
   reconnecting = null;
   if (isOver) return;
-  // The engine stands still or is far behind: what comes would only wait here.
+  // The engine stalls or is far behind: what comes would only wait here.
   if (distance(given, words, Word.taken) > CAUGHT_UP_BYTES) return reconnect();
   const number = ++sessionNumber;
   try {

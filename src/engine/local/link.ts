@@ -49,7 +49,7 @@ export class Link {
     this.#channel = new Channel(socket, HANDSHAKE_BODY_BYTES_MAX);
     this.#channel.onClose = () => this.#end({ kind: "gone" });
     const pause = new PauseMeter(options.timing.handshakeMs);
-    // If this process stood still meanwhile, the other side is not to blame.
+    // If this process stalled meanwhile, the other side is not to blame.
     this.#timer = setTimeout(
       () => this.#end({ kind: pause.peek() > options.timing.pingMs ? "gone" : "silent" }),
       options.timing.handshakeMs,
@@ -106,7 +106,7 @@ export class Link {
     this.#heardAt = performance.now();
     const pause = new PauseMeter(timing.pingMs);
     this.#timer = setInterval(() => {
-      // What came while we stood still ourselves has not been read yet.
+      // What came while we stalled ourselves has not been read yet.
       if (pause.turn() > timing.pingMs) this.#heardAt = performance.now();
       if (performance.now() - this.#heardAt > timing.silenceMs) this.#end({ kind: "hung" });
     }, timing.pingMs);

@@ -23,7 +23,7 @@ export interface LocalEngineOptions {
   readonly self: Member;
   /** Nodes of different versions refuse each other. */
   readonly protocolVersion: number;
-  /** A process that stands still for so long is out. Default 1500 ms. */
+  /** A process that stalls for so long is out. Default 1500 ms. */
   readonly hangTimeoutMs?: number;
   /** Default: a sixth of the hang time-out. */
   readonly pingIntervalMs?: number;

@@ -26,7 +26,7 @@ export interface LeaseParameters {
   readonly freezeMs: number;
   /** The same as H for Lf, with the time that freezing takes. */
   readonly freezeWaitMs: number;
-  /** Main loop that stands still for longer: the worker closes the gate and exits. */
+  /** Main loop that stalls for longer: the worker closes the gate and exits. */
   readonly mainLoopLimitMs: number;
   /** The bounds that are independent of the token. */
   readonly bounds: Required<Omit<LeaseSettings, "tokenMs">>;

@@ -32,7 +32,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The watchdog of the machine, in the thread that keeps the lease: when the machine or this thread stands still, it is
+ * The watchdog of the machine, in the thread that keeps the lease: when the machine or this thread stalls, it is
  * not fed, and the machine is reset.
  */
 export class WatchdogKeeper {

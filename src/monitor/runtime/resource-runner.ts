@@ -156,7 +156,7 @@ export class ResourceRunner {
     }
     const { ticket: _, ...status } = this.#status;
     this.#status = status;
-    // The guest stands still until it is resumed, so that comes before the report.
+    // The guest is paused until it is resumed, so that comes before the report.
     const resumed = life.resume();
     this.#set("onlinePending", reason, effect);
     try {

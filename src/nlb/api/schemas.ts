@@ -18,13 +18,13 @@ const TimesSchema = {
 
 export const ProbeSchema = Type.Union([
   Type.Object(
-    { kind: Type.Literal("tcp"), port: Whole(1, 65_535, "Of this host's own application."), ...TimesSchema },
+    { kind: Type.Literal("tcp"), port: Whole(1, 65_535, "The local application's port."), ...TimesSchema },
     closed,
   ),
   Type.Object(
     {
       kind: Type.Literal("http"),
-      port: Whole(1, 65_535, "Of this host's own application."),
+      port: Whole(1, 65_535, "The local application's port."),
       path: Text("Begins with /."),
       expectedStatus: Whole(100, 599, "The HTTP status that means healthy."),
       ...TimesSchema,
@@ -76,7 +76,7 @@ const HostRuleChangeSchema = Type.Partial(HostRuleSchema, closed);
  * it.
  */
 const changeableFields = {
-  subnetMask: Type.Union([Text("Of an IPv4 primary address."), Type.Null()]),
+  subnetMask: Type.Union([Text("The mask of an IPv4 primary address."), Type.Null()]),
   name: Text("The full Internet name."),
   additionalAddresses: Type.Array(Text("A virtual address."), { maxItems: 63 }),
   operationMode: choice(["unicast", "multicast", "igmpMulticast", "windowsUnicast"]),
@@ -162,7 +162,7 @@ export const HostChangeSchema = component(
     Type.Object({
       engine: choice(["auto", "nftables", "xdp"], "What filters."),
       id: Host,
-      name: Text("Of the host."),
+      name: Text("The host's name."),
       dedicatedAddresses: Type.Array(Text("Never balanced."), { maxItems: 64 }),
       initialState: choice(["started", "stopped", "suspended"]),
       retainsSuspended: Type.Boolean(),
@@ -195,11 +195,11 @@ export const JoinSchema = component(
   "Join",
   Type.Object(
     {
-      id: Text("Of the token."),
-      secret: Text("Of the token."),
-      name: Text("Of the machine."),
+      id: Text("The token's id."),
+      secret: Text("The token's secret."),
+      name: Text("The machine's name."),
       host: Type.Union([Host, Type.Null()], { description: "null = the first that is free." }),
-      version: Text("Of Muster on the machine."),
+      version: Text("The machine's Muster version."),
     },
     closed,
   ),

@@ -79,7 +79,7 @@ export interface NlbState {
 
   /** When the last input came. */
   steppedAtMs: number;
-  /** Until then it makes no map, and takes nothing: it stood still. */
+  /** Until then it makes no map, and takes nothing: it stalled. */
   actsFromMs: number;
   sequence: number;
   nextHeartbeatAtMs: number;

@@ -31,7 +31,7 @@ const FAREWELL_LOOK_MS = 2;
 
 /**
  * Carries out what the convergence decides: the shell around src/nlb. It runs in a thread of its own, whose main loop
- * nothing else may hold up; a thread that stands still all the same loses its traffic by the lease in the kernel.
+ * nothing else may hold up; a thread that stalls all the same loses its traffic by the lease in the kernel.
  */
 export class Balancer {
   readonly #options: BalancerOptions;

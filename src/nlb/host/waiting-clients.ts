@@ -59,7 +59,7 @@ export class WaitingClients {
     await this.#thread.close();
   }
 
-  /** Another host's connections that stand still. */
+  /** Another host's idle connections. */
   heard(host: HostId, datagram: Uint8Array): void {
     const known = this.#known.get(host) ?? new KnownConnections();
     this.#known.set(host, known);

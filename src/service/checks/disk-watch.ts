@@ -32,7 +32,7 @@ const MIB = 1_048_576;
 const FREE_MIN_BYTES = 8 * MIB;
 
 /**
- * A disk that stands still is noticed although nothing is written: the programs on it may be silent. One small write
+ * A disk that stalls is noticed although nothing is written: the programs on it may be silent. One small write
  * each second reaches the disk before it counts; Node makes it in a thread of its own, and there is one at a time.
  */
 export class DiskWatch {
@@ -126,7 +126,7 @@ export class DiskWatch {
     const sinceMs = this.#sinceMs;
     try {
       const others = await this.#options.others();
-      // Disks that stand still together are not asked in the same moment.
+      // Disks that stall together are not asked in the same moment.
       const wellMs = this.#options.limitMs() / 2;
       if (this.#sinceMs !== sinceMs || !others.some((waitsMs) => waitsMs !== null && waitsMs < wellMs)) return;
       // Nor do they recover in the same moment.

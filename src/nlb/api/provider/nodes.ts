@@ -38,7 +38,10 @@ function ofHost(name: string, verb: Verb, about: string): CimMethod<NodeView> {
 }
 
 const port = needed("Port", "Any port of the rule; 4294967295 = all rules.", { type: "uint32" });
-const address = needed("VirtualIpAddress", `Of the rule; ${ALL_RULE} = a rule for all, ${EVERY_ADDRESS} = any rule.`);
+const address = needed(
+  "VirtualIpAddress",
+  `The rule's address; ${ALL_RULE} = all addresses, ${EVERY_ADDRESS} = any rule.`,
+);
 
 /** @throws MusterError no rule has the port */
 function rulesFor(given: Given, { status }: NodeView): readonly (string | null)[] {

@@ -50,7 +50,7 @@ export const portRule: CimClass<RuleView> = {
   name: "MicrosoftNLB_PortRuleEx",
   about: "Which host takes what comes to some ports.",
   properties: [
-    { name: "Name", type: "string", isKey: true, about: "That of the host.", read: (view) => nameOf(view) },
+    { name: "Name", type: "string", isKey: true, about: "The host's name.", read: (view) => nameOf(view) },
     {
       name: "VirtualIpAddress",
       type: "string",

@@ -9,7 +9,7 @@ const name: CimProperty<View> = {
   name: "Name",
   type: "string",
   isKey: true,
-  about: "That of the host.",
+  about: "The host's name.",
   read: (view) => nameOf(view),
 };
 const adapter: CimProperty<View> = {
@@ -46,7 +46,7 @@ const all = async (...[read]: Parameters<typeof lookAt>): Promise<readonly View[
 
 export const clusterSetting: CimClass<View> = {
   name: "MicrosoftNLB_ClusterSetting",
-  about: "What is equal on all hosts.",
+  about: "Settings shared by all hosts.",
   properties: [
     name,
     writable({
@@ -88,7 +88,7 @@ export const clusterSetting: CimClass<View> = {
 
 export const nodeSetting: CimClass<View> = {
   name: "MicrosoftNLB_NodeSetting",
-  about: "What is set for the host that answers.",
+  about: "Settings of the responding host.",
   properties: [
     name,
     {
