@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { createHash, X509Certificate } from "node:crypto";
+import { createPublicKey, X509Certificate } from "node:crypto";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { tmpdir } from "node:os";
@@ -64,21 +64,23 @@ export function createRequest(
 }
 
 /**
- * The public half of the key in a request, as a fingerprint. @throws MusterError when it is not a request, or not
- * signed by that key
+ * The public half of the key in a request, as a fingerprint. @throws MusterError when it is not a request. OpenSSL 3.0
+ * refuses a wrong signature only in {@link certify}
  */
 export function fingerprintOfRequest(request: string): Promise<string> {
   return inDirectory(async (directory) => {
     const path = join(directory, "request");
     writeFileSync(path, request);
-    const key = await openssl(["req", "-in", path, "-verify", "-noout", "-pubkey"]).catch((error: unknown) => {
+    // Newer versions of OpenSSL print the result of the check on standard output, so the key goes to a file.
+    const key = join(directory, "key");
+    await openssl(["req", "-in", path, "-verify", "-noout", "-pubkey", "-out", key]).catch((error: unknown) => {
       throw new MusterError(
         "MUSTER_INVALID_ARGUMENT",
         { field: "request", problem: "it is not a certificate request" },
         { cause: error },
       );
     });
-    return createHash("sha256").update(key).digest("hex");
+    return fingerprintOfPublicKey(createPublicKey(readFileSync(key)));
   });
 }
 

@@ -31,7 +31,7 @@ export class TestAuthority {
     );
   }
 
-  /** @param days negative = it has expired */
+  /** @param days 0 = it expires within a second. OpenSSL 3.5 refuses negative numbers */
   issue(name: string, days = 1): Credentials {
     this.#openssl(
       "req",

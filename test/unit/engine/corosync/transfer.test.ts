@@ -209,7 +209,8 @@ test("a node cannot speak for another one, nor with another version, nor for ano
 });
 
 test("a node is known by its key, whoever signed its certificate and whatever its dates are", { skip }, async () => {
-  const [first, second] = [authority!.issue("one", -1), stranger!.issue("two", -1)];
+  const [first, second] = [authority!.issue("one", 0), stranger!.issue("two", 0)];
+  await new Promise((expired) => setTimeout(expired, 1_100));
   const book = {
     1: { ...BOOK[1]!, machine: fingerprintOfKey(first.certificate) },
     2: { ...BOOK[2]!, machine: fingerprintOfKey(second.certificate) },
