@@ -20,7 +20,8 @@ if [ ! -d "$root" ]; then
 fi
 cp --remove-destination /etc/hosts /etc/resolv.conf "$root/etc/"
 
-tree=$(mktemp -d "$root/srv/muster.XXXXXX")
+# Not in /srv or /tmp, which lab hosts mount over.
+tree=$(mktemp -d "$root/usr/src/muster.XXXXXX")
 trap 'rm -rf --one-file-system "$tree"' EXIT
 # The build needs the history, for the core of the previous release.
 git clone --quiet --no-checkout . "$tree"

@@ -55,6 +55,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "qemu-img": "qemu-utils",
   "qemu-system-x86_64": "qemu-system-x86",
   rpmbuild: "rpm",
+  samba: "samba-ad-dc",
   script: "bsdutils",
   smbd: "samba samba-vfs-modules",
   smbtorture: "samba-testsuite",

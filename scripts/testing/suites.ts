@@ -44,6 +44,7 @@ export const FILE_SERVER_PROGRAMS = [
 /** From systemctl on, they are for services of systemd as roles. */
 /** A domain controller, its members and a client. */
 export const DOMAIN = [
+  "samba",
   "smbd",
   "../share/samba/setup/provision.ldif",
   "winbindd",
@@ -389,6 +390,7 @@ export const SUITES: readonly Suite[] = [
     needs: [
       ...MACHINES,
       ...QEMU_PROGRAMS,
+      "genisoimage",
       "modprobe",
       "mkfs.ext4",
       "curl",

@@ -8,7 +8,7 @@ export const LAB_DOMAIN = { name: "lab.test", workgroup: "LAB", password: "Lab-P
 
 /** A file of each Debian package that the controller needs. */
 const PACKAGES: Readonly<Record<string, string>> = {
-  samba: "/usr/sbin/samba",
+  "samba-ad-dc": "/usr/sbin/samba",
   "samba-ad-provision": "/usr/share/samba/setup/provision.ldif",
   "samba-dsdb-modules": "/usr/lib/*/samba/ldb/samba_dsdb.so",
   "samba-vfs-modules": "/usr/lib/*/samba/vfs/acl_xattr.so",

@@ -42,7 +42,10 @@ async function startTarget(host: LabHost, initiators: readonly string[]): Promis
   const server = host.spawn([process.execPath, "/tmp/target.mjs", ipv4, ...initiators], { stdio: "pipe" });
   let output = "";
   for (const stream of [server.stdout!, server.stderr!]) stream.on("data", (text) => (output += text));
-  await until("the target serves", () => (assert.equal(server.exitCode, null, output), output.includes("serving")));
+  await until(
+    "the target serves",
+    () => (assert.equal(server.exitCode ?? server.signalCode, null, output), output.includes("serving")),
+  );
   return `iscsi://${ipv4}/iqn.2026-01.lab.muster:guests/0`;
 }
 

@@ -24,7 +24,7 @@ export function withKernel<Value>(
     try {
       return await body(host);
     } catch (error) {
-      if (host.isOn) process.stderr.write(`--- the kernel ---\n${host.console.split("\n").slice(-30).join("\n")}\n`);
+      process.stderr.write(`--- the kernel ---\n${host.console.split("\n").slice(-30).join("\n")}\n`);
       throw error;
     }
   });

@@ -130,6 +130,8 @@ for directory in ${shared.join(" ")}; do
   mkdir -p "$directory"
   ${mountOfMachine(record.kernel!.kit, '"$directory"', '"$directory"', "/.chassis/mnt/live")}
 done
+# User-mode Linux 6.12 is not stable with io_uring, which Node uses if it can.
+[ ! -e /proc/sys/kernel/io_uring_disabled ] || echo 2 > /proc/sys/kernel/io_uring_disabled
 hostname ${host.name}
 modprobe -a ipv6 veth bridge
 ip link set lo up

@@ -15,6 +15,7 @@ const EXPORT = "local,path=/,security_model=none,multidevs=remap";
 export const QEMU_KERNEL_SCRIPT = String.raw`
 apt-get -qq download $(apt-cache depends linux-image-amd64 | awk '/Depends: linux-image/ { print $2; exit }')
 dpkg-deb --extract linux-image-*.deb "$OUT"
+[ -e "$OUT/lib" ] || ln -s usr/lib "$OUT/lib"
 mv "$OUT"/boot/vmlinuz-* "$OUT/vmlinuz"
 release=$(ls "$OUT/lib/modules")
 ln -s "$TOOLS/usr/bin/kmod" depmod
