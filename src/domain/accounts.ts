@@ -149,9 +149,11 @@ export async function provisionMember(session: Session, { name }: Claim, workgro
     "reuse",
     "--no-pass",
     `savefile=${file}`,
-    `--workgroup=${workgroup}`,
+    `--option=workgroup=${workgroup}`,
     `--option=netbios name=${name}`,
     ...session.sambaWords,
+    // Samba 4.22 would ignore KRB5CCNAME here, and try to log on as root.
+    `--use-krb5-ccache=${session.ticketCache}`,
   ]);
   if (!isOk) throw session.refusal(`provision ${name}`, problem);
   return (await readFile(file, "utf16le")).replaceAll(/[^\w+/=]/g, "");

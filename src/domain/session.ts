@@ -41,6 +41,10 @@ export class Session {
     return this.#user;
   }
 
+  get ticketCache(): string {
+    return `FILE:${join(this.directory, "ticket")}`;
+  }
+
   /** The options that make a program of Samba use the ticket. */
   get sambaWords(): readonly string[] {
     return [`--configfile=${join(this.directory, "smb.conf")}`, "--use-kerberos=required"];
@@ -61,7 +65,7 @@ export class Session {
   run(program: Program, words: readonly string[], input = ""): Promise<ProgramResult> {
     const environment = {
       KRB5_CONFIG: join(this.directory, "krb5.conf"),
-      KRB5CCNAME: `FILE:${join(this.directory, "ticket")}`,
+      KRB5CCNAME: this.ticketCache,
     };
     return runProgram(program, words, environment, input);
   }

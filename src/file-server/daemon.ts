@@ -4,8 +4,8 @@ import { sleepMs, withinMs } from "../platform/clock.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
 
 const POLL_MS = 50;
-/** The last words of ctdbd are a report of its memory, and the reason comes before them. */
-const INFORMATIVE = /^(?!.*(contains +\d+ bytes|talloc report|CTDB daemon shutting down))/;
+/** After the reason for its exit, ctdbd prints a report of its memory, and nfs-ganesha a stack trace. */
+const INFORMATIVE = /^(?!.*(contains +\d+ bytes|talloc report|CTDB daemon shutting down|gsh_backtrace))/;
 
 /** One program of a file server. If it exits by itself, the resource fails. */
 export class Daemon {

@@ -19,9 +19,14 @@ export interface GaneshaSite {
   readonly recoveryRoot: string;
 }
 
+/**
+ * Without Allow_Set_Io_Flusher_Fail, version 6 exits where root lacks CAP_SYS_RESOURCE, as in a container. Version 4
+ * logs that it does not know the option, and continues.
+ */
 export function ganeshaConf({ owner, address, recoveryRoot }: GaneshaSite, shares: readonly Share[]): string {
   const general = `NFS_CORE_PARAM {
   Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; Bind_addr = ${address};
+  Allow_Set_Io_Flusher_Fail = true;
 }
 NFSv4 {
   Lease_Lifetime = ${LEASE_S}; Grace_Period = ${GRACE_S}; Only_Numeric_Owners = true;

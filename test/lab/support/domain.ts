@@ -68,7 +68,9 @@ export class LabDomain {
   /** Runs smbclient. Kerberos needs {@link logOn} first. @returns "ok", or Samba's status */
   async smb(how: "kerberos" | "ntlm", user: string, share: string, commands = "ls"): Promise<string> {
     const words =
-      how === "kerberos" ? ["--use-kerberos=required", "-N"] : ["--use-kerberos=off", "-U", `${user}%${password}`];
+      how === "kerberos"
+        ? ["--use-kerberos=required", "-N", `--use-krb5-ccache=/tmp/ticket-${user}`]
+        : ["--use-kerberos=off", "-U", `${user}%${password}`];
     const { code, stdout, stderr } = await this.#client.run(
       ["smbclient", ...share.split(" "), ...words, "-c", commands],
       {
