@@ -129,6 +129,8 @@ function pack(name: string, machine: string, fill: () => void): void {
 function copyProgram(): void {
   copyTree(join(root, "dist"), join(LIBRARY, "dist"), (path) => !path.endsWith(".d.ts"));
   copyTree(join(root, "bin"), join(LIBRARY, "bin"));
+  // Lab hosts find this one first in their PATH.
+  chmodSync(join(stage, LIBRARY, "bin", "muster"), 0o755);
   copy(join(root, "package.json"), join(LIBRARY, "package.json"), 0o644);
 }
 

@@ -19,26 +19,31 @@ const PORT_MAX = 65_535;
 
 /** The sender of commands: a Node program or the console. */
 interface Sender {
-  command(one: Command): Promise<unknown>;
+  command(one: Command): Promise<{ readonly note: string | null }>;
   whatIf?(steps: readonly Hypothesis[]): Promise<unknown>;
 }
 
 /**
- * All or nothing: what is refused leaves no half of a role behind, whose name would then be taken. @param signal calls
- * it off
+ * All or nothing: what is refused leaves no half of a role behind, whose name would then be taken.
+ *
+ * @param signal cancels it
+ * @returns the cluster's warnings about the new resources
  */
-export async function createRole(client: Sender, role: NewRole, signal?: AbortSignal): Promise<void> {
+export async function createRole(client: Sender, role: NewRole, signal?: AbortSignal): Promise<readonly string[]> {
   const [group, ...resources] = newRole(role);
   // A refusal must not even create and delete the role.
   await client.whatIf?.([group!, ...resources].map((command) => ({ what: "command", command })));
   signal?.throwIfAborted();
   await client.command(group!);
   try {
+    const notes: string[] = [];
     for (const resource of resources) {
       signal?.throwIfAborted();
-      await client.command(resource);
+      const { note } = await client.command(resource);
+      if (resource.verb === "resource.create" && note !== null) notes.push(note);
     }
     signal?.throwIfAborted();
+    return notes;
   } catch (error) {
     // Its disks return to Available Storage.
     await client.command({ verb: "group.delete", group: role.name, force: true }).catch(() => undefined);

@@ -108,7 +108,11 @@ export async function joinBalancingCluster(host: NewHost, tokenText: string): Pr
   const body: NlbJoinRequest = { id: token.id, secret: token.secret, name: host.name, host: host.id, version };
   const { answer } = await firstOf(token.addresses, token.authority, (client) =>
     client.send<NlbJoinAnswer>("POST", "/v1/nlb/join", { body, timeoutMs: ASK_LIMIT_MS }),
-  );
+  ).catch((error: unknown) => {
+    // A load balancing host asks for no login on this route. A node of a failover cluster does.
+    if (MusterError.from(error).code !== "MUSTER_UNAUTHORIZED") throw error;
+    throw invalid("token", "it is not for a load balancing cluster. Create one on a host: muster nlb token");
+  });
   if (fingerprint(answer.authority) !== token.authority)
     throw new MusterError("MUSTER_OTHER_CLUSTER", { address: token.addresses.join(", "), cluster: token.clusterName });
   const { clusterId, cluster, apiPort, heartbeatPort, key, authority, authorityKey } = answer;

@@ -77,10 +77,14 @@ export class Daemon {
     let child: ChildProcess | null = null;
     if (this.#isUnitInstalled()) this.#systemctl("start");
     else child = this.#spawn(words);
+    const log = child === null ? `journalctl -u ${this.#plan.unit}` : this.#plan.log;
     const startedMs = Date.now();
     while (!(await answers(this.#plan.socket))) {
       if (Date.now() > startedMs + START_LIMIT_MS)
-        throw new MusterError("MUSTER_TIMEOUT", { timeoutMs: START_LIMIT_MS });
+        throw new MusterError("MUSTER_TIMEOUT", {
+          timeoutMs: START_LIMIT_MS,
+          next: `${this.#plan.name} is still starting, so do not repeat the command. Its log: ${log}`,
+        });
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
       // For a child process, exit is detected directly, however slowly a busy machine loads it.
       const hasEnded =

@@ -18,7 +18,11 @@ const INSTALLED_LIBRARY = /^\/usr\/lib\/muster(-releases)?\//;
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkOwnRoot({ packageFile }: OwnRootOptions, hasSystemd: boolean): void {
-  if (!hasSystemd) throw invalid("--own-root", "it needs hosts with systemd. Leave out --no-systemd and --kernel");
+  if (!hasSystemd)
+    throw invalid(
+      packageFile === undefined ? "--own-root" : "--package",
+      "it needs hosts with systemd. Leave out --no-systemd, --kernel and --storage",
+    );
   if (packageFile === undefined) {
     if (INSTALLED_LIBRARY.test(fileURLToPath(packageUrl("")))) return;
     throw invalid("--package", "--own-root needs the Debian package of Muster. To build it: npm run build:deb");

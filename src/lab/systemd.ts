@@ -52,7 +52,11 @@ mount -n --move /run/devices /dev
 
 # Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
 : > /etc/fstab
-[ -e /etc/systemd/system/.muster-lab ] || rm -rf /etc/systemd/system /etc/tmpfiles.d /etc/rc?.d/S*
+if [ ! -e /etc/systemd/system/.muster-lab ]; then
+  rm -rf /etc/systemd/system /etc/tmpfiles.d
+  # The K links go too: with only those, "systemctl enable" fails instead of creating the links again.
+  rm -f /etc/rc?.d/[SK]*
+fi
 mkdir -p /etc/systemd/system /etc/tmpfiles.d
 : > /etc/systemd/system/.muster-lab
 for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local-fs.target.wants/* \

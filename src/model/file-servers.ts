@@ -246,8 +246,8 @@ function checkAccount(text: string, field: string, share: string, { users, group
     return;
   throw invalid(
     field,
-    `share '${share}' names '${text}', which is not a local user, an @group, DOMAIN\\NAME or ${EVERYONE}. ` +
-      "See: muster share user list",
+    `share '${share}' names '${text}', which is not a user or @group of this file server, ` +
+      `DOMAIN\\NAME or ${EVERYONE}. See: muster share user list`,
   );
 }
 

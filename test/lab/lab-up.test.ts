@@ -55,6 +55,12 @@ test("hosts run systemd, so a role can be a unit", async (context) => {
   assert.match(await output(lab, "n2", "systemctl", "cat", "hello"), /sleep infinity/, "a unit survives a power-off");
 });
 
+test("a service with an init script is disabled in a host, and can be enabled", async (context) => {
+  const { lab } = await up(context, ["--nodes", "1", "--no-cluster"]);
+  assert.equal((await output(lab, "n1", "find", "/etc/rc2.d", "-name", "S*")).trim(), "");
+  await output(lab, "n1", "systemctl", "enable", "nginx");
+});
+
 test("--no-systemd starts hosts without it", async (context) => {
   const { lab, hasSystemd, stderr } = await up(context, [...ONE_HOST, "--no-systemd"]);
   assert.deepEqual([hasSystemd, await output(lab, "n1", "cat", "/proc/1/comm"), stderr], [false, "sleep", ""]);

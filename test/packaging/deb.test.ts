@@ -167,6 +167,7 @@ function testOn(codename: string): void {
       ["/", "755"],
       ["/usr/bin/muster", "755"],
       [LIBRARY, "755"],
+      [`${LIBRARY}/bin/muster`, "755"],
       [`${LIBRARY}/bin/muster.js`, "644"],
       [`${LIBRARY}/node_modules/node/bin/node`, "755"],
       ["/usr/share/bash-completion/completions/muster", "644"],

@@ -6,6 +6,10 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import type { Done } from "./answers.ts";
 
+const PROFILE_NOTE =
+  " These are the times of the cluster's profile. It applies while a delay and its threshold both have their " +
+  "default values. Other values give about delay × threshold.";
+
 export function heartbeatOf(facade: ServiceFacade, changes: PropertyBag = {}): HeartbeatView | null {
   const cutOf = (tokenMs: number): CutView => facade.cutUnder(tokenMs);
   return describeHeartbeat(facade.state(), facade.configuration.host?.tokenMs ?? null, cutOf, changes);
@@ -16,7 +20,8 @@ export function withHeartbeat(facade: ServiceFacade, command: Command, done: Don
   const changes = command.verb === "cluster.set" ? (command.properties ?? {}) : {};
   const heartbeat = HEARTBEAT_PROPERTIES.some((name) => name in changes) ? heartbeatOf(facade, changes) : null;
   if (heartbeat === null) return done;
-  const text = heartbeatText(heartbeat);
+  const isProfile = heartbeat.tokenMs === facade.configuration.host?.tokenMs;
+  const text = heartbeatText(heartbeat) + (isProfile ? PROFILE_NOTE : "");
   const { plan } = done;
   return {
     ...done,

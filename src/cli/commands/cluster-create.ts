@@ -86,8 +86,7 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
   for (const note of notes) talk(note);
   const configuration = await createHostCluster(created);
   talk(`Created cluster ${configuration.clusterName}. ${configuration.host?.node} is its only node.`);
-  if (options.start) await startService(directory, undefined);
-  await configure(directory, core, witness);
+  if (options.start) await startAndConfigure(directory, core, witness);
   if (options.json)
     json({
       cluster: configuration.clusterName,
@@ -113,12 +112,14 @@ function checkedWitness({ witness, primaryKeyFile }: CreateOptions): NewWitness 
   return found;
 }
 
-async function configure(directory: string, core: CoreGroup | null, witness: NewWitness | null): Promise<void> {
+async function startAndConfigure(directory: string, core: CoreGroup | null, witness: NewWitness | null): Promise<void> {
   try {
+    await startService(directory, undefined);
     if (core !== null) await createCoreGroup(await connect({ directory }), core);
     if (witness !== null) await (await connect({ directory })).command({ verb: "quorum.set", witness });
   } catch (error) {
-    talk("The cluster is running, but not fully configured. Fix the error below, or run: muster cluster destroy");
+    if (core !== null || witness !== null)
+      talk("The cluster exists, but its address, name or witness is not configured.");
     throw error;
   }
 }

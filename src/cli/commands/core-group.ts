@@ -59,12 +59,19 @@ export function coreGroupOf(
 export async function createCoreGroup(client: ClusterClient, { address, name }: CoreGroup): Promise<void> {
   await client.run("role create", { name: CORE_GROUP });
   await client.run("role set", { group: CORE_GROUP, properties: { GroupType: CLUSTER_GROUP_TYPE } });
-  await client.run("resource create", {
-    name: CORE_ADDRESS,
-    group: CORE_GROUP,
-    type: address.type,
-    privateProperties: address.properties,
-  });
+  await client
+    .run("resource create", {
+      name: CORE_ADDRESS,
+      group: CORE_GROUP,
+      type: address.type,
+      privateProperties: address.properties,
+    })
+    .catch((error: unknown) => {
+      // The usual advice is to repeat the command, but the cluster exists by now.
+      const { code, details } = MusterError.from(error);
+      const next = "To create the cluster again with a usable address, first run: muster cluster destroy";
+      throw new MusterError(code, { ...details, next }, { cause: error });
+    });
   if (name !== null)
     await client.run("resource create", {
       name: CORE_NAME,

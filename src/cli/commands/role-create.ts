@@ -169,7 +169,7 @@ async function make(client: ClusterClient, role: NewRole, isFixing: boolean, sig
     await leaveToCluster(client, String(unit));
   }
   try {
-    await createRole(client, role, signal);
+    for (const note of await createRole(client, role, signal)) talk(note);
   } catch (error) {
     if (signal.aborted) {
       talk(`Interrupted. Role '${role.name}' was not created.`);

@@ -216,11 +216,11 @@ async function perform(request: Filled): Promise<Outcome> {
       plan,
       lines: [...fixes.flatMap(({ node, commands: all }) => all.map((one) => `${node}: ${one}`)), ...adviceOn(role)],
     };
-  await createRole(api, role);
+  const notes = await createRole(api, role);
   if (isFileServer(role.part?.type ?? "") && given["no-domain"] === undefined) await joinDomain(request, role.name);
   report("Starting the role");
   for (const command of start) await api.command(command);
-  return { text: `Created role '${role.name}'.`, href: pathOf("role", role.name) };
+  return { text: [`Created role '${role.name}'.`, ...notes].join(" "), href: pathOf("role", role.name) };
 }
 
 /** If the cluster is in one. A role that cannot join is deleted again. */

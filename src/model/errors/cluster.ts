@@ -134,7 +134,7 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 1,
     message: "{what} {id} has not succeeded.",
-    next: "muster update report {id}",
+    next: "Details: muster update report {id}",
   },
   MUSTER_NOT_UPDATABLE: {
     httpStatus: 409,

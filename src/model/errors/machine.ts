@@ -99,7 +99,7 @@ export const machineErrors = {
     message: "This machine is already node {node} of cluster '{cluster}' ({path}).",
     next:
       "First remove it, on another node of that cluster: muster node remove {node}. If it was removed while this " +
-      "machine was off: muster node reset --force",
+      "machine was off: muster node reset --force. If it is the only node: muster cluster destroy",
   },
   MUSTER_NOT_MEMBER: {
     httpStatus: 409,
