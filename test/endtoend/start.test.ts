@@ -91,7 +91,8 @@ test("SIGKILL of the launcher: all end by themselves; the next start clears what
 
   const status = await sandbox.muster(["status"]);
   assert.equal(status.exitCode, 102);
-  assert.match(status.stderr, /muster try/);
+  // The advice depends on whether the user of this machine has a lab.
+  assert.match(status.stderr, /muster try|muster lab shell/);
 
   const next = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", String(PORT)] });
   assert.notEqual(next.clusterId, launcher.clusterId);
