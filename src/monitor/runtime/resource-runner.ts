@@ -278,6 +278,7 @@ export class ResourceRunner {
       this.#life = null;
       const { state, reason, effect, permitEnded = false } = this.#outcome ?? outcome;
       this.#outcome = null;
+      this.#status = {};
       const { exceeded, copy, stopProblem } = life;
       this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem });
     });
@@ -292,7 +293,12 @@ export class ResourceRunner {
 
   #warn(life: ResourceLifecycle, { source, text }: Omit<ResourceWarning, "number">): void {
     const warning = { number: ++this.#warnings, source, text };
-    this.#say(life, source === "check" ? { warning, checkFailed: true } : { warning }, null);
+    if (this.#outcome === null)
+      return this.#say(life, source === "check" ? { warning, checkFailed: true } : { warning }, null);
+    // A stopping resource has no other status, but the administrator must learn that, say, a guest was turned off.
+    if (this.#life !== life || this.#state !== "offlinePending" || source !== "type") return;
+    this.#status = { warning };
+    this.reportLevel();
   }
 
   /** Level-triggered like the state: sent when it changes, and with every later report of this lifecycle. */

@@ -34,17 +34,22 @@ describe("a resource that takes its time to end", () => {
     readonly copies: number;
     readonly permitEnded: boolean;
   }[];
+  let warnings: string[];
   let runner: ResourceRunner;
 
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), "muster-runner-"));
     for (const name of ["locks", "output"]) mkdirSync(join(directory, name));
-    [copies, said] = [0, []];
+    [copies, said, warnings] = [0, [], []];
     const type: ResourceType = {
       name: "Slow",
       properties: {},
       privateProperties: [],
       online: () => void copies++,
+      async offline(context: { warn(text: string): void }) {
+        await sleep(1);
+        context.warn("it is turned off");
+      },
       async terminate() {
         await sleep(END_MS);
         copies--;
@@ -53,11 +58,11 @@ describe("a resource that takes its time to end", () => {
     const guard = { expect: () => undefined, add: () => undefined, remove: () => undefined } as unknown as Guard;
     runner = new ResourceRunner({
       resource: "r1",
-      report: (report: MonitorReport) =>
-        void (
-          report.kind === "state" &&
-          said.push({ state: report.state, effect: report.effect, copies, permitEnded: report.permitEnded === true })
-        ),
+      report: (report: MonitorReport) => {
+        if (report.kind !== "state") return;
+        said.push({ state: report.state, effect: report.effect, copies, permitEnded: report.permitEnded === true });
+        if (report.status?.warning !== undefined) warnings.push(`${report.state}: ${report.status.warning.text}`);
+      },
       lifeOptions: (order) => {
         if (order.resource.type !== "Slow") throw new Error("no such type");
         const monitor = {
@@ -126,6 +131,19 @@ describe("a resource that takes its time to end", () => {
       await sleep(5);
     }
   };
+
+  test("a warning during a stop is reported, and is not repeated by the next start", async () => {
+    start("1.1", 1);
+    await reaches("online");
+    runner.isOvertaken("2.1");
+    runner.offline(true, 1, "2.1", "stop");
+    await reaches("offline");
+    start("3.1", 2);
+    await reaches("online");
+    end("4.1", 2);
+    await reaches("offline");
+    assert.deepEqual(warnings, ["offlinePending: it is turned off"]);
+  });
 
   test("what an order ends is told as that order's, also when the permit runs out meanwhile", async () => {
     start("1.10.1", 1);
