@@ -11,6 +11,8 @@ import { runTool } from "./tools.ts";
 
 const UNMOUNT_LIMIT_MS = 60_000;
 const OPEN_LIMIT_MS = 10_000;
+const PROBES_MAX = 5;
+const PROBE_PAUSE_MS = 10;
 /** Processes that keep a mount busy get this long after SIGTERM. */
 const EXIT_MS = 2_000;
 
@@ -50,12 +52,20 @@ export function numberOf(device: string): string {
  * Whether a file system or another exclusive user has the device, in any mount namespace. `umount` exits with 0 and the
  * mount table is clean while a container or a service with PrivateTmp still has it mounted.
  */
-export async function isInUse(device: string): Promise<boolean> {
-  const opened = open(device, constants.O_RDONLY | constants.O_EXCL).then(
-    (file) => file.close().then(() => false),
-    (error: NodeJS.ErrnoException) => error.code === "EBUSY",
-  );
-  return withinMs(opened, OPEN_LIMIT_MS, true);
+export function isInUse(device: string): Promise<boolean> {
+  return withinMs(staysBusy(device), OPEN_LIMIT_MS, true);
+}
+
+/** A probe is an exclusive user itself for a moment, so one refusal may only mean that another probe ran. */
+async function staysBusy(device: string): Promise<boolean> {
+  for (let probe = 1; ; probe++) {
+    const isBusy = await open(device, constants.O_RDONLY | constants.O_EXCL).then(
+      (file) => file.close().then(() => false),
+      (error: NodeJS.ErrnoException) => error.code === "EBUSY",
+    );
+    if (!isBusy || probe === PROBES_MAX) return isBusy;
+    await sleepMs(probe * PROBE_PAUSE_MS);
+  }
 }
 
 /** Whether the device is mounted in any mount namespace. Unlike {@link isInUse}, this cannot make a mount fail. */
