@@ -38,7 +38,11 @@ END
 nsenter --net=/run/netns/$namespace unshare --uts \\
   sh -c 'echo "$0" > /proc/sys/kernel/hostname && exec "$@"' $name \\
   mount -i -c -t nfs4 -o ${MOUNT_OPTIONS},addr=${SERVER_ADDRESS},clientaddr=$address ${SERVER_ADDRESS}:/ "$path"
-nsenter --net=/run/netns/$namespace sh -c 'echo 1 > /proc/sys/net/ipv4/tcp_syn_retries'`;
+nsenter --net=/run/netns/$namespace sh -ec '
+  cd /proc/sys/net/ipv4
+  echo 1 > tcp_syn_retries
+  # Linux 6.5 adds four retries to those.
+  [ ! -e tcp_syn_linear_timeouts ] || echo 0 > tcp_syn_linear_timeouts'`;
 
 /** The kernel's client keeps its namespace alive, so the link has to go too. */
 const CUT_SCRIPT = `${NAMESPACE_FUNCTIONS}
