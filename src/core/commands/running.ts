@@ -14,7 +14,7 @@ import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { choose } from "../placement/placement.ts";
 import { failResource } from "../roles/failure.ts";
 import { endCopy } from "../roles/leftovers.ts";
-import { restartHere } from "../roles/moving.ts";
+import { offlineReason, restartHere } from "../roles/moving.ts";
 import { endOwnerWait } from "../roles/owner-wait.ts";
 import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
@@ -115,9 +115,7 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
       context.resourcesOf(group.id).every((resource) => context.resource(resource.id).state === "Offline") &&
       context.group(group.id).announced === "Offline"
     ) {
-      context.setGroup(group.id, {
-        reason: context.reason("offline", "It is set to offline.", `muster role start ${quoteWhole(group.name)}`),
-      });
+      context.setGroup(group.id, { reason: offlineReason(context, group) });
       return `Role '${group.name}' is already offline.`;
     }
     const cause = sayWish(context, group, `Role '${group.name}' is set to offline.`);

@@ -30,7 +30,7 @@ import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./followin
 import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { isMigrating, superviseMigration } from "./migration.ts";
-import { changeOwner, finishMove, isStopped } from "./moving.ts";
+import { changeOwner, finishMove, isStopped, offlineReason } from "./moving.ts";
 import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
 import { endWaiting, placeGroup, sayWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
@@ -468,8 +468,7 @@ function noteOffline(context: StepContext, group: GroupRecord): void {
     text: `${titleOf(context.state, group)} is offline.`,
     cause: row.cause,
   });
-  const reason = context.reason("offline", "It is set to offline.", `muster role start ${quoteWhole(group.name)}`);
-  context.setGroup(group.id, { announced: "Offline", cause, reason });
+  context.setGroup(group.id, { announced: "Offline", cause, reason: offlineReason(context, group) });
 }
 
 function notePartial(context: StepContext, group: GroupRecord, resources: readonly ResourceWithRow[]): void {

@@ -1,9 +1,9 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { MoveFlags } from "../../model/inputs.ts";
-import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/words.ts";
 import { bestNode, choose, companyAlong, nextNode, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
 import { isRunning } from "../state/group-state.ts";
@@ -226,7 +226,15 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
     drainedFrom: row.moveKind === "drain" ? row.owner : null,
     generation: to === null ? row.generation : context.generation,
   });
+  // No start follows that would replace "It moves".
+  if (row.reason.rule === "moving" && !wantsAnything(context.state, group.id))
+    context.setGroup(group.id, { reason: offlineReason(context, group) });
   context.touched.add(group.id);
+}
+
+/** The reason of a role that is offline as requested. */
+export function offlineReason(context: StepContext, group: GroupRecord): Reason {
+  return context.reason("offline", "It is set to offline.", `muster role start ${quoteWhole(group.name)}`);
 }
 
 /** Failed resources get another attempt with counters at zero. */
