@@ -95,6 +95,9 @@ function typedCommand(program: Program, words: readonly string[]): string {
 /** Points to the command's help if the error has no better advice. */
 function withHelp(error: MusterError, command: string): MusterError {
   const { code, details } = error;
+  // In "role move web n2", n2 is a second role.
+  if (code === "MUSTER_GROUP_NOT_FOUND" && command === "muster role move" && !("next" in details))
+    return new MusterError(code, { ...details, next: `The target node follows --to. ${error.next}` }, { cause: error });
   if (code !== "MUSTER_INVALID_ARGUMENT" || "next" in details) return error;
   return new MusterError(code, { ...details, next: `Usage: ${command} --help` }, { cause: error });
 }

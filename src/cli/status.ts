@@ -2,6 +2,7 @@ import { basename } from "node:path";
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { ClusterAnswer, NodeAnswer } from "../client/queries.ts";
 import { quoteWord } from "../model/command-line.ts";
+import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthView } from "../model/health.ts";
 import { pendingLines } from "../model/restart-pending.ts";
@@ -103,8 +104,11 @@ function stopLines({ stop = null }: Partial<Pick<ClusterAnswer, "stop">>): strin
 function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
   const { answeredBy, health } = cluster;
   const { groupsOnline } = cluster;
+  // Unused disks are offline by design.
+  const roles =
+    cluster.groups - Number(groups.some((one) => one.name === AVAILABLE_STORAGE && one.state === "Offline"));
   const up = nodes.filter(({ state }) => state === "Up" || state === "Paused");
-  const counts = `${up.length} of ${cluster.nodes} nodes up, ${groupsOnline} of ${cluster.groups} roles online`;
+  const counts = `${up.length} of ${cluster.nodes} nodes up, ${groupsOnline} of ${roles} roles online`;
   const parts = [
     ...holdLines(cluster.hold),
     ...stopLines(cluster),

@@ -65,6 +65,10 @@ if [ ! -d ${OWN_ROOT_MARK} ]; then
   # Containers forbid packages to start services. Indexing the manual pages takes longer than any installation.
   rm -f /usr/sbin/policy-rc.d /var/lib/man-db/auto-update
   tr -d - < /proc/sys/kernel/random/uuid > /etc/machine-id
+  if [ -d /etc/nvme ]; then
+    cat /proc/sys/kernel/random/uuid > /etc/nvme/hostid
+    echo "nqn.2014-08.org.nvmexpress:uuid:$(cat /etc/nvme/hostid)" > /etc/nvme/hostnqn
+  fi
 fi
 `;
 

@@ -99,7 +99,8 @@ export class Shell {
   failed(what: string, { code, output, errors }: Outcome): Error {
     const all = `${output.slice(-ERRORS_MAX)}\n${errors}`.split("\n").flatMap((line) => line.trim() || []);
     const first = all.findIndex((line) => /^(E:|Error|error:|dpkg: error)/.test(line));
-    const quote = (first === -1 ? all.slice(-2) : all.slice(first, first + 3)).join(" ").slice(0, QUOTE_MAX);
+    const lines = (first === -1 ? all.slice(-2) : all.slice(first, first + 3)).join(" ");
+    const quote = lines.length <= QUOTE_MAX ? lines : `${lines.slice(0, QUOTE_MAX - 3)}...`;
     const status = code === null ? "" : ` (exit code ${code})`;
     return new Error(`${what}${status}${quote === "" ? "" : `: "${quote}"`}. See ${this.#logFile}.`);
   }

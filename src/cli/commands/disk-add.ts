@@ -51,8 +51,11 @@ export async function addDisk(
     const { at } = await client.command(one);
     const sent = { settled, noun: "resource", name, node: null, before: [], at };
     await settle(client, sent, untilMs, talk).catch(async (error: unknown) => {
-      await client.command({ verb: "resource.offline", resource: name }).catch(() => undefined);
-      talk(`The disk stays in ${AVAILABLE_STORAGE}, offline. To take it out: muster disk remove ${quoteWord(name)}`);
+      const state = await client.command({ verb: "resource.offline", resource: name }).then(
+        () => "offline. To take it out: muster disk remove",
+        () => "and may still come online. Before you use it, run: muster resource stop",
+      );
+      talk(`The disk stays in ${AVAILABLE_STORAGE}, ${state} ${quoteWord(name)}`);
       throw error;
     });
   }

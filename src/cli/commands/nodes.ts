@@ -23,8 +23,8 @@ export function nodeCommands(program: Program): void {
     STATE: stateWord,
     ROLES: (one) => list(one.groups),
     BUILD: (one) => one.information?.build ?? "-",
-    SERVICE: (one) => String(one.information?.processId ?? "-"),
-    MONITORS: (one) => one.information?.monitorProcessIds.join(",") ?? "-",
+    "SERVICE PID": (one) => String(one.information?.processId ?? "-"),
+    "MONITOR PIDS": (one) => one.information?.monitorProcessIds.join(",") ?? "-",
     WHY: (one) => one.reason.text,
   };
   listCommand(node, "node", "all nodes", columns, {}, async (client) => upgradeLines(await client.ask("cluster show")));

@@ -35,3 +35,10 @@ test("heartbeat properties that are set to their defaults are explained", async 
   assert.doesNotMatch(await muster("cluster set SameSubnetThreshold=11"), /profile/);
   assert.match(await muster("cluster set SameSubnetThreshold=10 --dry-run"), /profile/);
 });
+
+test("status does not count Available Storage as a role that is missing", async () => {
+  const counted = async (): Promise<string> => /of \d+ roles/.exec(await muster("status"))![0];
+  const before = await counted();
+  await facade.command({ verb: "group.create", name: "Available Storage" });
+  assert.equal(await counted(), before);
+});

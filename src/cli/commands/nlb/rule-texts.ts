@@ -9,14 +9,16 @@ type Share = RuleView["shares"][number];
 
 export function rulesTable(rules: readonly RuleView[]): string {
   if (rules.length === 0) return "No rules: the default host takes everything.";
+  const hasProblem = rules.some(({ health }) => health.reason !== null);
   return table(
-    ["RULE", "MODE", "SHARES", "OPEN HERE", "TAKEN HERE"],
+    ["RULE", "MODE", "SHARES", "OPEN HERE", "TAKEN HERE", ...(hasProblem ? ["HEALTH HERE"] : [])],
     rules.map(({ key, rule, shares, openConnections, taken, health }) => [
       key,
       ruleText(rule),
       shares.map(shortShare).join("  ") || "-",
       String(openConnections),
-      `${taken}${health.reason === null ? "" : ` (${health.reason})`}`,
+      String(taken),
+      ...(hasProblem ? [health.reason ?? "-"] : []),
     ]),
   );
 }
