@@ -364,7 +364,7 @@ esac
       trap 'muster lab down ${lab}' EXIT
       muster lab up ${lab} --own-root
       n2() { muster lab run ${lab} n2 -- "$@"; }
-      n2 muster role create web --address 10.77.0.60 --preferred-owners n1,n2 -- sleep 600
+      n2 muster role create web --address 10.77.0.60 --preferred-owners n1,n2 -- sleep 600 2>&1
       n2 systemctl is-active muster
       n2 curl --silent --show-error --insecure https://n3:3343/docs/ | grep '<title>'
       muster lab power-off ${lab} n1

@@ -295,7 +295,7 @@ export class ResourceRunner {
     const warning = { number: ++this.#warnings, source, text };
     if (this.#outcome === null)
       return this.#say(life, source === "check" ? { warning, checkFailed: true } : { warning }, null);
-    // A stopping resource has no other status, but the administrator must learn that, say, a guest was turned off.
+    // A stopping resource has no other status, but a warning such as "the guest is turned off" must become an event.
     if (this.#life !== life || this.#state !== "offlinePending" || source !== "type") return;
     this.#status = { warning };
     this.reportLevel();

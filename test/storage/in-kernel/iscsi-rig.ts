@@ -52,7 +52,8 @@ export async function restorePath({ map }: ScsiNode, path: string): Promise<void
 
 /** A script for a command that must not be lost to a pending unit attention. */
 export function persistScript(path: string, words: string): string {
-  return `until sg_turs /dev/${path} > /dev/null 2>&1 || [ $? != 6 ]; do :; done; ${PERSIST} ${words} /dev/${path}`;
+  const read = `/usr/bin/sg_persist --no-inquiry --read-keys /dev/${path}`;
+  return `until ${read} > /dev/null 2>&1 || [ $? != 6 ]; do :; done; ${PERSIST} ${words} /dev/${path}`;
 }
 
 /** A script with which a path takes the disk, as another node or a stranger would. */

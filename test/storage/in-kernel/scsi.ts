@@ -100,7 +100,11 @@ describe("scsi: reservations", () => {
 
   test("a write cache that the kernel did not know of is flushed after the disk is taken", async () => {
     const mode = () => attributeOf(basename(a.disk.id), "queue/write_cache");
-    await sh(`for path in ${a.paths.join(" ")}; do echo write through > /sys/block/$path/queue/write_cache; done
+    // "temporary" changes only what the kernel believes. Any other word, even a refused one, lets a rescan correct it.
+    await sh(`for path in ${a.paths.join(" ")}; do
+        type=$(echo /sys/block/$path/device/scsi_disk/*/cache_type)
+        echo temporary write through > $type; echo unknown > $type || :
+      done
       dmsetup reload a --table "$(dmsetup table a)"; dmsetup --noudevsync resume a`);
     assert.equal(mode(), "write through");
     await take(a);
