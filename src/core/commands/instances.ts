@@ -75,7 +75,7 @@ function followRole(state: ClusterState, role: GroupId): Followed {
   const group = groups.get(role);
   const originals = state.resourceIdsOf(role).map((id) => resources.get(id) as ResourceRecord);
   if (group?.instances !== undefined) refuseWhatIsForOneNode(group, originals);
-  const count = group === undefined ? 0 : group.instances === "all" ? state.nodeIds().length : (group.instances ?? 1);
+  const count = group === undefined ? 0 : instanceCount(state, group);
   const primary = groups.get(idOfInstance(role, 0));
   if (primary !== undefined && (group === undefined || state.resourceCountOf(primary.id) === 0))
     followed.removed.push(removeInstance(state, primary));
@@ -98,6 +98,15 @@ function followRole(state: ClusterState, role: GroupId): Followed {
     copyResources(state, copy, originals, followed);
   }
   return followed;
+}
+
+/**
+ * "all" does not shrink when a node is evicted, because the instance with the highest number usually serves on another
+ * node. The spare instance has no node, like that of a node that is down, until one is added.
+ */
+function instanceCount(state: ClusterState, { id, instances }: GroupRecord): number {
+  if (instances !== "all") return instances ?? 1;
+  return Math.max(state.nodeIds().length, state.placement.instances.count(id) + 1);
 }
 
 function refuseWhatIsForOneNode(group: GroupRecord, resources: readonly ResourceRecord[]): void {

@@ -84,6 +84,29 @@ describe("instances follow their role", () => {
     assert.deepEqual(nodes().toSorted(), ["node1", "node2"]);
     assert.equal(core.describeRole(driver.state, "farm").state, "Online");
   });
+
+  for (const evicted of [1, 2, 3])
+    test(`on all nodes: replacing node${evicted} leaves the other instances alone`, () => {
+      const driver = Driver.started(3);
+      farm(driver, "all");
+      const places = (): string[] =>
+        core.describeRole(driver.state, "farm").instances.map(({ name, node, state }) => `${name} ${node} ${state}`);
+      const before = places();
+      driver.do({ verb: "node.evict", node: `node${evicted}`, force: true });
+      driver.down(evicted);
+      driver.settle();
+      driver.do({ verb: "node.add", name: "new" });
+      const id = core.describeNodes(driver.state).find(({ name }) => name === "new")!.id;
+      driver.incarnations.set(id, 9);
+      driver.up.add(id);
+      driver.view({ inventories: false });
+      driver.inventory(id, []);
+      driver.settle();
+      assert.deepEqual(
+        places(),
+        before.map((place) => place.replace(`node${evicted}`, "new")),
+      );
+    });
 });
 
 describe("the primary", () => {
