@@ -95,6 +95,7 @@ describe("instances follow their role", () => {
       driver.do({ verb: "node.evict", node: `node${evicted}`, force: true });
       driver.down(evicted);
       driver.settle();
+      driver.do({ verb: "cluster.set", properties: { AddEvictDelay: 0 } });
       driver.do({ verb: "node.add", name: "new" });
       const id = core.describeNodes(driver.state).find(({ name }) => name === "new")!.id;
       driver.incarnations.set(id, 9);
