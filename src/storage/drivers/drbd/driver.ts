@@ -3,6 +3,7 @@ import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../m
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
+import { runTool } from "../../tools.ts";
 import { configured, demote, disconnect, drbdsetup, failHeldWrites, whyNoDrbd } from "./device.ts";
 import { answer, isHandlerInstalled, questionsOf, setStart, startOf } from "./handler.ts";
 import { namesOf, statusOf } from "./status.ts";
@@ -60,7 +61,7 @@ export const drbdDriver: DiskDriver = {
     for (const untilMs = monotonicMs() + PATIENCE_MS; isStuck(statusOf(names)); await sleepMs(POLL_MS)) {
       if (monotonicMs() < untilMs) continue;
       // DRBD never gives up the disk of a Primary by itself. Without that disk, the peer serves the requests.
-      if (statusOf(names)?.isSuspended === false) return void (await drbdsetup("detach", names.minor, "--force"));
+      if (statusOf(names)?.isSuspended === false) return detachHungDisk(names);
       return failHeldWrites(names);
     }
   },
@@ -118,4 +119,13 @@ async function promoteOnce(names: DrbdNames, status: DeviceStatus, work: Work): 
   await drbdsetup("primary", names.minor, ...(hasData(status) ? [] : ["--force"]));
   const now = statusOf(names);
   return now?.role === "Primary" && hasData(now) && !now.isSuspended ? null : "its DRBD device takes no writes";
+}
+
+/** In Linux 6.12, a waiting write can miss the detach. It notices a second one when any other request completes. */
+async function detachHungDisk(names: DrbdNames): Promise<void> {
+  await drbdsetup("detach", names.minor, "--force");
+  await sleepMs(RETRY_MS);
+  if (statusOf(names)?.disk !== "Failed") return;
+  await drbdsetup("detach", names.minor, "--force");
+  await runTool("dd", [`if=${names.device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct"], PATIENCE_MS);
 }
