@@ -21,10 +21,12 @@ const FIRST_ID = 100_000;
 const LAST_ID = 1_999_999_999;
 const CHECK_EVERY_MS = 20_000;
 const WBINFO_LIMIT_MS = 20_000;
+const LOGON_LIMIT_MS = 10_000;
 const STOP_LIMIT_MS = 3_000;
 const READABLE = 0o644;
 /** Samba's words for an account that is gone, is disabled or has another password. */
-const REFUSED = /ACCESS_DENIED|NO_TRUST_SAM_ACCOUNT|LOGON_FAILURE|TRUSTED_RELATIONSHIP|ACCOUNT_DISABLED/;
+const REFUSED =
+  /ACCESS_DENIED|NO_TRUST_SAM_ACCOUNT|LOGON_FAILURE|TRUSTED_RELATIONSHIP|ACCOUNT_DISABLED|INVALID_CREDENTIALS/;
 
 const ONCE_LIMIT_MS = 3 * WBINFO_LIMIT_MS;
 /**
@@ -128,7 +130,7 @@ export class Membership {
     const failure = await this.#wbinfo("--check-secret");
     const role = quoteWord(this.#context.groupName.replace(/#\d+$/, ""));
     if (failure !== null)
-      return REFUSED.test(failure)
+      return REFUSED.test(failure) || (await this.#isLogonRefused())
         ? `the domain ${this.#domain} refuses its account. Run: muster role join-domain ${role}`
         : `no controller of the domain ${this.#domain} answers, so its users need a Kerberos ticket to log on`;
     if (!this.#hasFirstPassword || this.#winbindd === null) return null;
@@ -137,6 +139,15 @@ export class Membership {
     await this.#once(what, "changed", ["wbinfo", "--change-secret"]);
     this.#hasFirstPassword = false;
     return null;
+  }
+
+  /** The winbindd of Samba 4.22 reports a controller that refuses the account as not found. */
+  async #isLogonRefused(): Promise<boolean> {
+    if (this.#winbindd === null) return false;
+    const { layout } = this.#site;
+    const words = ["net", "--configfile", layout.smbConf, "ads", "testjoin", "--machine-pass"];
+    const { code, output, errors } = await runTool(...inNamespace(layout, words), LOGON_LIMIT_MS);
+    return code !== 0 && REFUSED.test(output + errors);
   }
 
   /** To take it twice would restore an outdated password. */
