@@ -50,7 +50,8 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
     run.print?.(text);
   };
   const program = start(run, mark, notes, say);
-  const progress = (): number => notesLength(notes) ?? output.length;
+  // Tests inside a lab host's kernel leave no notes, only their results in the output.
+  const progress = (): number => (notesLength(notes) ?? output.length) + output.split("✔").length;
   const reason = await Promise.race([program.ended, limit(run, mark, progress, program.ended)]);
   const isEnded = typeof reason === "string";
   if (isEnded) say(`\nKilled: ${reason}. Running then:\n${linesOf(runningTests(notes))}`);

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { collect } from "../../src/lab/commands.ts";
 import { prepareKit } from "../../src/lab/kernel/kit.ts";
 import { withKernel } from "../support/kernel.ts";
 import type { WithKernelOptions } from "../support/kernel.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 
-const LIMIT_MS = 1_200_000;
+const LIMIT_MS = 1_800_000;
 const BUNDLE = "/tmp/tests.mjs";
 
 /** Options of a test that takes too long where QEMU emulates the host. CI skips it there; a full run does not. */
@@ -38,10 +39,14 @@ export async function runInKernel(
   await withKernel(options, async (host) => {
     await host.run(["sh", "-c", `cat > ${BUNDLE}`], { input: outputFiles[0]!.text });
     const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
-    const { code, stdout, stderr } = await host.run([...env, process.execPath, ...words, BUNDLE], {
-      timeoutMs: LIMIT_MS,
+    const child = host.spawn([...env, process.execPath, ...words, BUNDLE], {
+      detached: true,
+      stdio: ["ignore", "pipe", "pipe"],
     });
-    process.stdout.write(stdout + stderr);
+    // At once, so that the runner sees progress and a hang leaves the earlier results.
+    child.stdout!.pipe(process.stdout, { end: false });
+    const { code, stdout, stderr } = await collect(child, { timeoutMs: LIMIT_MS });
+    process.stdout.write(stderr);
     assert.equal(code, 0, `tests of ${file} failed`);
     assert.match(stdout, /pass [1-9]/);
   });
