@@ -86,14 +86,10 @@ for program in gcc make bc xz; do
 done
 version=$(sed -n 's/.*linux (= \([^)]*\)).*/\1/p' "$KERNEL/built-using")
 series=$(echo "$version" | cut -d. -f1,2)
-# The archive may have dropped that source. Modules from the nearest later one usually fit.
-source=$(apt-cache madison "linux-source-$series" | awk '{ print $3 }' | sort -V |
-  while read -r one; do dpkg --compare-versions "$one" lt "$version" || echo "$one"; done | sed -n 1p)
-apt-get -qq download "linux-source-$series=$source"
+apt-get -qq download "linux-source-$series=$version"
 dpkg-deb --fsys-tarfile linux-source-*.deb | tar -xO "./usr/src/linux-source-$series.tar.xz" |
   tar -xJ --exclude='*/drivers/*.[ch]'
 cd "linux-source-$series"
-sed -i "s/^SUBLEVEL = .*/SUBLEVEL = $(echo "$version" | cut -d- -f1 | cut -d. -f3)/" Makefile
 export PATH="$PATH:$TOOLS/usr/bin:$TOOLS/usr/sbin"
 export M4=$(command -v m4)
 [ ! -d "$TOOLS/usr/share/bison" ] || export BISON_PKGDATADIR="$TOOLS/usr/share/bison"
