@@ -25,8 +25,7 @@ const LOGON_LIMIT_MS = 10_000;
 const STOP_LIMIT_MS = 3_000;
 const READABLE = 0o644;
 /** Samba's words for an account that is gone, is disabled or has another password. */
-const REFUSED =
-  /ACCESS_DENIED|NO_TRUST_SAM_ACCOUNT|LOGON_FAILURE|TRUSTED_RELATIONSHIP|ACCOUNT_DISABLED|INVALID_CREDENTIALS/;
+const REFUSED = /ACCESS_DENIED|NO_TRUST_SAM_ACCOUNT|LOGON_FAILURE|TRUSTED_RELATIONSHIP|ACCOUNT_DISABLED/;
 
 const ONCE_LIMIT_MS = 3 * WBINFO_LIMIT_MS;
 /**
@@ -145,7 +144,18 @@ export class Membership {
   async #isLogonRefused(): Promise<boolean> {
     if (this.#winbindd === null) return false;
     const { layout } = this.#site;
-    const words = ["net", "--configfile", layout.smbConf, "ads", "testjoin", "--machine-pass"];
+    // Kerberos alone, because Samba's other commands skip a controller that has just failed.
+    const words = [
+      "env",
+      "KRB5CCNAME=MEMORY:",
+      "net",
+      "--configfile",
+      layout.smbConf,
+      "ads",
+      "kerberos",
+      "kinit",
+      "-P",
+    ];
     const { code, output, errors } = await runTool(...inNamespace(layout, words), LOGON_LIMIT_MS);
     return code !== 0 && REFUSED.test(output + errors);
   }
