@@ -12,7 +12,7 @@ import { withProcessNamespaceOf } from "./namespaces.ts";
 import type { HostAddress, HostPlan } from "./plan.ts";
 import { commandLine, isAlive, processState, processesBeside, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { hasOwnRoot, labPaths, readCables, readProcess, writeJson } from "./record.ts";
+import { hasOwnRoot, labPaths, readCables, readProcess, writeJson, processorEnvironment } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { startHost } from "./start.ts";
@@ -166,6 +166,7 @@ export class LabHost {
       TERM: process.env["TERM"] ?? "dumb",
       // If the built code runs outside the host, run it inside too (bin/muster.js).
       ...(process.env["MUSTER_BUILT"] === undefined ? {} : { MUSTER_BUILT: process.env["MUSTER_BUILT"] }),
+      ...processorEnvironment(this.record),
       ...environment,
       [LAB_VARIABLE]: this.record.id,
     };

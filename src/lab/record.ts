@@ -9,6 +9,7 @@ import {
   rmdirSync,
   writeFileSync,
 } from "node:fs";
+import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
 import { labExists, labNotFound } from "./errors.ts";
 import type { Kit } from "./kernel/kit.ts";
@@ -41,6 +42,11 @@ export interface LabRecord {
   readonly hasDomain?: boolean;
   /** Each host but the client has its own kernel. */
   readonly kernel?: KernelRecord;
+}
+
+/** Many real-time corosyncs on few processors can starve each other, and the machine. The client is not a node. */
+export function processorEnvironment({ hosts }: LabRecord): Readonly<Record<string, string>> {
+  return hosts.length - 1 > 2 * availableParallelism() ? { MUSTER_SHARED_PROCESSORS: "1" } : {};
 }
 
 export interface KernelRecord {

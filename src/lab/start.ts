@@ -8,7 +8,7 @@ import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { hasOwnRoot, labPaths, readCables } from "./record.ts";
+import { hasOwnRoot, labPaths, readCables, processorEnvironment } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SUPERVISOR_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
@@ -127,7 +127,7 @@ async function start(
   const child = spawn(argv[0]!, argv.slice(1), {
     detached: true,
     cwd: "/",
-    env: { PATH: SYSTEM_PATH, ...environment, [LAB_VARIABLE]: record.id },
+    env: { PATH: SYSTEM_PATH, ...processorEnvironment(record), ...environment, [LAB_VARIABLE]: record.id },
     stdio: ["ignore", "ignore", "pipe", "pipe"],
   });
   try {

@@ -71,7 +71,9 @@ done
 # Its private directory would be left in the machine's /var/tmp when the host loses power.
 mkdir -p /etc/systemd/system/systemd-logind.service.d
 { echo '[Service]'; echo PrivateTmp=no; } > /etc/systemd/system/systemd-logind.service.d/muster-lab.conf
-mkdir -p /run/log/journal
+mkdir -p /run/log/journal /run/systemd/system.conf.d
+{ echo '[Manager]'; echo "DefaultEnvironment=$(env | grep ^MUSTER_SHARED_PROCESSORS=)"; } \
+  > /run/systemd/system.conf.d/muster-lab.conf
 echo "ready $1" >&3
 exec 3>&- </dev/null >/dev/null 2>&1
 exec env -i PATH="$PATH" MUSTER_LAB="$MUSTER_LAB" container=muster-lab /lib/systemd/systemd --unit=multi-user.target

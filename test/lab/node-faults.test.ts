@@ -55,6 +55,12 @@ const SCENARIOS: readonly Scenario[] = [
     expect: "moves",
   },
   {
+    name: "corosync of the owner never answers again, and is restarted",
+    on: "owner",
+    fault: (scene, name) => faults.corosyncStopped(scene, name).then(() => null),
+    expect: "moves",
+  },
+  {
     name: "all processes of the owner stand still and go on late",
     isSampled: true,
     on: "owner",

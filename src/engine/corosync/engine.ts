@@ -41,6 +41,8 @@ export interface CorosyncEngineOptions {
 }
 
 export interface CorosyncEngine extends Engine {
+  /** For how long this node has been out of corosync's process group; 0 = it is in it, or the engine has stopped. */
+  aloneMs(): number;
   /** The links to the other nodes as corosync last reported them; empty without corosync. */
   links(): readonly LinkState[];
   /** This node has other addresses: fetches are answered there as well. */
@@ -101,6 +103,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   /** Set when the listener knows a membership; alone when it is this process only, for want of corosync. */
   #isMember = false;
   #isAlone = false;
+  #aloneSinceMs = 0;
   /** Sent while alone and not yet delivered. */
   #own: Uint8Array[] = [];
   #ownBytes = 0;
@@ -182,6 +185,10 @@ class CorosyncGroupEngine implements CorosyncEngine {
     return this.#links;
   }
 
+  aloneMs(): number {
+    return this.#isAlone && !this.#isOver ? performance.now() - this.#aloneSinceMs : 0;
+  }
+
   refused(): readonly Refusal[] {
     for (const [node, { atMs }] of this.#refused) if (performance.now() - atMs > REFUSAL_MS) this.#refused.delete(node);
     return [...this.#refused.values()].map(({ node, problem }) => ({ node, problem }));
@@ -251,6 +258,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   #onAlone(problem: string): void {
     if (this.#isOver) return;
     this.#notice(`this node is alone: ${problem}`);
+    if (!this.#isAlone) this.#aloneSinceMs = performance.now();
     this.#isAlone = true;
     this.#isMember = true;
     this.#datagrams?.follow([]);

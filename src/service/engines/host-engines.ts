@@ -27,6 +27,7 @@ import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import { gateTable } from "../../network/gate-rules.ts";
+import { Chore } from "../../platform/chores.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { PREFERRED } from "../../platform/priority.ts";
 import { isRealTime } from "../../platform/real-time.ts";
@@ -56,7 +57,11 @@ const STAND_RETRY_MS = 5_000;
 const UNKNOWN_MS = 5_000;
 /** Above everything that is not as pressing; below corosync's own. */
 const REAL_TIME_PRIORITY = 10;
-const HAS_ONE_PROCESSOR = availableParallelism() === 1;
+/** corosync busy-waits while a membership forms. At real-time priority, that needs a processor to spare. */
+const LACKS_PROCESSORS = availableParallelism() === 1 || process.env["MUSTER_SHARED_PROCESSORS"] === "1";
+/** corosync is restarted if it runs but keeps this node out of its group for this many hang timeouts. */
+const STUCK_AFTER = 10;
+const STUCK_CHECK_MS = 5_000;
 
 /**
  * The engine of nodes that are machines: corosync, configured and supervised here, for as long as the service runs. It
@@ -81,6 +86,9 @@ export class HostEngines implements EngineSource {
   readonly #heartbeat: Heartbeat;
   readonly #follower: ConfigurationFollower;
   #daemon: CorosyncDaemon;
+  /** When the state of the daemon last changed, or its restart was ordered. */
+  #daemonSinceMs = 0;
+  #stuckCheck: Chore | null = null;
   #aside: string | null = null;
   /** The node that last reported that this machine is not a member. */
   #unknown: { readonly by: NodeId; readonly successor: string | null; readonly atMs: number } = {
@@ -154,6 +162,7 @@ export class HostEngines implements EngineSource {
   async start(): Promise<void> {
     await this.#addresses.open();
     this.#heartbeat.start();
+    this.#stuckCheck = new Chore(STUCK_CHECK_MS, () => this.#restartIfStuck());
     // Others may have joined while this node was down: a corosync that does not know them cuts them off from all other
     // nodes.
     if (this.#members.nodes.length > 1) await pause(FIRST_WORD_MS);
@@ -212,7 +221,10 @@ export class HostEngines implements EngineSource {
       key: Buffer.from(this.#keys.current.engineKey, "base64"),
       mode: "supervise",
       limits: this.limits,
-      onState: ({ state, reason }) => this.#log(`corosync is ${state}: ${reason}`),
+      onState: ({ state, reason }) => {
+        this.#daemonSinceMs = monotonicMs();
+        this.#log(`corosync is ${state}: ${reason}`);
+      },
       onNotice: this.#log,
     });
   }
@@ -224,20 +236,35 @@ export class HostEngines implements EngineSource {
   #standAside(reason: string | null): void {
     this.#aside = reason;
     this.#log(reason === null ? "all nodes reach each other again: this node returns" : `withdraws: ${reason}`);
+    this.#restartDaemon();
+  }
+
+  /** The node is out of every membership by then, so the restart takes nothing from it. */
+  #restartIfStuck(): void {
+    if (this.#aside !== null || this.#daemon.state.state !== "running") return;
+    const stuckMs = Math.min(this.#engine?.aloneMs() ?? 0, monotonicMs() - this.#daemonSinceMs);
+    if (stuckMs < STUCK_AFTER * this.limits().hangMs) return;
+    this.#log(`corosync has not admitted this node for ${Math.round(stuckMs / 1_000)} s, and is restarted`);
+    this.#daemonSinceMs = monotonicMs();
+    this.#restartDaemon();
+  }
+
+  /** Stops corosync, and starts it again unless this node has withdrawn. */
+  #restartDaemon(): void {
     // One after the other: the links may change their mind meanwhile.
     this.#changing = this.#changing
       .then(async () => {
         if (this.#isStopped) return;
         this.#follower.stop();
         await this.#daemon.stop();
-        if (this.#aside !== null) return;
+        if (this.#aside !== null || this.#isStopped) return;
         this.#daemon = this.#makeDaemon();
         this.#daemon.start();
       })
       .catch((error: unknown) => {
         // A full disk, for example. The other nodes continue while this one stays withdrawn unnecessarily.
         this.#log(`corosync could not be started again: ${error instanceof Error ? error.message : String(error)}`);
-        setTimeout(() => this.#standAside(this.#aside), STAND_RETRY_MS).unref();
+        setTimeout(() => this.#restartDaemon(), STAND_RETRY_MS).unref();
       });
   }
 
@@ -290,7 +317,7 @@ export class HostEngines implements EngineSource {
 
   get isRealTime(): boolean | null {
     const { pid, state } = this.#daemon;
-    return HAS_ONE_PROCESSOR || pid === null || state.state !== "running" ? null : isRealTime(pid);
+    return LACKS_PROCESSORS || pid === null || state.state !== "running" ? null : isRealTime(pid);
   }
 
   get configurationProblem(): string | null {
@@ -405,6 +432,7 @@ export class HostEngines implements EngineSource {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#stuckCheck?.stop();
     if (this.#step !== null) clearTimeout(this.#step);
     this.#heartbeat.stop();
     this.#follower.stop();
@@ -423,7 +451,7 @@ export class HostEngines implements EngineSource {
       tokenMs: this.#members.tokenMs,
       keyFile: join(place, "authkey"),
       stateDirectory: place,
-      ...(HAS_ONE_PROCESSOR && { niceValue: PREFERRED }),
+      ...(LACKS_PROCESSORS && { niceValue: PREFERRED }),
       logFile: clusterPaths.corosyncLog(this.#directory),
     });
   }

@@ -97,6 +97,10 @@ describe("scsi: reservations", () => {
     await take(b, nextClaimant(b, { takeOver: true }));
     assert.equal((await owner.check())?.isLost, true);
   });
+});
+
+describe("scsi: the write cache", () => {
+  afterEach(reset);
 
   test("a write cache that the kernel did not know of is flushed after the disk is taken", async () => {
     const mode = () => attributeOf(basename(a.disk.id), "queue/write_cache");
