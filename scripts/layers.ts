@@ -434,6 +434,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "network",
       "security",
       "witness",
+      "monitor/processes",
       "service",
       "service/*",
       "api",

@@ -32,6 +32,19 @@ export async function runService(directory: string, how: StartHow): Promise<void
   becomeLean(serviceWords(directory, how));
 }
 
+/**
+ * Kills the processes of roles that a crashed service has left.
+ *
+ * @returns their process ids
+ * @throws MusterError MUSTER_NOT_MEMBER, MUSTER_SERVICE_RUNS
+ */
+export async function cleanAfterService(directory: string): Promise<readonly number[]> {
+  await daemonOf(directory).refuseRunning();
+  // Loads a native library, which other commands do without.
+  const { killUnguarded } = await import("../monitor/processes/leftovers.ts");
+  return killUnguarded(directory, ownMembership(directory).clusterId);
+}
+
 /** The words of the command stay in it: administrators and their scripts find the process by them. */
 function serviceWords(directory: string, how: StartHow): readonly string[] {
   return [programPath("service"), "service", "run", directory, ...(how === undefined ? [] : [how])];

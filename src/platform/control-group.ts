@@ -241,3 +241,6 @@ export function read(path: string): string {
     return "";
   }
 }
+
+/** The start of the name of the scope in which virtual machines outlive muster.service, together with their monitor. */
+export const MACHINES_SCOPE = "muster-machines-";

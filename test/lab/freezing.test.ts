@@ -194,6 +194,19 @@ const SCENARIOS: readonly Scenario[] = [
       await roles.pausesAfterLossOf("n2");
     },
   },
+  {
+    name: "a process outside the unit is killed when systemd kills the monitor and its guard with the service",
+    isSampled: true,
+    async play(roles) {
+      const host = roles.site.cluster.host("n2");
+      // A restarted service would kill it too, but too late on a busy machine.
+      const dropIn = "/run/systemd/system/muster.service.d";
+      await sh(host, `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' > ${dropIn}/test.conf`);
+      await sh(host, "systemctl daemon-reload; systemctl kill -s STOP muster; systemctl kill -s KILL muster || :");
+      await roles.pausesAfterLossOf("n2");
+      await sh(host, `rm ${dropIn}/test.conf; systemctl daemon-reload; systemctl start muster`);
+    },
+  },
 ];
 
 test("frozen programs", (t) =>

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { ownMembership, runService, startService, stopService } from "../../host/service-control.ts";
+import { cleanAfterService, ownMembership, runService, startService, stopService } from "../../host/service-control.ts";
 import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import { connect } from "../connect.ts";
@@ -57,6 +57,15 @@ export function nodeServiceCommands(node: Program, program: Program): void {
   starting(
     aboutMachine(service.command("run").description("Run the service in the foreground (systemd starts it this way)")),
   ).action(async (options: MachineOptions & StartOptions) => runService(directoryOf(options), howOf(options)));
+  aboutMachine(
+    service
+      .command("clean")
+      .description("Kill the processes of roles after a crash of the service (systemd runs this)"),
+  ).action(async (options: MachineOptions) => {
+    const killed = await cleanAfterService(directoryOf(options));
+    if (options.json) json({ killed });
+    else if (killed.length > 0) talk(`Killed the processes that the service has left: ${killed.join(", ")}.`);
+  });
 }
 
 /** Runs the command directly on this machine, and over ssh on others. */

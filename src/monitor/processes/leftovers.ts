@@ -1,8 +1,8 @@
-import { closeSync, existsSync, openSync, readdirSync, realpathSync } from "node:fs";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
-import { removeGroups } from "../../platform/control-group.ts";
+import { MACHINES_SCOPE, removeGroups } from "../../platform/control-group.ts";
 import {
   hasEnded,
   ownLineage,
@@ -16,8 +16,10 @@ import { isGroupOf } from "./program-limits.ts";
 import { clearRemainders } from "./remainders.ts";
 import type { RoleLockRecord } from "./role-lock.ts";
 import { readRecord, readRecordAt } from "./role-lock.ts";
-import { endRoleProcesses, killProcess } from "./role-processes.ts";
+import { endRoleProcesses, killProcess, nextProcessSearch } from "./role-processes.ts";
 import { MONITOR_VARIABLE, monitorPrefix } from "./token.ts";
+
+const LIMIT_MS = 5_000;
 
 export interface LeftoverSelector {
   /** The directory of the cluster. */
@@ -54,7 +56,7 @@ export function leftText({ remaining, problems }: LeftoverResult): string | null
  * must have no live monitor of that node, or name the one that died.
  */
 export async function endLeftovers(selector: LeftoverSelector): Promise<LeftoverResult> {
-  const limitMs = selector.limitMs ?? 5_000;
+  const limitMs = selector.limitMs ?? LIMIT_MS;
   const ended = new Set<number>();
   const remaining = new Set<number>();
   const isMeant = ({ clusterId, node, resource }: { clusterId: string; node: NodeId; resource: ResourceId }): boolean =>
@@ -72,6 +74,36 @@ export async function endLeftovers(selector: LeftoverSelector): Promise<Leftover
   // Things that a process still uses cannot be cleaned up.
   const problems = remaining.size > 0 ? [] : await clearRemainders(selector.directory, isMeant);
   return { ended: [...ended], remaining: [...remaining], problems };
+}
+
+/**
+ * Does the guard's work after systemd has killed the guard together with the service. Resources in the scope of the
+ * machines are left to their monitor, and everything but processes to the next service.
+ *
+ * @returns the processes that were sent SIGKILL
+ */
+export async function killUnguarded(directory: string, clusterId: string): Promise<readonly number[]> {
+  const search = await nextProcessSearch();
+  const unguarded = lockFiles(directory)
+    .flatMap((path) => readRecordAt(path) ?? [])
+    .filter(({ resource }) => {
+      const processes = search(clusterId, resource);
+      return processes.length > 0 && !processes.some(({ processId }) => isWithMachines(processId));
+    });
+  const results = await Promise.all(
+    unguarded.map(({ resource, generation }) =>
+      endRoleProcesses({ clusterId, resource, generationMax: generation }, LIMIT_MS),
+    ),
+  );
+  return results.flatMap(({ ended }) => ended);
+}
+
+function isWithMachines(processId: number): boolean {
+  try {
+    return readFileSync(`/proc/${processId}/cgroup`, "utf8").includes(`/${MACHINES_SCOPE}`);
+  } catch {
+    return false;
+  }
 }
 
 function lockFiles(directory: string): string[] {

@@ -13,7 +13,7 @@ export function installUnit(host: LabHost): void {
   const command = `${process.execPath} --disable-warning=ExperimentalWarning ${HERE("../../../bin/muster.js")}`;
   const built = process.env["MUSTER_BUILT"];
   const text = readFileSync(HERE("../../../packaging/muster.service"), "utf8")
-    .replace("ExecStart=/usr/bin/muster", `ExecStart=${command}`)
+    .replaceAll("/usr/bin/muster", command)
     .replace("[Service]", `[Service]${built === undefined ? "" : `\nEnvironment=MUSTER_BUILT=${built}`}`);
   writeFileSync(inHost(host, "/etc/systemd/system/muster.service"), text);
 }
