@@ -68,6 +68,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "keys",
       "known-copies",
       "network-faults",
+      "next-morning",
       "node-faults",
       "sabotage",
       "shutdown",
