@@ -292,9 +292,12 @@ const STEPS: readonly Step[] = [
       await untilProblem(scene, /refuses the logon of CLUS/);
       await cluster.muster("n1", ...joinWords(scene, "bob"));
       await cluster.muster("n1", "role", "join-domain", "files");
+      const lastSet = (): Promise<string> => domain.attribute("FILES$", "pwdLastSet");
+      const first = await lastSet();
       await cluster.muster("n1", "role", "start", "files");
       await checkLogons(scene);
       await untilProblem(scene, /refuses/, false);
+      await cluster.until("the server has changed its first password", async () => (await lastSet()) !== first);
     },
   },
   {
