@@ -38,7 +38,7 @@ const DONE_BY: Readonly<Record<string, string>> = {
 const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "It works on the machine that it is typed on, or logs in to another by ssh": anyOf(
     "cluster (create|destroy)|node (join|add|reset|start|stop|prepare-stop)",
-    "service run|witness serve|nlb (create|join|destroy|host add|service .*|run)",
+    "service .*|witness serve|nlb (create|join|destroy|host add|service .*|run)",
   ),
   "It belongs to the terminal": /^(help|version|exit-codes|completion|complete|console|nlb console)$/,
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
