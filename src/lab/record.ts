@@ -46,7 +46,8 @@ export interface LabRecord {
 
 /** Many real-time corosyncs on few processors can starve each other, and the machine. The client is not a node. */
 export function processorEnvironment({ hosts }: LabRecord): Readonly<Record<string, string>> {
-  return hosts.length - 1 > 2 * availableParallelism() ? { MUSTER_SHARED_PROCESSORS: "1" } : {};
+  const isCrowded = hosts.length - 1 > 2 * availableParallelism() || process.env["MUSTER_SHARED_PROCESSORS"] === "1";
+  return isCrowded ? { MUSTER_SHARED_PROCESSORS: "1" } : {};
 }
 
 export interface KernelRecord {

@@ -27,6 +27,10 @@ const only = process.env["MOMENTS"]?.split(",");
 const chosen = only === undefined ? MOMENTS : MOMENTS.filter(({ name }) => only.includes(name));
 /** Clusters that mostly wait run side by side. A run that covers some moments has one. */
 const CLUSTERS = IS_SAMPLE ? 1 : Math.min(2, Math.ceil(chosen.length / 4));
+if (CLUSTERS > 1) process.env["MUSTER_SHARED_PROCESSORS"] = "1";
+
+/** The longest first. A forced removal comes last, because it leaves a reminder in `status`. */
+const rankOf = ({ name, restMs = REST_MS }: Moment): number => (name === "evicted-machine" ? 0 : restMs);
 
 async function play(scene: Scene, moment: Moment): Promise<void> {
   const file = goldenOf(moment);
@@ -90,9 +94,9 @@ describe("bad moments", { concurrency: CLUSTERS }, () => {
   let isMade = Promise.resolve();
   for (let number = 0; number < CLUSTERS; number++)
     test(`what is seen on every node, cluster ${number + 1}`, async (context) => {
-      // Each free cluster takes the next one, the longest first.
+      // Each free cluster takes the next one.
       waiting ??= (only === undefined ? sampleOf(chosen) : chosen).toSorted(
-        (left, right) => (right.restMs ?? REST_MS) - (left.restMs ?? REST_MS),
+        (left, right) => rankOf(right) - rankOf(left),
       );
       const before = isMade;
       const { promise, resolve } = Promise.withResolvers<void>();
