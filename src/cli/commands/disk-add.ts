@@ -52,10 +52,10 @@ export async function addDisk(
     const sent = { settled, noun: "resource", name, node: null, before: [], at };
     await settle(client, sent, untilMs, talk).catch(async (error: unknown) => {
       const state = await client.command({ verb: "resource.offline", resource: name }).then(
-        () => "offline. To take it out: muster disk remove",
-        () => "and may still come online. Before you use it, run: muster resource stop",
+        () => `offline. To take it out: muster disk remove ${quoteWord(name)}`,
+        () => `and may still come online. Before you use it, run: muster resource stop ${quoteWord(name)}`,
       );
-      talk(`The disk stays in ${AVAILABLE_STORAGE}, ${state} ${quoteWord(name)}`);
+      talk(`The disk stays in ${AVAILABLE_STORAGE}, ${state}`);
       throw error;
     });
   }
