@@ -1,5 +1,5 @@
 import { existsSync, renameSync, rmSync } from "node:fs";
-import { DatabaseSync } from "node:sqlite";
+import { openExclusive } from "./connection.ts";
 
 /** Damaged files of the history are set aside, so that new ones can begin. */
 
@@ -24,7 +24,7 @@ export function setAsideIfDamaged(path: string, aside: string): void {
 }
 
 function isSound(path: string): boolean {
-  const database = new DatabaseSync(path);
+  const database = openExclusive(path);
   try {
     return Object.values(database.prepare("PRAGMA integrity_check(1)").get() ?? {})[0] === "ok";
   } catch (error) {

@@ -1,7 +1,8 @@
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import type { SQLInputValue } from "node:sqlite";
 import { EVENT_LEVELS, isOwnEvent } from "../model/events.ts";
 import type { ClusterEvent } from "../model/events.ts";
+import { openExclusive } from "./connection.ts";
 import type { HistoryLimits } from "./contract.ts";
 import { entryOf, selectEvents } from "./events.ts";
 import type { EventPlace, EventQuery } from "./events.ts";
@@ -40,7 +41,7 @@ export class EventFile {
   #sincePrune = PRUNE_EVERY;
 
   constructor(path: string, limits: HistoryLimits) {
-    this.#database = new DatabaseSync(path);
+    this.#database = openExclusive(path);
     this.#limits = limits;
     try {
       this.#database.exec(SCHEMA);

@@ -1,6 +1,7 @@
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { HistoryEntry, HistoryLine } from "../model/history.ts";
+import { openExclusive } from "./connection.ts";
 import type { HistoryLimits, HistoryQuery, Replayable } from "./contract.ts";
 import { isTyped, sentenceOf } from "./sentence.ts";
 import { bytesUsed } from "./size.ts";
@@ -48,7 +49,7 @@ export class HistoryFile {
   #sincePrune = PRUNE_EVERY - 1;
 
   constructor(path: string, limits: HistoryLimits) {
-    this.#database = new DatabaseSync(path);
+    this.#database = openExclusive(path);
     this.#limits = limits;
     try {
       this.#database.exec(SCHEMA);

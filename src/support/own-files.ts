@@ -12,9 +12,18 @@ import { clusterPaths } from "../service/directory/cluster-files.ts";
 
 const COPY_ATTEMPTS = 3;
 
-/** Reads a copy, because opening the files changes them. A copy made while the service writes may be torn. */
-export async function readDatabase(directory: string, node: string, attempts = COPY_ATTEMPTS): Promise<DurableState> {
+/** The node's copy of the Cluster Database. Works whether or not its service runs. */
+export function readDatabase(directory: string, node: string): Promise<DurableState> {
   const path = clusterPaths.database(directory, node);
+  return readCopy(path, (database) => load(database, path).state);
+}
+
+/** The service locks its files, and opening them changes them. A copy made while the service writes may be torn. */
+async function readCopy<Result>(
+  path: string,
+  read: (database: DatabaseSync) => Result,
+  attempts = COPY_ATTEMPTS,
+): Promise<Result> {
   const place = await mkdtemp(join(tmpdir(), "muster-copy-"));
   try {
     const copy = join(place, "copy");
@@ -22,13 +31,13 @@ export async function readDatabase(directory: string, node: string, attempts = C
     await copyFile(`${path}-wal`, `${copy}-wal`).catch(ignoreMissing);
     const database = new DatabaseSync(copy);
     try {
-      return load(database, path).state;
+      return read(database);
     } finally {
       database.close();
     }
   } catch (error) {
     if (attempts <= 1) throw error;
-    return await readDatabase(directory, node, attempts - 1);
+    return await readCopy(path, read, attempts - 1);
   } finally {
     await rm(place, { recursive: true, force: true });
   }
@@ -59,19 +68,16 @@ export function secretsIn({ rows, entries }: DurableState, clusterKeys: Buffer[]
 }
 
 /** The newest events that the node has recorded, oldest first. Works whether or not its service runs. */
-export function readEvents(directory: string, node: string, sinceMs: number, limit: number): unknown[] {
-  const database = new DatabaseSync(clusterPaths.events(directory, node), { readOnly: true, timeout: 2_000 });
-  try {
-    return database
+export function readEvents(directory: string, node: string, sinceMs: number, limit: number): Promise<unknown[]> {
+  return readCopy(clusterPaths.events(directory, node), (database) =>
+    database
       .prepare(
         "SELECT body FROM events WHERE wall >= ? ORDER BY wall DESC, epoch DESC, place DESC, number DESC LIMIT ?",
       )
       .all(sinceMs, limit)
       .map(({ body }) => JSON.parse(body as string) as unknown)
-      .reverse();
-  } finally {
-    database.close();
-  }
+      .reverse(),
+  );
 }
 
 /** For `catch`: a file that does not exist is no error. */

@@ -112,9 +112,7 @@ export function sourcesOf(order: CollectorOrder, database: () => Promise<Durable
       source: clusterPaths.events(directory, node),
       isLog: true,
       read: async () => {
-        // SQLite blocks this process, so a disk that hangs must be noticed before.
-        await tail(clusterPaths.events(directory, node), 1);
-        const lines = readEvents(directory, node, sinceMs, LINES_MAX);
+        const lines = await readEvents(directory, node, sinceMs, LINES_MAX);
         return { lines, isTruncated: lines.length === LINES_MAX };
       },
     },

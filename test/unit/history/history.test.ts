@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
@@ -86,6 +86,20 @@ describe("history", () => {
       const file = new HistoryFile(path, HISTORY_LIMITS);
       assert.equal(core.snapshot(finish(replay(file.replayable(driver.now)!))), core.snapshot(driver.state));
       file.close();
+    }),
+  );
+
+  test(
+    "no file is mapped into memory, where a disk that hangs would block every thread",
+    inDirectory(async (directory) => {
+      const store = createHistory({ path: join(directory, "history.sqlite"), onFailure: assert.fail });
+      await store.open();
+      const mappings = readFileSync("/proc/self/maps", "utf8").split("\n");
+      await store.close();
+      assert.deepEqual(
+        mappings.filter((line) => line.includes(directory)),
+        [],
+      );
     }),
   );
 
