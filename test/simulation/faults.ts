@@ -93,7 +93,6 @@ function oneByOne(world: World): void {
   }
 }
 
-/** The operator stops all other nodes, starts one by force, and the others, to join only, once it runs. */
 function forceStart(world: World): void {
   const slot = world.random.pick(world.slots);
   if (
@@ -103,6 +102,11 @@ function forceStart(world: World): void {
     world.slots.some((other) => other.isHeldDown)
   )
     return;
+  forceQuorum(world, slot);
+}
+
+/** The operator stops all other nodes, starts one by force, and the others, to join only, once it runs. */
+export function forceQuorum(world: World, slot: Slot): void {
   world.trace.add(world.scheduler.nowMs, slot.node, "force", "");
   for (const other of world.slots) {
     other.isHeldDown = other !== slot;

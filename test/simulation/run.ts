@@ -1,5 +1,5 @@
 import { BrokenInvariant } from "./checker.ts";
-import { createFaults, endFaults } from "./faults.ts";
+import { createFaults, endFaults, forceQuorum } from "./faults.ts";
 import { World } from "./world.ts";
 import type { WorldOptions } from "./world.ts";
 
@@ -155,6 +155,8 @@ function deliverLate(world: World): void {
 function recover(world: World, faultsMs: number, hooks: RunHooks): void {
   // Who was not heard just before may still be taken for silent.
   world.runUntil(faultsMs + SILENCE_MS);
+  const stranded = world.waiterForLostMajority();
+  if (stranded !== undefined) forceQuorum(world, stranded);
   const untilMs = untilWholeForAWhile(world, faultsMs);
   const acknowledged = new Set<number>();
   for (const slot of world.slots) slot.process!.update(() => acknowledged.add(slot.node));

@@ -139,6 +139,8 @@ export class World {
   readonly witness: SimulatedWitness | null;
   /** Every change of the votes that was ever written, by version. */
   readonly #votes = new Map<number, Weights>();
+  /** Versions of the votes that gave the majority to a member whose copy was lost before its view noticed. */
+  readonly #lostVotes = new Set<number>();
   /** The newest forced start. */
   lineage = 0;
   /** The last view, with the takeover waits that no fence agent has cancelled. null = all nodes are in it. */
@@ -387,8 +389,30 @@ export class World {
       if (!payload.includes('"type":"weights"')) continue;
       const { weights } = (JSON.parse(payload) as [number, number, number, unknown, { weights: Weights }])[4];
       this.#votes.set(weights.version, weights);
+      if (this.#needsUnnoticedLoss(weights)) this.#lostVotes.add(weights.version);
     }
     then();
+  }
+
+  #needsUnnoticedLoss(weights: Weights): boolean {
+    const members = this.slots.flatMap(({ process }) =>
+      process?.status.phase === "active" ? process.status.members : [],
+    );
+    const isUnnoticed = ({ node, lostCopy, member }: Slot): boolean =>
+      lostCopy && members.some((one) => one.node === node && one.incarnation !== member?.incarnation);
+    const copies = this.slots.map(({ node, disk }) => ({ node, store: disk.storeId }));
+    return this.slots.some(isUnnoticed) && !isQuorum([weights], copies);
+  }
+
+  /**
+   * A node that rightly waits for the operator. `mayLoseCopy` cannot foresee that the majority is handed to the copy
+   * that it gave up, and no node can know that this copy never used it.
+   */
+  waiterForLostMajority(): Slot | undefined {
+    return this.slots.find(
+      ({ process }) =>
+        process?.status.phase === "waiting" && process.weights.some(({ version }) => this.#lostVotes.has(version)),
+    );
   }
 
   /** Called for the first node that steps an entry. */
@@ -427,6 +451,7 @@ export class World {
     this.checker.onForced(process.committed);
     const [newest] = process.weights;
     this.#votes.clear();
+    this.#lostVotes.clear();
     this.#votes.set(newest!.version, newest!);
   }
 
