@@ -10,6 +10,7 @@ import { checkName, findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { refuseCycles } from "./start-cycles.ts";
 
 /**
  * Commands on affinity rules (Windows: choice of a node). A change affects later placements only: nothing that runs is
@@ -34,6 +35,7 @@ function createAffinityRule({ state, stamp }: Configuring, command: CommandOf<"a
     soft: checkFlag(command.soft ?? false, "soft"),
   };
   state.tables.affinityRules.put(rule.id, rule);
+  refuseCycles(state, rule.groups, "groups");
   return said(`Affinity rule '${rule.name}' was created.`, rule.groups);
 }
 
@@ -48,6 +50,7 @@ function setAffinityRule({ state }: Configuring, command: CommandOf<"affinity.se
     soft: checkFlag(command.soft ?? before.soft, "soft"),
   };
   state.tables.affinityRules.put(rule.id, rule);
+  refuseCycles(state, rule.groups, "groups");
   return said(`Affinity rule '${before.name}' was changed.${renamed(before.name, rule.name)}`, [
     ...before.groups,
     ...rule.groups,

@@ -9,6 +9,7 @@ import { checkName, findGroup, findGroupSet, mergeProperties } from "../state/re
 import type { ClusterState } from "../state/state.ts";
 import { sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { nameOf, refuseCycles } from "./start-cycles.ts";
 
 /** Group sets, and what starts after what (Windows: start order). */
 
@@ -69,7 +70,7 @@ function putSet(
   if (numberPropertyOf(groupSetProperties, properties, "IsGlobal") === 1 && set.startsAfter.length > 0)
     throw invalid("startsAfter", "every group waits for a global set, so it waits for nothing itself");
   state.tables.groupSets.put(set.id, set);
-  refuseCycle(state, set.id);
+  refuseCycles(state, [set.id, ...before.groups], "startsAfter");
   return (context) => {
     sayChanged(context, null, text);
     for (const id of [...before.groups, ...set.groups, ...state.groupIdsWaitingFor(set.id)]) context.touched.add(id);
@@ -87,6 +88,8 @@ function deleteGroupSet({ state }: Configuring, command: CommandOf<"groupset.del
       waiters: quoted(waiters),
     });
   state.tables.groupSets.remove(set.id);
+  // The groups of a global set now wait for the other global sets.
+  refuseCycles(state, set.groups, "set");
   return (context) => {
     sayChanged(context, null, `Group set '${set.name}' was deleted.`);
     for (const id of [...set.groups, ...state.groupIdsWaitingFor(set.id)]) context.touched.add(id);
@@ -125,7 +128,7 @@ export function checkProviders(state: ClusterState, group: GroupRecord, names: u
   const changed: GroupRecord = { ...group, startsAfter: ids };
   if (ids.length === 0) delete (changed as { startsAfter?: readonly string[] }).startsAfter;
   state.tables.groups.put(group.id, changed);
-  refuseCycle(state, group.id);
+  refuseCycles(state, [group.id], "startsAfter");
   return changed;
 }
 
@@ -143,37 +146,6 @@ function findProviders(state: ClusterState, names: unknown, own: string): string
   if (ids.includes(own))
     throw new MusterError("MUSTER_START_ORDER_CYCLE", { field: "startsAfter", path: nameOf(state, own) });
   return sortedText(new Set(ids));
-}
-
-/**
- * A group waits for what it and its set start after; a set is ready when its groups are. Nothing may wait for itself.
- */
-function refuseCycle(state: ClusterState, from: string): void {
-  const visited = new Set<string>();
-  const search = (id: string, path: readonly string[]): void => {
-    for (const next of followed(state, id)) {
-      const extended = [...path, nameOf(state, next)];
-      if (next === from)
-        throw new MusterError("MUSTER_START_ORDER_CYCLE", { field: "startsAfter", path: extended.join(" → ") });
-      if (visited.has(next)) continue;
-      visited.add(next);
-      search(next, extended);
-    }
-  };
-  search(from, [nameOf(state, from)]);
-}
-
-function followed(state: ClusterState, id: string): readonly string[] {
-  const set = state.tables.groupSets.get(id);
-  // Waiting for a set means waiting for its groups, which in turn wait for the set's providers.
-  if (set !== undefined) return [...set.groups, ...set.startsAfter];
-  const own = state.setIdOf(id);
-  const globals = own !== undefined && state.globalSetIds().includes(own) ? [] : state.globalSetIds();
-  return [
-    ...globals,
-    ...(state.tables.groups.get(id)?.startsAfter ?? []),
-    ...(own === undefined ? [] : (state.tables.groupSets.get(own)?.startsAfter ?? [])),
-  ];
 }
 
 /** Removes a deleted group from all provider lists and sets. */
@@ -197,10 +169,6 @@ export function forgetInStartOrder(state: ClusterState, id: GroupId): void {
         startsAfter: other.startsAfter.filter((provider) => provider !== id),
       });
   }
-}
-
-function nameOf(state: ClusterState, id: string): string {
-  return state.tables.groupSets.get(id)?.name ?? state.tables.groups.get(id)?.name ?? id;
 }
 
 function freeSetName(state: ClusterState, value: unknown, own: GroupSetRecord | null): string {

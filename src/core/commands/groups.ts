@@ -23,6 +23,7 @@ import { checkPreferredSite } from "./fault-domains.ts";
 import { checkProviders, forgetInStartOrder } from "./group-sets.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { refuseCycles } from "./start-cycles.ts";
 import { leaveUsers } from "./users.ts";
 import { refuseUsedVolumes } from "./volume-users.ts";
 
@@ -142,6 +143,9 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
   };
   const group = command.startsAfter === undefined ? changed : checkProviders(state, changed, command.startsAfter);
   state.tables.groups.put(group.id, group);
+  // These decide which role of an affinity rule follows the other.
+  for (const field of ["instances", "name"] as const)
+    if (group[field] !== before[field]) refuseCycles(state, [group.id], field);
   return (context) => {
     const cause = sayChanged(
       context,

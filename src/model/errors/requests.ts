@@ -211,7 +211,7 @@ export const requestsErrors = {
   MUSTER_START_ORDER_CYCLE: {
     httpStatus: 409,
     exitCode: 65,
-    message: "startsAfter: {path} would wait for itself.",
+    message: "{field}: {path} would wait for itself.",
     next: "Remove one of these.",
   },
   MUSTER_LIMIT: {
