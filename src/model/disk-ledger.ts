@@ -23,7 +23,7 @@ export interface CopiesLedger {
   readonly lineage: number | null;
   /** Copies that an administrator has allowed to be initialized, and that are not initialized yet. */
   readonly fresh: readonly FreshCopy[];
-  /** An administrator has declared this copy the valid one, and the list has not changed since. */
+  /** An administrator has declared this copy the valid one. No start has used it, and the list is unchanged. */
   readonly chosen: string | null;
 }
 
@@ -43,8 +43,11 @@ export const LEDGER_CLIENTS_MAX = 64;
 
 /** A request of a driver. Each may be repeated. */
 export type DriverChange =
-  /** A start begins. From now on, all requests of older starts are refused. */
-  | { readonly kind: "take"; readonly generation: number }
+  /**
+   * A start begins. From now on, all requests of older starts are refused. A start that has promoted the chosen copy
+   * repeats it with `isPromoted`, which uses up the choice. Cores below level 5 ignore that field.
+   */
+  | { readonly kind: "take"; readonly generation: number; readonly isPromoted?: true }
   /** For the newest start only: `client` may write from now on, and the clients in `fenced` never will again. */
   | {
       readonly kind: "client";
@@ -122,7 +125,10 @@ function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): Di
   if (change.kind === "take") {
     if (ledger.copies !== undefined && copyOn(ledger.copies.complete, node) === undefined)
       return `${node} has no copy that is known to be complete`;
-    return { ...ledger, generation: change.generation, node };
+    const taken = { ...ledger, generation: change.generation, node };
+    return change.isPromoted === true && taken.copies !== undefined
+      ? { ...taken, copies: { ...taken.copies, chosen: null } }
+      : taken;
   }
   if (change.generation !== ledger.generation) return "this start has not taken the disk";
   const kept = ledger.clients.filter((one) => one !== change.client && !change.fenced.includes(one));

@@ -25,6 +25,8 @@ export class DrbdSide {
   /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
   exposed: number | null = null;
   isBroken = false;
+  /** Its driver has not handed the device to a file system yet. Only tracked for the start of a chosen copy. */
+  isWithheld = false;
 
   constructor(node: number) {
     this.node = node;
@@ -245,7 +247,7 @@ export class Drbd {
   write(): void {
     for (const side of this.sides) {
       const { status } = side;
-      if (status?.role !== "Primary" || status.isSuspended) continue;
+      if (status?.role !== "Primary" || status.isSuspended || side.isWithheld) continue;
       const isConnected = !/^(StandAlone|WFConnection)$/.test(status.connection);
       if (isConnected && this.#session === null) continue;
       const current = (isConnected ? this.sides : [side]).filter((one) => one.status!.disk === "UpToDate");

@@ -2,7 +2,7 @@ import type { SendingStatus } from "../../src/model/migrations.ts";
 import type { MigrateOrder } from "../../src/monitor/contract.ts";
 import { MigrationSource } from "../../src/monitor/migration-source.ts";
 import { BrokenInvariant } from "./checker.ts";
-import type { Started } from "./shared-disks.ts";
+import type { Started } from "./disk-start.ts";
 import type { World } from "./world.ts";
 
 /** QEMU in the simulator, with the behaviour that docs/safety.md, "Live migration", assumes. */

@@ -1,8 +1,8 @@
 import type { Command } from "../../src/model/inputs.ts";
 import { isMachine } from "../../src/model/machines.ts";
 import { BrokenInvariant } from "./checker.ts";
+import type { Started } from "./disk-start.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
-import type { Started } from "./shared-disks.ts";
 import type { Slot, World } from "./world.ts";
 
 /** Machines with a resiliency period (docs/safety.md, "Isolated machines"), in a third of the seeds with machines. */

@@ -8,11 +8,11 @@ import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
 import { MachineDeadlines } from "../../src/monitor/runtime/machine-deadlines.ts";
 import { BrokenInvariant } from "./checker.ts";
+import type { DriverWay } from "./disk-start.ts";
 import { Guests } from "./guests.ts";
 import type { Installations } from "./installations.ts";
 import type { IsolationChecks } from "./isolation.ts";
 import { SharedDisks } from "./shared-disks.ts";
-import type { DriverWay } from "./shared-disks.ts";
 import type { SharedVolumes } from "./shared-volumes.ts";
 import type { Slot, World } from "./world.ts";
 

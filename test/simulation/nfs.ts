@@ -1,6 +1,6 @@
 import type { NodeId } from "../../src/model/identifiers.ts";
 import { BrokenInvariant } from "./checker.ts";
-import type { Started } from "./shared-disks.ts";
+import type { Started } from "./disk-start.ts";
 import type { World } from "./world.ts";
 
 /** What the kernels do for one shared volume: servers that admit clients, and clients that keep unsent writes. */

@@ -4,6 +4,7 @@ import { copyOn } from "../../src/model/disk-ledger.ts";
 import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
 import { hasData, isDisconnected } from "../../src/model/drbd.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
+import type { DriverWay, Started } from "./disk-start.ts";
 import { Drbd, GARBAGE } from "./drbd.ts";
 import type { DrbdSide } from "./drbd.ts";
 import type { World } from "./world.ts";
@@ -102,16 +103,27 @@ export class ReplicatedDisk {
   }
 
   /** The driver's part, after the log has accepted the start. @param done gets why it has failed */
-  acquire(node: number, start: object, { copies }: DiskLedger, mayForce: boolean, done: (why: string | null) => void) {
+  acquire(start: Started, { copies }: DiskLedger, way: DriverWay, done: (why: string | null) => void): void {
+    const { node } = start.owner;
     const side = this.sideOf(node)!;
-    const isForced = mayForce && copies!.chosen === copyOn(COPIES, `n${node}`);
+    const isForced = way.consent.takeOver === true && copies!.chosen === copyOn(COPIES, `n${node}`);
     this.#starts.set(node, start);
+    side.isWithheld = isForced;
+    const handOver = (): void => {
+      if (!isForced) return done(null);
+      way.ledger({ kind: "take", generation: start.startGeneration, isPromoted: true }, (answer) => {
+        if (this.#starts.get(node) !== start) return;
+        if (typeof answer === "string" || answer.refusal !== null) return done("the log has refused it");
+        side.isWithheld = false;
+        done(null);
+      });
+    };
     const attempt = (left: number): void => {
       if (this.#starts.get(node) !== start) return;
       if (left === 0) return done("its copy cannot be promoted");
       let isOver = false;
       const finish = (isPrimary: boolean): void => {
-        if (!isOver && isPrimary) done(null);
+        if (!isOver && isPrimary) handOver();
         else if (!isOver) this.#world.scheduler.after(300, () => attempt(left - 1));
         isOver = true;
       };

@@ -1,11 +1,11 @@
 import type { ClusterState } from "../../src/core/index.ts";
-import type { DriverChange, LedgerAnswer } from "../../src/model/disk-ledger.ts";
 import { DISK_DRIVER_NAMES, PHYSICAL_DISK } from "../../src/model/disks.ts";
-import type { DiskConsent, DiskDriverName } from "../../src/model/disks.ts";
-import type { Member, NodeId } from "../../src/model/identifiers.ts";
+import type { DiskDriverName } from "../../src/model/disks.ts";
+import type { NodeId } from "../../src/model/identifiers.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import { BrokenInvariant } from "./checker.ts";
+import type { DriverWay, Started } from "./disk-start.ts";
 import type { Random } from "./random.ts";
 import { ReplicatedDisk } from "./replicated-disk.ts";
 import type { World } from "./world.ts";
@@ -14,21 +14,6 @@ import type { World } from "./world.ts";
 
 /** After its service is gone, a node may keep writing to a disk for this long: longer than any takeover wait. */
 const LATE_WRITES_MAX_MS = 10_000;
-
-/** A started resource, as far as disks are concerned. */
-export interface Started {
-  readonly resource: ResourceRecord;
-  /** Of the order that started it. */
-  readonly startGeneration: number;
-  readonly owner: Member;
-}
-
-/** What a driver needs of its monitor. */
-export interface DriverWay {
-  readonly consent: DiskConsent;
-  /** `done` is not called if the start was given up meanwhile. */
-  ledger(change: DriverChange, done: (answer: LedgerAnswer | string) => void): void;
-}
 
 /** Those that `disk add` takes. */
 export const SHARED_DRIVERS = DISK_DRIVER_NAMES.filter((name) => name !== "drbd");
@@ -73,7 +58,7 @@ export class SharedDisks {
     way.ledger({ kind: "take", generation: started.startGeneration }, (answer) => {
       if (typeof answer === "string" || answer.refusal !== null) done("the log has refused it");
       else if (driver === "rbd") this.#mapImage(started, answer.ledger.clients, way, done);
-      else this.replicated!.acquire(started.owner.node, started, answer.ledger, way.consent.takeOver === true, done);
+      else this.replicated!.acquire(started, answer.ledger, way, done);
     });
   }
 

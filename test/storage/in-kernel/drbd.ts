@@ -212,6 +212,7 @@ describe("drbd: stale copies", () => {
     assert.match(await obstacleOn(b), /no copy that is known to be complete/);
     setCopies({ complete: [b.copy], chosen: b.copy, lineage: null });
     const chosen = await take(b, nextClaimant(b, { takeOver: true }));
+    assert.equal(log.ledger.copies!.chosen, null, "the choice is used up before the first write");
     assert.ok(await writeWord(chosen.device, "chosen"));
     await heal();
     a.restartService();

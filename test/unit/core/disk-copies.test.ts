@@ -83,6 +83,14 @@ test("after a forced start the role waits until the copies have connected, or on
   assert.deepEqual([role().state, role().ownerNode], ["Online", "node2"]);
 });
 
+test("the newest start uses up the choice of a copy when it has promoted it", () => {
+  const { disk, ask } = replicated();
+  assert.match(ask("node1", { kind: "take", generation: 4, isPromoted: true })!, /a newer start/);
+  assert.equal(disk().ledger.chosen, "node1:a");
+  ask("node1", { kind: "take", generation: 5, isPromoted: true });
+  assert.equal(disk().ledger.chosen, null);
+});
+
 test("no command gives up the only complete copy by accident", () => {
   const { driver, disk, refusal } = replicated();
   const resource = "data";

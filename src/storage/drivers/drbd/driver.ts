@@ -1,4 +1,5 @@
 import { copyOn } from "../../../model/disk-ledger.ts";
+import type { DiskLedger, DriverChange } from "../../../model/disk-ledger.ts";
 import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../model/drbd.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
@@ -33,11 +34,12 @@ export const drbdDriver: DiskDriver = {
   async acquire(disk, claimant, work) {
     const problem = await drbdDriver.whyUnreachable(disk);
     if (problem !== null) throw new Error(problem);
-    const { refusal, ledger } = await work.ledger({ kind: "take", generation: claimant.generation });
-    if (refusal !== null) throw new Error(`${refusal}. See: muster disk show ${claimant.diskName}`);
-    const chosen = ledger.copies?.chosen ?? null;
+    const take = { kind: "take", generation: claimant.generation } as const;
+    const chosen = (await commit(take, claimant, work)).copies?.chosen ?? null;
     const isForced = claimant.consent.takeOver === true && chosen !== null && !!copyOn([chosen], claimant.nodeName);
     await promote(namesOf(disk), claimant, work, isForced);
+    // After the first write this copy can fall behind, so no later start may force it.
+    if (isForced) await commit({ ...take, isPromoted: true }, claimant, work);
     return fenced(namesOf(disk).device);
   },
 
@@ -81,6 +83,12 @@ export const drbdDriver: DiskDriver = {
     }
   },
 };
+
+async function commit(change: DriverChange, claimant: Claimant, work: Work): Promise<DiskLedger> {
+  const { refusal, ledger } = await work.ledger(change);
+  if (refusal !== null) throw new Error(`${refusal}. See: muster disk show ${claimant.diskName}`);
+  return ledger;
+}
 
 async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForced: boolean): Promise<void> {
   const untilMs = monotonicMs() + (isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
