@@ -58,12 +58,17 @@ async function playAll(): Promise<readonly Result[]> {
   const computing = play(suites.filter(({ isComputing }) => isComputing === true));
   const others = suites.filter(({ isComputing }) => isComputing !== true);
   const isLast = ({ name, isBesideLab }: Suite): boolean => name === "lab" || isBesideLab === true;
-  const results = await play(others.filter((suite) => !isLast(suite)));
+  const quick = await play(others.filter((suite) => QUICK.includes(suite)));
+  const between = others.filter((suite) => !QUICK.includes(suite) && !isLast(suite));
+  const middle = await Promise.all([
+    play(between.filter(({ isSecondLane }) => isSecondLane !== true)),
+    play(between.filter(({ isSecondLane }) => isSecondLane === true)),
+  ]);
   const last = await Promise.all([
     play(others.filter(({ name }) => name === "lab")),
     play(others.filter(({ isBesideLab }) => isBesideLab === true)),
   ]);
-  const all = [...results, ...last.flat(), ...(await computing)];
+  const all = [...quick, ...middle.flat(), ...last.flat(), ...(await computing)];
   for (const [place, result] of all.entries()) all[place] = await retryIfAllowed(result, options);
   return all;
 }

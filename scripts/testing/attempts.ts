@@ -56,7 +56,7 @@ export async function attempt(suite: Suite, { environment, signal, print }: Atte
     return { ...nothing, suite, outcome: "not run", reason: `needs ${missing.join(", ")}` };
   }
   const startedMs = performance.now();
-  const isBeside = suite.isComputing === true || suite.isBesideLab === true;
+  const isBeside = suite.isComputing === true || suite.isBesideLab === true || suite.isSecondLane === true;
   if (!isBeside) print(`\n=== ${suite.name}\n`);
   const { hasPassed, output, processorSeconds, failedTests } = await runSuite({
     command: suite.isComputing === true ? [...IN_BACKGROUND, ...suite.command] : suite.command,

@@ -97,8 +97,13 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
 export const CI_SUITES: readonly Suite[] = SUITES.flatMap((suite) => {
   const sample = QUICK.includes(suite) ? undefined : SAMPLES[suite.name];
   if (sample === null) return [];
-  return sample === undefined ? [suite] : [sampled(suite, sample)];
+  // The sample is short enough for one lane, where suites disturb each other less.
+  return [sample === undefined ? inFirstLane(suite) : sampled(inFirstLane(suite), sample)];
 });
+
+function inFirstLane(suite: Suite): Suite {
+  return suite.isSecondLane === true ? { ...suite, isSecondLane: false } : suite;
+}
 
 function sampled(suite: Suite, { files, seeds, command = suite.command, needs = suite.needs ?? [] }: Sample): Suite {
   const isChosen = (word: string): boolean =>

@@ -17,6 +17,8 @@ export interface Suite {
   readonly isComputing?: true;
   /** It runs beside the lab, whose hosts mostly wait: it is short, needs no network, and leaves dist/ alone. */
   readonly isBesideLab?: true;
+  /** It is long and often waits, so it runs beside the suites between the quick ones and the lab. */
+  readonly isSecondLane?: boolean;
   /** It starts Muster as it is installed: from dist/. */
   readonly isBuilt?: true;
 }
@@ -378,12 +380,6 @@ export const SUITES: readonly Suite[] = [
     isBuilt: true,
   },
   {
-    name: "storage",
-    covers: "the drivers of cluster disks with their real engines, in user-mode Linux; shared volumes",
-    command: nodeTest(1, "test/storage/*.test.ts"),
-    needs: [...MACHINES, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
-  },
-  {
     name: "machines",
     covers: "virtual machines on real QEMU and Ceph: migration, fencing, saving, the health of guests",
     command: nodeTest(1, "test/machines/*.test.ts"),
@@ -400,6 +396,15 @@ export const SUITES: readonly Suite[] = [
       "ceph-fuse",
     ],
     isBuilt: true,
+    isSecondLane: true,
+  },
+  {
+    name: "storage",
+    covers: "the drivers of cluster disks with their real engines, in user-mode Linux; shared volumes",
+    command: nodeTest(1, "test/storage/*.test.ts"),
+    needs: [...MACHINES, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
+    isBuilt: true,
+    isSecondLane: true,
   },
   {
     name: "lab",
