@@ -195,6 +195,8 @@ export function updateHooks(clusterOf: (world: World) => SimulatedCluster): RunH
       askAnybody(world, cluster, [{ verb: "node.resume", node: BY_HAND }]);
       heal(world, cluster);
       world.runUntil(world.scheduler.nowMs + 4_000);
+      // Fetches that take seconds are a fault too: two in a row outlast a permit, which stops the node's roles.
+      world.network.fetchDelayMaxMs = 20;
       mustUpdateAll(world, cluster, machines);
       mustServe(world, cluster);
     },
