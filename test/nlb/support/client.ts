@@ -106,7 +106,9 @@ serve({
     isRunning = true;
     workers = Array.from({ length: atOnce }, () => work(traffic, () => isRunning));
   },
-  async stop() {
+  /** @param countMin continues until it has made this many connections */
+  async stop(countMin = 0) {
+    while (outcomes.length < countMin) await sleep(20);
     isRunning = false;
     await Promise.all(workers);
     return outcomes;
