@@ -198,6 +198,29 @@ export const SUITES: readonly Suite[] = [
     processorSecondsMax: 300,
     isComputing: true,
   },
+  // These three use one core, so they come first, while the other lanes leave no more than that.
+  {
+    name: "simulation of the lease",
+    covers: "1000 seeds, and deliberate bugs that must be found",
+    command: ["node", `${SIMULATION}/lease/main.ts`, "--seeds", "1000", "--bugs", "4000"],
+    processorSecondsMax: 2_000,
+    isComputing: true,
+  },
+  {
+    name: "simulation of load balancing",
+    covers: "5000 seeds, and deliberate bugs that must be found",
+    command: ["node", `${SIMULATION}/nlb/main.ts`, "--seeds", "5000", "--bugs", "1500"],
+    processorSecondsMax: 2_000,
+    isComputing: true,
+  },
+  {
+    name: "models",
+    covers: "log, lease and load-balancing map in every order of steps",
+    command: ["node", "test/models/check.ts", "--all"],
+    needs: ["spin", "cc"],
+    processorSecondsMax: 3_000,
+    isComputing: true,
+  },
   {
     name: "simulation",
     covers: "whole clusters, 1500 seeds",
@@ -238,28 +261,6 @@ export const SUITES: readonly Suite[] = [
     covers: "5000 seeds of whole clusters with virtual machines that migrate",
     command: ["node", `${SIMULATION}/main.ts`, "--kind", "machines", "--seeds", "5000", "--from", "1"],
     processorSecondsMax: 5_000,
-    isComputing: true,
-  },
-  {
-    name: "simulation of the lease",
-    covers: "1000 seeds, and deliberate bugs that must be found",
-    command: ["node", `${SIMULATION}/lease/main.ts`, "--seeds", "1000", "--bugs", "4000"],
-    processorSecondsMax: 2_000,
-    isComputing: true,
-  },
-  {
-    name: "simulation of load balancing",
-    covers: "5000 seeds, and deliberate bugs that must be found",
-    command: ["node", `${SIMULATION}/nlb/main.ts`, "--seeds", "5000", "--bugs", "1500"],
-    processorSecondsMax: 2_000,
-    isComputing: true,
-  },
-  {
-    name: "models",
-    covers: "log, lease and load-balancing map in every order of steps",
-    command: ["node", "test/models/check.ts", "--all"],
-    needs: ["spin", "cc"],
-    processorSecondsMax: 3_000,
     isComputing: true,
   },
   {
