@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { Lab } from "../unit/network/lab.ts";
 
@@ -16,7 +16,10 @@ describe("hangs", () => {
     const child = spawn("sleep", ["100000"], { detached: true, stdio: "ignore" });
     // Give the runner time to learn of this test before it is killed, even on a busy machine.
     await new Promise((resolve) => setTimeout(resolve, 2_000));
-    writeFileSync(process.env["HANGS_FILE"]!, JSON.stringify({ namespace, processId: child.pid }));
+    // The file must not be seen while it is empty.
+    const file = process.env["HANGS_FILE"]!;
+    writeFileSync(`${file}.new`, JSON.stringify({ namespace, processId: child.pid }));
+    renameSync(`${file}.new`, file);
     await new Promise((resolve) => setTimeout(resolve, 100_000_000));
   });
 });
