@@ -109,6 +109,7 @@ export class NetworkClaim {
       await this.#table.add(this.#wanted);
       this.#isAdded = true;
       if (watch !== null) await this.#untilTested(watch);
+      else if (isVersion6(address)) await this.#untilReported();
     } finally {
       watch?.close();
     }
@@ -160,6 +161,15 @@ export class NetworkClaim {
         address,
         problem: `the kernel did not finish its test for duplicates within ${DUPLICATE_TEST_LIMIT_MS} ms`,
       });
+  }
+
+  /** The kernel may report an IPv6 address after it has confirmed it. Until then it would look as if it was removed. */
+  async #untilReported(): Promise<void> {
+    await this.#table.waitFor(
+      () => this.#table.find(this.#wanted.address),
+      DUPLICATE_TEST_LIMIT_MS,
+      this.#context.signal,
+    );
   }
 
   /** On hold it changes nothing: the polls report the problem, and call this again after the release. */
