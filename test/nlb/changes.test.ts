@@ -10,8 +10,6 @@ import { FOUR, SIX, broken, byHost, sources } from "./support/traffic.ts";
 import type { Outcome, Traffic } from "./support/traffic.ts";
 
 const RULE = "80";
-/** Of each observation, however slow the machine is. */
-const CONNECTIONS_MIN = 51;
 const WORKERS = 6;
 const PLACE: Traffic = { address: FOUR, port: 80, sources: sources(4, 20, 10), pauseMs: 5 };
 const PLACE_6: Traffic = { ...PLACE, address: SIX, sources: sources(6, 20, 10) };
@@ -43,8 +41,9 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
       await action();
       await sleep(200);
     } finally {
-      outcomes = await cluster.client.ask<Outcome[]>("stop", CONNECTIONS_MIN);
+      outcomes = await cluster.client.ask<Outcome[]>("stop");
     }
+    assert.ok(outcomes.length > 50, `${outcomes.length} connections`);
     return outcomes;
   };
   const partsOf = async (number: number): Promise<number> =>

@@ -106,9 +106,7 @@ serve({
     isRunning = true;
     workers = Array.from({ length: atOnce }, () => work(traffic, () => isRunning));
   },
-  /** @param countMin continues until it has made this many connections */
-  async stop(countMin = 0) {
-    while (outcomes.length < countMin) await sleep(20);
+  async stop() {
     isRunning = false;
     await Promise.all(workers);
     return outcomes;
