@@ -35,7 +35,7 @@ const options: AttemptOptions = {
 
 const suites = choose();
 options.print(`${suites.map(({ name, covers }) => `${name.padEnd(30)}${covers}\n`).join("")}\n`);
-if (isAll && names.length === 0) options.print("This runs everything, and takes almost three hours on two cores.\n");
+if (isAll && names.length === 0) options.print("This runs everything, and takes more than two hours on two cores.\n");
 install([...new Set(suites.flatMap((suite) => suite.needs ?? []))]);
 const installedSeconds = process.uptime();
 endedSeconds(); // what the installation took is no suite's
