@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { PORT_FIRST } from "../../../src/engine/corosync/configuration.ts";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import type { QuorumView } from "../../../src/model/views.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
@@ -36,6 +37,23 @@ const command =
     await cluster.muster("n1", ...does);
     return async () => void (await cluster.muster("n1", ...mends));
   };
+
+/**
+ * The node loses one peer and withdraws. Until then corosync may form any memberships, which give different events each
+ * time, so its packets are dropped for that long. network-faults.test.ts has the same cut without this.
+ */
+const withdrawn: Fault = async (scene, name) => {
+  const host = scene.lab.host(name);
+  const chain = (hook: string): string =>
+    `chain ${hook} { type filter hook ${hook} priority 0; udp dport ${PORT_FIRST}-${PORT_FIRST + 1} drop; }`;
+  assert.equal((await host.run(["nft", `table inet firewall { ${chain("input")}; ${chain("output")}; }`])).code, 0);
+  const undo = await faults.cutFromOne(scene, name);
+  await scene.cluster.until(`${name} withdraws`, async () =>
+    (await scene.cluster.try(name, "status")).stdout.includes("this node withdraws"),
+  );
+  await host.run(["nft", "delete", "table", "inet", "firewall"]);
+  return undo;
+};
 
 /** The service of the node starts again with other surroundings; afterwards with its own. */
 const restarted =
@@ -147,7 +165,7 @@ export const MOMENTS: readonly Moment[] = [
     is: "Two nodes do not hear each other, and a third hears both",
     why: "n3",
     asked: ["n3"],
-    begin: faults.cutFromOne,
+    begin: withdrawn,
   },
   {
     name: "stopped-service",
