@@ -65,13 +65,12 @@ try {
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }
-// A part of the runs takes a part of the steps.
-if (wanted.length === 0) {
-  for (const [model, steps] of untaken) {
-    for (const step of steps) {
-      failed++;
-      process.stdout.write(`FAIL ${model}: no run takes the step at ${step}\n`);
-    }
+for (const [model, steps] of untaken) {
+  // A part of a model's runs takes a part of its steps.
+  if (wanted.length > 0 && RUNS.some((run) => run.model === model && !runs.includes(run))) continue;
+  for (const step of steps) {
+    failed++;
+    process.stdout.write(`FAIL ${model}: no run takes the step at ${step}\n`);
   }
 }
 process.stdout.write(

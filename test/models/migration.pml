@@ -54,11 +54,11 @@ inline abort() {
 
 inline loseTarget() {
   isTargetLost = 1;
+#ifndef BUG_TRUSTS_AN_UNCONFIRMED_ABORT
+  isInDoubt = isInDoubt || (phase == aborting && !saidTargetGone);
+#endif
   if
   :: isOpen -> isInDoubt = 1; abort()
-#ifndef BUG_TRUSTS_AN_UNCONFIRMED_ABORT
-  :: phase == aborting && !saidTargetGone -> isInDoubt = 1
-#endif
   :: else -> skip
   fi
 }
