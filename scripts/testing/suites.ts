@@ -222,6 +222,20 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "simulation of updates",
+    covers: "2000 seeds of whole clusters with update runs",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "updates", "--seeds", "2000", "--from", "1"],
+    processorSecondsMax: 3_000,
+    isComputing: true,
+  },
+  {
+    name: "simulation of machines",
+    covers: "5000 seeds of whole clusters with virtual machines that migrate",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "machines", "--seeds", "5000", "--from", "1"],
+    processorSecondsMax: 5_000,
+    isComputing: true,
+  },
+  {
     name: "simulation",
     covers: "whole clusters, 1500 seeds",
     command: ["node", `${SIMULATION}/main.ts`, "--seeds", "1500", "--from", "21"],
@@ -247,20 +261,6 @@ export const SUITES: readonly Suite[] = [
     covers: "2000 seeds of whole clusters with shared volumes",
     command: ["node", `${SIMULATION}/main.ts`, "--kind", "volumes", "--seeds", "2000", "--from", "1"],
     processorSecondsMax: 3_000,
-    isComputing: true,
-  },
-  {
-    name: "simulation of updates",
-    covers: "2000 seeds of whole clusters with update runs",
-    command: ["node", `${SIMULATION}/main.ts`, "--kind", "updates", "--seeds", "2000", "--from", "1"],
-    processorSecondsMax: 3_000,
-    isComputing: true,
-  },
-  {
-    name: "simulation of machines",
-    covers: "5000 seeds of whole clusters with virtual machines that migrate",
-    command: ["node", `${SIMULATION}/main.ts`, "--kind", "machines", "--seeds", "5000", "--from", "1"],
-    processorSecondsMax: 5_000,
     isComputing: true,
   },
   {
