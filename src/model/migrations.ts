@@ -24,3 +24,6 @@ export interface SendingStatus {
   /** Why it failed, or how it went, as a clause. */
   readonly text: string;
 }
+
+/** The text of a failed {@link SendingStatus} if the source had no problem of its own. */
+export const MIGRATION_CANCELLED = "it was cancelled";

@@ -1,3 +1,4 @@
+import { MIGRATION_CANCELLED } from "../model/migrations.ts";
 import type { SendingStatus } from "../model/migrations.ts";
 import type { MigrateOrder } from "./contract.ts";
 
@@ -30,7 +31,8 @@ export class MigrationSource {
     const { attempt, phase } = this.#status;
     if (order.attempt > attempt && phase === "failed") {
       this.#isCancelled = false;
-      if (order.step !== "send") return this.#set({ attempt: order.attempt, phase, percent: 0, text: CANCELLED });
+      if (order.step !== "send")
+        return this.#set({ attempt: order.attempt, phase, percent: 0, text: MIGRATION_CANCELLED });
       this.#set({ attempt: order.attempt, phase: "sending", percent: 0, text: "" });
       this.#copy.send(order);
     } else if (order.attempt !== attempt) {
@@ -55,9 +57,9 @@ export class MigrationSource {
     else this.#set({ phase: "sent", percent: 100, text });
   }
 
-  /** This copy runs again. */
+  /** This copy runs again. @param text is reported even after a cancel, which this failure may have caused */
   failed(text: string): void {
-    this.#set({ phase: "failed", text: this.#isCancelled ? CANCELLED : text });
+    this.#set({ phase: "failed", text });
   }
 
   #resume(): void {
@@ -65,7 +67,7 @@ export class MigrationSource {
     this.#isResuming = true;
     this.#copy.resume(() => {
       this.#isResuming = false;
-      this.failed(CANCELLED);
+      this.failed(MIGRATION_CANCELLED);
     });
   }
 
@@ -74,5 +76,3 @@ export class MigrationSource {
     this.#copy.report(this.#status);
   }
 }
-
-const CANCELLED = "it was cancelled";

@@ -1,4 +1,5 @@
 import { getDiffieHellman } from "node:crypto";
+import { MIGRATION_CANCELLED } from "../model/migrations.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { Qmp } from "./qmp.ts";
 
@@ -136,11 +137,11 @@ export async function transfer(qmp: Qmp, options: Transfer): Promise<MigrationIn
     isSwitching ||= name === "STOP";
     if (name === "MIGRATION") changed.abort();
   });
-  const cancel = (): void => cancelled.reject(new Error("it was cancelled"));
+  const cancel = (): void => cancelled.reject(new Error(MIGRATION_CANCELLED));
   cancelled.promise.catch(() => undefined);
   signal.addEventListener("abort", cancel);
   try {
-    if (signal.aborted) throw new Error("it was cancelled");
+    if (signal.aborted) throw new Error(MIGRATION_CANCELLED);
     await qmp.execute("migrate", { uri });
     for (let last = { bytes: -1, atMs: 0 }; ;) {
       changed = new AbortController();

@@ -1,4 +1,5 @@
 import type { Effect, ReportInput } from "../../model/inputs.ts";
+import { MIGRATION_CANCELLED } from "../../model/migrations.ts";
 
 /** The report that a monitor sends when an order has succeeded. */
 export function expectedAnswer({ id, action, migration }: Effect): Pick<ReportInput, "effect" | "state" | "status"> {
@@ -8,6 +9,6 @@ export function expectedAnswer({ id, action, migration }: Effect): Pick<ReportIn
   const outcome =
     action === "send"
       ? ({ phase: "sent", percent: 100, text: "its memory was copied" } as const)
-      : ({ phase: "failed", percent: 0, text: "it was cancelled" } as const);
+      : ({ phase: "failed", percent: 0, text: MIGRATION_CANCELLED } as const);
   return { effect: null, state: "online", status: { sending: { attempt: migration.attempt, ...outcome } } };
 }

@@ -1,4 +1,5 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import { MIGRATION_CANCELLED } from "../../model/migrations.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
@@ -305,12 +306,19 @@ function awaitSource(context: StepContext, group: GroupRecord, row: MigrationRow
 
 function keepRunning(context: StepContext, group: GroupRecord, row: MigrationRow): void {
   const kept = `The guest keeps running on ${context.nodeName(row.source)}.`;
-  finish(context, group.id, row, row.outcome!, `${sentence(row.text)} ${kept}`);
+  const text = withReasonOfSource(context, row);
+  finish(context, group.id, row, row.outcome!, `${sentence(text)} ${kept}`);
   const { movingTo, mayStay } = context.group(group.id);
   if (row.outcome !== "failed" || movingTo !== row.target || row.isInDoubt) return;
-  const why = `its live migration to ${context.nodeName(row.target)} failed: ${row.text}`;
+  const why = `its live migration to ${context.nodeName(row.target)} failed: ${text}`;
   if (mayStay === true) stay(context, group, why);
   else moveOtherwise(context, group, context.state.tables.resources.get(row.machine.id)!, why);
+}
+
+/** When one side fails, so does the other, and the first report need not be that of the cause. */
+function withReasonOfSource(context: StepContext, { outcome, text, sending, source }: MigrationRow): string {
+  if (outcome !== "failed" || sending === null || [text, MIGRATION_CANCELLED].includes(sending.text)) return text;
+  return `${text}. ${context.nodeName(source)} reports: ${sending.text}`;
 }
 
 /** The memory of a paused copy is older than the disks if the other copy has run. So it is never resumed. */

@@ -4,8 +4,11 @@ import { rehearse } from "../../../src/core/answers/plan.ts";
 import * as core from "../../../src/core/index.ts";
 import type { Effect, InventoryItem, ReportInput } from "../../../src/model/inputs.ts";
 import type { LoadReport } from "../../../src/model/load.ts";
+import { MIGRATION_CANCELLED } from "../../../src/model/migrations.ts";
 import type { SendingStatus } from "../../../src/model/migrations.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import type { MigrateOrder } from "../../../src/monitor/contract.ts";
+import { MigrationSource } from "../../../src/monitor/migration-source.ts";
 import { Driver, ordersOf } from "./driver.ts";
 
 /** Monitors whose orders all succeed, unless a test answers otherwise. */
@@ -95,6 +98,30 @@ test("a migration that fails leaves the guest running, and says why", () => {
   assert.match(result.events[0]!.text, /keeps running on node1: .* the guest writes faster than the link/);
   assert.equal(cluster.groupState("web"), "Online node1");
   assert.match(cluster.operation, /^failed The guest writes faster/);
+});
+
+// The target's QEMU exits as soon as the source gives up. The source reports only when its guest runs again.
+test("the source's reason is kept if the target reports first", () => {
+  for (const [reason, added] of [
+    ["the guest writes too fast", " node1 reports: the guest writes too fast."],
+    [MIGRATION_CANCELLED, ""],
+  ] as const) {
+    const cluster = withMachine();
+    const send = cluster.copying();
+    const { attempt } = send.migration!;
+    const source = new MigrationSource({
+      send() {},
+      cancel() {},
+      resume() {},
+      report: ({ phase, text }) => void cluster.sending(send, phase, text),
+    });
+    source.order({ attempt, step: "send" } as MigrateOrder);
+    cluster.report({ ...send, node: 2, generation: attempt }, { state: "failed", reason: "QEMU exited" });
+    source.order({ attempt, step: "cancel" } as MigrateOrder);
+    source.failed(reason);
+    const expected = `failed Its copy on node2 stopped: QEMU exited.${added} The guest keeps running on node1.`;
+    assert.equal(cluster.operation, expected);
+  }
 });
 
 test("a source that finishes after a cancel is taken back only when the target's copy is gone", () => {
