@@ -67,6 +67,7 @@ export class SimulatedKeeper {
   #problem: string | null = null;
   #retryAtMs = 0;
   #serving: { readonly start: string; admitted: readonly string[] | null; isInGrace: boolean } | null = null;
+  #lastAdmitted: { readonly start: string; readonly clients: readonly string[] } | null = null;
 
   constructor(world: World, nfs: Nfs, node: NodeId) {
     this.#world = world;
@@ -133,7 +134,8 @@ export class SimulatedKeeper {
     if (duty?.serving == null || duty.start === null) return void (this.#serving = null);
     if (this.#serving?.start !== duty.start) this.#serving = { start: duty.start, admitted: null, isInGrace: true };
     const [serving, server] = [this.#serving, this.#nfs.servers.get(this.#node)];
-    const clients = clientsToAdmit(duty.serving, serving.admitted ?? []);
+    const own = this.#lastAdmitted?.start === serving.start ? this.#lastAdmitted.clients : [];
+    const clients = clientsToAdmit(duty.serving, own);
     const isAdmitted = clients.join() === serving.admitted?.join();
     if (server === undefined || (isAdmitted && !(serving.isInGrace && duty.serving.hasAllReclaimed))) return;
     const living = around.living();
@@ -145,6 +147,7 @@ export class SimulatedKeeper {
       } else {
         this.#nfs.admit(server, clients, living);
         serving.admitted = clients;
+        this.#lastAdmitted = { start: serving.start, clients };
       }
       this.#trace(isAdmitted ? "ends the grace period" : `admits ${clients.join(" ")}`);
       return true;

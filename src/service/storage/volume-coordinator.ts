@@ -17,6 +17,8 @@ export class VolumeCoordinator {
   readonly #engine: VolumeEngine;
   readonly #site: Site;
   #serving: Serving | null = null;
+  /** Outlasts `#serving`: a rebuilt state knows no server until this node's inventory, although the server runs on. */
+  #lastAdmitted: { readonly start: string; readonly clients: readonly string[] } | null = null;
 
   constructor(engine: VolumeEngine, site: Site, lane: Lane) {
     this.#engine = engine;
@@ -46,12 +48,14 @@ export class VolumeCoordinator {
 
   async #admit(serving: Serving, duty: NonNullable<VolumeDuty["serving"]>): Promise<void> {
     const inherits = serving.admitted === null && duty.unknown.length > 0;
-    const before = inherits ? await this.#engine.inheritedClients?.(this.#site) : serving.admitted;
-    const clients = clientsToAdmit(duty, before ?? []);
+    const inherited = inherits ? await this.#engine.inheritedClients?.(this.#site) : undefined;
+    const own = this.#lastAdmitted?.start === serving.start ? this.#lastAdmitted.clients : [];
+    const clients = clientsToAdmit(duty, inherited ?? own);
     await this.#engine.admit(this.#site, clients, () => {
       if (this.#serving !== serving || this.lane.isClosed) throw new Error("this node is no longer its coordinator");
     });
     serving.admitted = clients;
+    this.#lastAdmitted = { start: serving.start, clients };
   }
 
   /** null = it has nothing to confirm. */

@@ -107,3 +107,20 @@ test("an admission that fails after its start is over does not delay the next st
   }
   assert.deepEqual(coordinator.report(null)!.admitted, ["1.0", "2.0", "3.0"]);
 });
+
+test("a server that runs on while the state is rebuilt keeps the clients of nodes that have not reported", async () => {
+  const duty = core.volumeDuties(cluster().state, 1)[0]!;
+  const engine: Partial<VolumeEngine> = { admit: async () => undefined };
+  const lane = new Lane(assert.fail, () => undefined);
+  const coordinator = new VolumeCoordinator(engine as VolumeEngine, { clusterId: "test", volume: duty.volume }, lane);
+  const admitted = async (one: core.VolumeDuty): Promise<readonly string[] | undefined> => {
+    coordinator.tick(one, 0);
+    await lane.settled();
+    return coordinator.report(null)?.admitted;
+  };
+  const rebuilt = { ...duty, serving: { clients: ["1.0"], unknown: [3], hasAllReclaimed: false } };
+  assert.deepEqual(await admitted(duty), ["1.0", "2.0", "3.0"]);
+  assert.equal(await admitted({ ...duty, start: null, serving: null }), undefined);
+  assert.deepEqual(await admitted(rebuilt), ["1.0", "3.0"]);
+  assert.deepEqual(await admitted({ ...rebuilt, start: "next" }), ["1.0"], "a new server starts without clients");
+});
