@@ -1,5 +1,5 @@
-import { sameMember } from "../model/identifiers.ts";
-import type { Member, ResourceId } from "../model/identifiers.ts";
+import { compareOrdinalIds, sameMember } from "../model/identifiers.ts";
+import type { EffectId, Member, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, InventoryItem, ReleasedMember, ReportInput } from "../model/inputs.ts";
 import { RELEASE } from "../model/version.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
@@ -67,6 +67,12 @@ export class Levels {
     if (!isOnlyBegun || status !== undefined || waits !== undefined) this.#way.submit(level);
   }
 
+  /** Whether a report is on its way to the log that nothing runs after this order, or after a later one. */
+  isReportingStopped(resource: ResourceId, order: EffectId): boolean {
+    const level = this.#reports.get(resource);
+    return isStopped(level) && level?.effect != null && compareOrdinalIds(level.effect, order) >= 0;
+  }
+
   /** Nothing is left of an incarnation of another node: no node needs to wait for it. @returns whether it is news */
   release(released: ReleasedMember): boolean {
     if (!this.#releases.add(released, this.#way.nowMs())) return false;
@@ -80,7 +86,8 @@ export class Levels {
     const again = new Set(this.#way.inventory().map(({ resource }) => resource));
     for (const { resource, generation, effect, state } of lost) {
       if (again.has(resource)) continue;
-      this.#reports.delete(resource);
+      // A report that the resource has stopped is still true, and may already be on its way.
+      if (!isStopped(this.#reports.get(resource))) this.#reports.delete(resource);
       // The inventory shows the outcome of a stop order.
       if (state !== "online" && state !== "onlinePending" && state !== "incoming") continue;
       const why = `its resource monitor stopped: ${reason}`;
@@ -144,4 +151,8 @@ export class Levels {
     const level = this.#reports.get(input.resource);
     if (level !== undefined && JSON.stringify(level) === JSON.stringify(input)) this.#reports.delete(input.resource);
   }
+}
+
+function isStopped(report: ReportInput | undefined): boolean {
+  return report?.state === "failed" || report?.state === "offline";
 }

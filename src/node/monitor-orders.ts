@@ -7,7 +7,7 @@ import {
   stopModeOf,
 } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
-import type { NodeId, ResourceId } from "../model/identifiers.ts";
+import type { EffectId, NodeId, ResourceId } from "../model/identifiers.ts";
 import type { CoreInput, Effect, InventoryItem } from "../model/inputs.ts";
 import type { ResourceRecord } from "../model/objects.ts";
 import { PORT } from "../model/references.ts";
@@ -18,6 +18,8 @@ interface Way {
   nowMs(): number;
   state(): ClusterState;
   inventory(): readonly InventoryItem[];
+  /** Whether a report is on its way to the log that nothing runs after this order. */
+  isReportingStopped(resource: ResourceId, order: EffectId): boolean;
   order(order: MonitorOrder): void;
 }
 
@@ -64,6 +66,13 @@ export class MonitorOrders {
     this.#deferredStarts = [];
   }
 
+  /** Must follow every report of the monitor: a start that waits for a permit may be the repetition of a failed one. */
+  forgetAnsweredStarts(): void {
+    this.#deferredStarts = this.#deferredStarts.filter(
+      ({ resource, effect }) => !this.#way.isReportingStopped(resource.id, effect),
+    );
+  }
+
   carryOut(effect: Effect): void {
     const { id, action, generation, resource, reason, migration } = effect;
     if (action === "online" || action === "receive") return this.#start(effect);
@@ -83,6 +92,9 @@ export class MonitorOrders {
 
   #start(effect: Effect): void {
     const { id, generation, resource, providers, groupName, reason, handover, migration } = effect;
+    // A new monitor would take a repeated order for a new one. The cluster would then read the report of the first
+    // attempt, conclude that nothing runs, and move the role without stopping it (docs/safety.md, rule 14).
+    if (this.#way.isReportingStopped(resource.id, id)) return;
     const type = agentTypeOf(this.#way.state(), resource.type);
     const address = runningAddressOf(this.#way.state(), resource);
     const diskConsent = diskConsentOf(this.#way.state(), resource);

@@ -77,6 +77,7 @@ export class ClusterNode {
       nowMs,
       inventory,
       state: () => this.#machine.state,
+      isReportingStopped: (resource, order) => this.#levels.isReportingStopped(resource, order),
       order: (order) => environment.order(order),
     });
     this.#hold = this.#followHold(nowMs);
@@ -325,6 +326,7 @@ export class ClusterNode {
       );
     if (report.kind !== "state") return;
     this.#levels.report(report);
+    this.#orders.forgetAnsweredStarts();
     this.#replica.flush();
   }
 
@@ -370,6 +372,7 @@ export class ClusterNode {
   /** A monitor died with its resources, so the current state of everything is reported again. */
   onMonitorDied(reason: string, lost: readonly InventoryItem[]): void {
     this.#levels.monitorDied(reason, lost);
+    this.#orders.forgetAnsweredStarts();
     this.#sendLevels();
   }
 

@@ -77,6 +77,7 @@ test("the monitor is given the values of the start, and a rebuilt state learns t
     nowMs: () => 0,
     state: () => driver.state,
     inventory: () => [item],
+    isReportingStopped: () => false,
     order: (one: MonitorOrder) => orders.push(one),
   };
   new MonitorOrders(1, way).followConfiguration(driver.do(newPort));
