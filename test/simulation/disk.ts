@@ -127,6 +127,11 @@ export class SimulatedDisk {
     };
   }
 
+  /** Whether a write has failed since the database was opened. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
   get storeId(): string {
     return this.#state.storeId;
   }

@@ -157,20 +157,37 @@ function recover(world: World, faultsMs: number, hooks: RunHooks): void {
   world.runUntil(faultsMs + SILENCE_MS);
   const stranded = world.waiterForLostMajority();
   if (stranded !== undefined) forceQuorum(world, stranded);
-  const untilMs = untilWholeForAWhile(world, faultsMs);
-  const acknowledged = new Set<number>();
-  for (const slot of world.slots) slot.process!.update(() => acknowledged.add(slot.node));
-  // A change of the view that was on its way may cost a round of fetches.
-  const answeredMs = untilMs + 3_000 + 3 * world.network.fetchDelayMaxMs;
-  world.runUntil(answeredMs);
-  for (const slot of world.slots)
-    if (!acknowledged.has(slot.node)) throw new BrokenInvariant(`node ${slot.node} got no answer in a healthy cluster`);
+  const answeredMs = mustAnswer(world, faultsMs);
   if (hooks.settled !== undefined) {
     world.runUntil(answeredMs + (hooks.settleMs ?? 27_000));
     hooks.settled(world);
     untilWhole(world, world.scheduler.nowMs);
   }
   mustBeEqual(world);
+}
+
+/**
+ * Waits until the cluster is whole, and sends an update to every node.
+ *
+ * A node learns that a lazy write has failed only at its next write, as with the real database, and then leaves. If one
+ * of these updates is that write, the cluster was not healthy yet, and answers can be lost in the change of the view.
+ * Only then is the check repeated, once.
+ *
+ * @returns when the answers were due
+ */
+function mustAnswer(world: World, sinceMs: number, isRepeated = false): number {
+  const untilMs = untilWholeForAWhile(world, sinceMs);
+  const hasFailedWrite = world.slots.some(({ disk }) => disk.hasFailed);
+  if (hasFailedWrite) world.coverage.count("failed lazy write outlasts the faults");
+  const acknowledged = new Set<number>();
+  for (const slot of world.slots) slot.process!.update(() => acknowledged.add(slot.node));
+  // A change of the view that was on its way may cost a round of fetches.
+  const answeredMs = untilMs + 3_000 + 3 * world.network.fetchDelayMaxMs;
+  world.runUntil(answeredMs);
+  const unanswered = world.slots.find(({ node }) => !acknowledged.has(node));
+  if (unanswered === undefined) return answeredMs;
+  if (hasFailedWrite && !isRepeated) return mustAnswer(world, untilMs, true);
+  throw new BrokenInvariant(`node ${unanswered.node} got no answer in a healthy cluster`);
 }
 
 /** A recent update may still be in flight, so several moments are checked. */

@@ -40,6 +40,32 @@ const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: strin
       });
     },
   },
+  "a lazy write fails, and no other write follows until the disk is repaired": {
+    mode: {
+      nodes: 3,
+      witness: null,
+      dynamicQuorum: true,
+      withoutWeight: [],
+      lowerQuorumPriorityNode: 0,
+      takeoverWaitMs: 700,
+    },
+    commands: [],
+    reaches: "failed lazy write outlasts the faults",
+    script(world) {
+      const { scheduler } = world;
+      const { disk } = world.slots[0]!;
+      // After the load has stopped, because any update would reveal the failure at once.
+      const whenCalm = (): void => {
+        if (!world.isCalm) return scheduler.after(100, whenCalm);
+        scheduler.after(1_000, () => {
+          disk.refuses = "full";
+          disk.writeLazily({ metadata: {} });
+        });
+        scheduler.after(1_100, () => (disk.refuses = null));
+      };
+      whenCalm();
+    },
+  },
 };
 
 /** `finds` is a deliberate bug that must fail the scenario: it shows that the scenario still reaches its rule. */
