@@ -3,6 +3,7 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { reportViolation } from "../support/safety.ts";
 import { RUNS } from "./runs.ts";
 import type { Run } from "./runs.ts";
 
@@ -119,7 +120,9 @@ function check(run: Run): Outcome {
     `${number(/(\d+) states, stored/)} states, depth ${number(/depth reached (\d+)/)}, ` +
     `${number(/([\d.]+)\s+total actual memory/).toFixed(0)} MB`;
   const unreached = [...text.matchAll(/\.pml:(\d+), state \d+, "(?!-end-)/g)].map((match) => `${file}:${match[1]}`);
-  return { problem: judge(run, text, errors, signal), summary, unreached };
+  const problem = judge(run, text, errors, signal);
+  if (run.bug === undefined && errors > 0) reportViolation("model", `${run.name}: ${problem}`);
+  return { problem, summary, unreached };
 }
 
 function judge(run: Run, text: string, errors: number, signal: string | null): string | null {

@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { Worker, isMainThread, parentPort, workerData } from "node:worker_threads";
+import { reportViolation } from "../support/safety.ts";
 import { Coverage } from "./coverage.ts";
 import { KINDS } from "./kind.ts";
 import type { Kind } from "./kind.ts";
@@ -80,6 +81,7 @@ function wholeNumber(text: string | undefined): number | undefined {
 function playOne(kind: Kind, seed: number, trace: boolean): void {
   const result = play(kind, seed, trace);
   if (trace) process.stdout.write(`      time who what         detail\n${result.trace}\n`);
+  if (result.error !== null) reportFailure(kind, seed, result.error.message);
   report(kind, [{ ...result, error: result.error === null ? null : result.error.message }], 0);
 }
 
@@ -94,7 +96,7 @@ async function playMany(kind: Kind, from: number, count: number, jobs: number): 
       return new Promise<void>((resolve, reject) => {
         worker.on("message", (message: Message) => {
           messages.push(message);
-          if (message.error !== null) process.stderr.write(`seed ${message.seed}: ${message.error.slice(0, 500)}\n`);
+          if (message.error !== null) reportFailure(kind, message.seed, message.error);
           if (messages.length % 100 === 0) process.stderr.write(`${messages.length} of ${count} seeds played\n`);
         });
         worker.on("error", reject);
@@ -111,6 +113,10 @@ async function playMany(kind: Kind, from: number, count: number, jobs: number): 
     process.stderr.write(`only ${messages.length} of ${count} seeds were played\n`);
     process.exitCode = 1;
   }
+}
+
+function reportFailure(kind: Kind, seed: number, error: string): void {
+  reportViolation("simulation", `${kind}, seed ${seed}: ${error.slice(0, 500)}`);
 }
 
 function report(kind: Kind, messages: readonly Message[], tookMs: number): void {

@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { reportViolation } from "../support/safety.ts";
 
 /** The command of a simulation that runs seeds, one after the other, and deliberate bugs. */
 
@@ -100,6 +101,7 @@ function play<Bug extends string>(
     const options = `--seed ${seed}${shape === undefined ? "" : ` --shape ${shape}`} --trace`;
     if (failed++ === 0) process.stderr.write(`See what happened: node ${file} ${options}\n`);
     process.stderr.write(`seed ${seed}: ${result.error}\n`);
+    if (bug === null) reportViolation("simulation", `${name}, seed ${seed}: ${result.error}`);
   }
   const covered = [...counts].sort((a, b) => (a[0] < b[0] ? -1 : 1)).map(([what, times]) => `${what} ${times}`);
   process.stdout.write(`${covered.join(", ")}\n`);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { checkSafety } from "../support/safety.ts";
 import { createAddress, createProgram } from "./administrator.ts";
 import { playScenario } from "./kinds.ts";
 import type { FixedScenario } from "./kinds.ts";
@@ -93,14 +94,17 @@ for (const [name, scenario] of Object.entries(CLUSTER))
     test(`${kind}: ${name}`, () => {
       for (const seed of SEEDS) {
         const { error, coverage } = playScenario(kind, scenario, seed);
-        assert.equal(error, null, `seed ${seed}: ${error?.message}`);
+        checkSafety("simulation", () => assert.equal(error, null, `${name}, seed ${seed}: ${error?.message}`));
         assert.ok(scenario.reaches in coverage, `seed ${seed} did not reach '${scenario.reaches}'`);
       }
     });
 
 for (const [name, scenario] of Object.entries(BALANCING))
   test(`nlb: ${name}`, () => {
-    for (const seed of SEEDS) assert.equal(runNlbScenario(scenario, seed).error, null);
+    for (const seed of SEEDS) {
+      const { error } = runNlbScenario(scenario, seed);
+      checkSafety("simulation", () => assert.equal(error, null, `${name}, seed ${seed}: ${error}`));
+    }
     const isFound = SEEDS.some((seed) => runNlbScenario(scenario, seed, scenario.finds).error !== null);
     assert.ok(isFound, `the scenario no longer finds '${scenario.finds}'`);
   });

@@ -9,7 +9,8 @@ export const VIOLATION_MARKER = "SAFETY VIOLATION";
 /** Starts the diagnostic of a test that repeats a step by itself, so that the runner can list it. */
 export const RETRY_MARKER = "SECOND ATTEMPT";
 
-export type ViolationKind = "two owners" | "lost write" | "non-linearizable history";
+/** Simulations and models check many invariants, so the detail names the one that is broken. */
+export type ViolationKind = "two owners" | "lost write" | "non-linearizable history" | "simulation" | "model";
 
 const DETAIL_LENGTH_MAX = 2_000;
 

@@ -1,19 +1,28 @@
+import { reportViolation } from "../../support/safety.ts";
 import type { Bug } from "./bugs.ts";
-import { LeaseCluster } from "./cluster.ts";
+import { LeaseCluster, TwoServe } from "./cluster.ts";
 import type { Shape } from "./cluster.ts";
 
 /** A simulated cluster without random faults. Only what a test does to it happens. */
 export class Script extends LeaseCluster {
+  readonly #hasBug: boolean;
+
   /** Starts with all nodes in one view and all roles served. The seed draws clocks, latencies and owners. */
   constructor(seed: number, shape: Shape, bug: Bug | null = null) {
     super(seed, bug, false, shape);
+    this.#hasBug = bug !== null;
     this.delayMaxMs = 4;
     this.form(...this.machines.map((machine) => machine.node));
     this.wait(1_000);
   }
 
   wait(ms: number): void {
-    this.scheduler.runUntil(this.scheduler.nowMs + ms);
+    try {
+      this.scheduler.runUntil(this.scheduler.nowMs + ms);
+    } catch (error) {
+      if (error instanceof TwoServe && !this.#hasBug) reportViolation("simulation", `lease: ${error.message}`);
+      throw error;
+    }
   }
 
   /** These nodes try to form a view, and have the time for it. */
