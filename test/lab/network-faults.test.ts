@@ -93,6 +93,12 @@ const SCENARIOS: readonly Scenario[] = [
     expect: "stays",
   },
   {
+    name: "a firewall closes the lease port of the owner",
+    on: "owner",
+    fault: faults.leasePortBlocked,
+    expect: "stays",
+  },
+  {
     name: "the link of the owner flaps",
     isSampled: true,
     on: "owner",

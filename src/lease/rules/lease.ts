@@ -39,6 +39,8 @@ export class LeaseWorker {
   readonly #heard = new Map<NodeId, { heard: number; echoed: number }>();
   /** By node, under the present terms: the newest own tick that the peer echoed. */
   readonly #echoedByPeer = new Map<NodeId, number>();
+  /** A peer has missed a tick: until then, all of them also take the reliable path. */
+  #missedUntilMs = Number.NEGATIVE_INFINITY;
   #ended = false;
   /** While the cluster is on hold: an armed slot stays open until then; null = for one lease. */
   #heldUntilMs: number | null = null;
@@ -141,10 +143,11 @@ export class LeaseWorker {
   *#say(terms: LeaseTerms, heard: LeaseTick["heard"]): LeaseProgram {
     const nowMs = yield { do: "readClock" };
     this.#pace.sent(nowMs);
+    const isUnanswered = this.#evidenced < this.#number - 2 || nowMs < this.#missedUntilMs;
     yield {
       do: "sendTick",
       tick: { from: this.#self, epoch: terms.epoch, weights: weightsNumber(terms), number: this.#number, heard },
-      care: { isUnanswered: this.#evidenced < this.#number - 2, quietMs: QUIET_TICKS * this.tickMs },
+      care: { isUnanswered, quietMs: QUIET_TICKS * this.tickMs },
     };
   }
 
@@ -163,20 +166,32 @@ export class LeaseWorker {
     if (echo !== undefined && echo[1] <= this.#number)
       this.#echoedByPeer.set(node, Math.max(this.#echoedByPeer.get(node) ?? 0, echo[1]));
     yield* this.#confirm();
-    if (isNew) yield* this.#reply(terms, known === undefined);
+    if (isNew) yield* this.#reply(terms, node, known === undefined);
   }
 
   /**
    * A message that repeats the last tick's number is a duplicate of that tick with newer echoes, and is not answered.
    */
-  *#reply(terms: LeaseTerms, isFirst: boolean): LeaseProgram {
+  *#reply(terms: LeaseTerms, node: NodeId, isFirst: boolean): LeaseProgram {
     const nowMs = yield { do: "readClock" };
+    if (!isFirst && this.#hasMissed(node, nowMs)) this.#missedUntilMs = nowMs + RELIABLE_TICKS * this.tickMs;
     const answer = this.#pace.answer(nowMs, this.tickMs, isFirst);
     // A node that always answers with a tick has no beat.
     if (answer === "nothing" || !(yield* this.#goesOn(nowMs))) return;
     if (answer === "tick") return yield* this.#round(terms);
     const heard = yield* this.#echoes(terms);
     if (heard.length > 0) yield* this.#say(terms, heard);
+  }
+
+  /**
+   * Whether a peer that has just sent a tick lacks one that should have reached it. Nothing else reveals a loss in this
+   * direction only: the peer is not quiet, and the other members provide the evidence.
+   */
+  #hasMissed(node: NodeId, nowMs: number): boolean {
+    const lacked = Math.max((this.#echoedByPeer.get(node) ?? 0) + 1, this.#firstOfTerms);
+    if (lacked > this.#number) return false;
+    if (lacked <= this.#number - GATE_SLOTS) return true;
+    return nowMs - this.#armedAtMs[lacked % GATE_SLOTS]! >= UNDER_WAY_TICKS * this.tickMs;
   }
 
   /** From the main thread: ACTIVE was delivered, WEIGHTS was appended, or is known to be committed. */
@@ -303,6 +318,10 @@ export class LeaseWorker {
 
 /** In units of P: every node answers the ticks of the nodes that tick most often. */
 const QUIET_TICKS = 2.5;
+/** In units of P: two ticks may cross for so long. It is less than one, after which an unanswered owner ticks again. */
+const UNDER_WAY_TICKS = 0.75;
+/** In units of P. Each return to the cheap path alone costs a peer that still misses ticks a part of its lease. */
+const RELIABLE_TICKS = 16 * GATE_SLOTS;
 /** In whole steps, so that the kernel gets the same value for a while; the others wait longer than that. */
 const HELD_STEP_MS = 10_000;
 

@@ -88,7 +88,7 @@ export function weightsNumber(terms: LeaseTerms): number {
 
 /** Hints for a channel that has both a cheap and a reliable path. */
 export interface TickCare {
-  /** There is no evidence for the last ones. */
+  /** There is no evidence for the last ticks, or a peer has recently missed one. */
   readonly isUnanswered: boolean;
   /** In a healthy cluster, messages from each member arrive more often than this. */
   readonly quietMs: number;

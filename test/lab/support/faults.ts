@@ -118,18 +118,25 @@ export const gateFlushed: Fault = async (scene, name) => {
   return null;
 };
 
-/** A firewall that was written before there were datagrams: updates of the database go with corosync alone. */
-export const datagramsBlocked: Fault = async (scene, name) => {
-  const host = scene.lab.host(name);
-  await host.run([
-    "nft",
-    "add table inet firewall; add chain inet firewall input { type filter hook input priority 0; }; add rule " +
-      "inet firewall input udp dport 3344 drop",
-  ]);
-  return async () => {
-    await host.run(["nft", "delete", "table", "inet", "firewall"]);
+const portBlocked =
+  (port: number): Fault =>
+  async (scene, name) => {
+    const host = scene.lab.host(name);
+    await host.run([
+      "nft",
+      "add table inet firewall; add chain inet firewall input { type filter hook input priority 0; }; add rule " +
+        `inet firewall input udp dport ${port} drop`,
+    ]);
+    return async () => {
+      await host.run(["nft", "delete", "table", "inet", "firewall"]);
+    };
   };
-};
+
+/** A firewall that was written before there were datagrams: updates of the database go with corosync alone. */
+export const datagramsBlocked = portBlocked(3344);
+
+/** The node still sends its lease ticks as datagrams, but receives none. */
+export const leasePortBlocked = portBlocked(3345);
 
 /** What the node itself does to its adapter in the first network, or happens to it there. */
 const local =
