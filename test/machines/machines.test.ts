@@ -155,7 +155,8 @@ async function fullDisk(site: MachineSite): Promise<void> {
     assert.equal(await writing, "0");
     assert.deepEqual([await trial.owner(), await guest.bootId()], [owner, bootId]);
     assert.deepEqual(await trial.events("ResourceFailed"), []);
-    assert.equal((await trial.events("ResourceWarning")).length, 1);
+    const warnings = await trial.events("ResourceWarning");
+    assert.equal(warnings.length, 1, warnings.join("\n"));
   });
 }
 

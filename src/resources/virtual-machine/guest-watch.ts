@@ -8,6 +8,8 @@ import type { QemuProcess } from "./qemu-process.ts";
 
 /** QEMU does not answer while it takes a snapshot, or flushes to a volume that is paused. */
 const SILENCE_LIMIT_MS = 120_000;
+/** QEMU reports "running" until a repeated write fails again. A guest that runs for this long has found space. */
+const SPACE_CONFIRMED_MS = 30_000;
 /** The states in which a guest has failed. */
 const FAILURES: Readonly<Record<string, string>> = {
   "guest-panicked": "the guest's kernel has panicked",
@@ -34,7 +36,8 @@ export class GuestWatch {
   #hasHeartbeat = false;
   #isClockBehind = false;
   #diskError = { disk: "", reason: "", isFull: false };
-  #isWaitingForSpace = false;
+  /** When the guest was last found paused by a full disk; null = never, or the disk has space again. */
+  #diskFullAtMs: number | null = null;
   #serviceProblem: string | null = null;
   #hasWarnedOfServices = false;
   /** The guest has failed. It is neither saved nor asked to shut down. */
@@ -115,9 +118,8 @@ export class GuestWatch {
       return context.requestOffline();
     }
     if (state !== "running") return;
-    if (this.#isWaitingForSpace && isPoll) {
-      this.#isWaitingForSpace = false;
-      this.#isClockBehind = true;
+    if (this.#diskFullAtMs !== null && monotonicMs() - this.#diskFullAtMs >= SPACE_CONFIRMED_MS) {
+      this.#diskFullAtMs = null;
       context.log("the guest continues: its disk has space again");
     }
     void this.#askAgent();
@@ -127,13 +129,14 @@ export class GuestWatch {
   #judgeDiskError(isPoll: boolean): void {
     const { disk, reason, isFull } = this.#diskError;
     if (!isFull) return this.#fail(`the guest's disk '${disk}' has failed: ${reason}`);
-    if (!this.#isWaitingForSpace) {
+    if (this.#diskFullAtMs === null) {
       const source = this.#qemu.spec.disks.find(({ name }) => name === disk)?.source ?? disk;
       this.#context.warn(
         `the guest is paused because the storage of ${source} is full; it continues when there is space`,
       );
     }
-    this.#isWaitingForSpace = true;
+    this.#diskFullAtMs = monotonicMs();
+    this.#isClockBehind = true;
     if (isPoll) this.#qemu.qmp.execute("cont").catch(() => undefined);
   }
 

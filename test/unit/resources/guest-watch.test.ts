@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { setImmediate as settled } from "node:timers/promises";
+import type { ResourceContext } from "../../../src/monitor/resource-type.ts";
+import { AGENT_DEVICE } from "../../../src/qemu/arguments.ts";
+import { GuestAgent } from "../../../src/qemu/guest-agent.ts";
+import type { QmpListener } from "../../../src/qemu/qmp.ts";
+import { GuestWatch } from "../../../src/resources/virtual-machine/guest-watch.ts";
+import type { QemuProcess } from "../../../src/resources/virtual-machine/qemu-process.ts";
+
+/** A watched guest whose QEMU, like the real one, reports "running" from `cont` until the repeated write fails. */
+async function watchedGuest(t: TestContext) {
+  const seen = { warnings: 0, recoveries: 0, retries: 0, clockSettings: 0 };
+  let [status, seconds] = ["running", 0];
+  let emit: QmpListener;
+  const agent = { ping: async () => true, setTime: async () => void seen.clockSettings++ };
+  t.mock.method(GuestAgent, "connect", async () => agent);
+  t.mock.method(process, "hrtime", () => [seconds, 0]);
+  const qmp = {
+    onEvent: (listener: QmpListener) => (emit = listener),
+    async execute(command: string): Promise<unknown> {
+      if (command === "query-chardev") return [{ label: AGENT_DEVICE, "frontend-open": true }];
+      if (command === "cont") [status, seen.retries] = ["running", seen.retries + 1];
+      return { status };
+    },
+  };
+  const qemu = { qmp, spec: { uuid: "", disks: [] }, exited: new Promise(() => {}) };
+  const context = {
+    values: {},
+    warn: () => seen.warnings++,
+    log: (line: string) => (seen.recoveries += Number(line.includes("has space again"))),
+    setStatus: () => {},
+    signalFailure: assert.fail,
+  };
+  const watch = await GuestWatch.open(context as unknown as ResourceContext, qemu as unknown as QemuProcess);
+  watch.activate(false);
+  await settled();
+  return {
+    seen,
+    async failWrite(): Promise<void> {
+      status = "io-error";
+      emit("BLOCK_IO_ERROR", { "node-name": "disk0", nospace: true, reason: "No space left on device" });
+      emit("STOP", {});
+      await settled();
+    },
+    /** Polls once a second. */
+    async poll(count: number): Promise<void> {
+      for (let done = 0; done < count; done++) {
+        seconds++;
+        watch.check(false);
+        await settled();
+      }
+    },
+  };
+}
+
+test("a disk that stays full is reported once, even if each repeated write takes several polls to fail", async (t) => {
+  const { seen, failWrite, poll } = await watchedGuest(t);
+  for (let round = 0; round < 20; round++) {
+    await failWrite();
+    await poll(3);
+  }
+  assert.deepEqual([seen.warnings, seen.recoveries, seen.retries], [1, 0, 20]);
+});
+
+test("a guest whose disk has space again gets the time at once, and a later full disk is reported", async (t) => {
+  const { seen, failWrite, poll } = await watchedGuest(t);
+  await failWrite();
+  await poll(2);
+  assert.equal(seen.clockSettings, 1);
+  await poll(60);
+  assert.deepEqual(seen, { warnings: 1, recoveries: 1, retries: 1, clockSettings: 1 });
+  await failWrite();
+  assert.equal(seen.warnings, 2);
+});
