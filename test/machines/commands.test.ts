@@ -17,6 +17,8 @@ const [FIRST, SECOND] = HOSTS as unknown as [string, string];
 const ADDRESS = "10.79.0.150";
 const KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIExample admin@example";
 const SECTORS_PER_MIB = 2_048;
+/** No node fails in these tests, and Ceph and emulated guests can delay a node for longer than the standard token. */
+const PROFILE = "slow";
 
 /** The options that boot the test guest. */
 async function guestWords(): Promise<string[]> {
@@ -219,7 +221,7 @@ async function libvirt(site: MachineSite, name: string): Promise<void> {
 }
 
 test("muster vm", { timeout: 1_500_000 }, (t) =>
-  MachineSite.with({}, async (site) => {
+  MachineSite.with({ profile: PROFILE }, async (site) => {
     const { guest, vm, show } = helpers(site);
     const { shared } = site;
     const first = site.lab.host(FIRST);
@@ -272,7 +274,7 @@ test("muster vm", { timeout: 1_500_000 }, (t) =>
 );
 
 test("muster vm on a cluster disk", { timeout: 900_000 }, () =>
-  MachineSite.with({ hasCeph: false }, async (site) => {
+  MachineSite.with({ hasCeph: false, profile: PROFILE }, async (site) => {
     const { vm, refusal, show } = helpers(site);
     const disk = new SharedDisk(`${site.shared}/disk`);
     try {

@@ -24,28 +24,22 @@ export class GuestClient {
   /** A process whose input and output are one TCP connection. It exits when the connection closes. */
   connect(port: number): ChildProcess {
     const script = `exec 3<>/dev/tcp/${this.address}/${port}; cat <&0 >&3 & exec cat <&3`;
-    const child = this.#client.spawn(["bash", "-c", script], { stdio: ["pipe", "pipe", "ignore"] });
+    const child = this.#client.spawn(["bash", "-c", script], { stdio: "pipe" });
     child.stdin!.on("error", () => undefined);
     return child;
   }
 
   /** @returns the output of a shell script; null = the guest has not finished it within the time */
   async attempt(script: string, limitMs = RUN_LIMIT_MS): Promise<string | null> {
-    const child = this.connect(GUEST_PORTS.shell);
-    const timer = setTimeout(() => child.kill("SIGKILL"), limitMs);
-    child.stdin!.write(`exec 2>&1\n${script}\necho; echo ${END}; exit\n`);
-    let output = "";
-    child.stdout!.setEncoding("utf8");
-    for await (const text of child.stdout!) if ((output += text).includes(END)) break;
-    clearTimeout(timer);
-    child.stdin!.destroy();
-    child.kill("SIGKILL");
-    return output.includes(END) ? output.slice(0, output.indexOf(END)).trim() : null;
+    return resultOf((await this.#exchange(script, limitMs)).output);
   }
 
   /** As {@link attempt}, but the guest must answer. */
   async run(script: string): Promise<string> {
-    return (await this.attempt(script)) ?? assert.fail(`the guest ${this.address} did not finish: ${script}`);
+    const startMs = monotonicMs();
+    const { output, errors } = await this.#exchange(script, RUN_LIMIT_MS);
+    const details = JSON.stringify({ afterMs: Math.round(monotonicMs() - startMs), output, errors });
+    return resultOf(output) ?? assert.fail(`the guest ${this.address} did not finish: ${script}\n${details}`);
   }
 
   async untilReady(): Promise<void> {
@@ -56,6 +50,26 @@ export class GuestClient {
   bootId(): Promise<string> {
     return this.run("cat /proc/sys/kernel/random/boot_id");
   }
+
+  /** @returns what the guest has sent, and the errors of the connection */
+  async #exchange(script: string, limitMs: number): Promise<{ output: string; errors: string }> {
+    const child = this.connect(GUEST_PORTS.shell);
+    const timer = setTimeout(() => child.kill("SIGKILL"), limitMs);
+    child.stdin!.write(`exec 2>&1\n${script}\necho; echo ${END}; exit\n`);
+    let [output, errors] = ["", ""];
+    child.stderr!.on("data", (text) => (errors += text));
+    child.stdout!.setEncoding("utf8");
+    for await (const text of child.stdout!) if ((output += text).includes(END)) break;
+    clearTimeout(timer);
+    child.stdin!.destroy();
+    child.kill("SIGKILL");
+    return { output, errors };
+  }
+}
+
+/** @returns null = the script has not finished */
+function resultOf(output: string): string | null {
+  return output.includes(END) ? output.slice(0, output.indexOf(END)).trim() : null;
 }
 
 /** Has the guest store numbered lines, one at a time, over one TCP connection. */
