@@ -94,6 +94,8 @@ async function underLoad(context: TestContext, scene: Scene, installed: Installe
   const { old, next } = releases;
   const workload = scene.workload();
   workload.start();
+  // The role is online when its program has started, which is before that listens. No request may fail from here on.
+  await scene.untilServed({ sinceMs: 0 });
   const rolling = new Rolling(scene, installed);
   try {
     await rolling.install("n1", next);
