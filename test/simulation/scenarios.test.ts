@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { LINEAGE_KEY } from "../../src/node/recovery.ts";
 import { checkSafety } from "../support/safety.ts";
 import { createAddress, createProgram } from "./administrator.ts";
+import { loseCopy, restoreOld } from "./copies.ts";
+import { forceQuorum } from "./faults.ts";
 import { playScenario } from "./kinds.ts";
 import type { FixedScenario } from "./kinds.ts";
 import type { Bug } from "./nlb/bugs.ts";
@@ -14,6 +17,15 @@ import type { NlbWorld } from "./nlb/world.ts";
 
 /** They vary clocks and latencies only. A scenario must pass with any seed. */
 const SEEDS = [1, 2, 3];
+
+const THREE_NODES: FixedScenario["mode"] = {
+  nodes: 3,
+  witness: null,
+  dynamicQuorum: true,
+  withoutWeight: [],
+  lowerQuorumPriorityNode: 0,
+  takeoverWaitMs: 700,
+};
 
 /** `reaches` is a rule in the simulator's coverage: it shows that the scenario still does what its name claims. */
 const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: string }>> = {
@@ -42,14 +54,7 @@ const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: strin
     },
   },
   "a lazy write fails, and no other write follows until the disk is repaired": {
-    mode: {
-      nodes: 3,
-      witness: null,
-      dynamicQuorum: true,
-      withoutWeight: [],
-      lowerQuorumPriorityNode: 0,
-      takeoverWaitMs: 700,
-    },
+    mode: THREE_NODES,
     commands: [],
     reaches: "failed lazy write outlasts the faults",
     script(world) {
@@ -65,6 +70,49 @@ const CLUSTER: Readonly<Record<string, FixedScenario & { readonly reaches: strin
         scheduler.after(1_100, () => (disk.refuses = null));
       };
       whenCalm();
+    },
+  },
+  "the forced node's copy is the only one, while the others know newer votes": {
+    mode: { ...THREE_NODES, nodes: 5 },
+    commands: [],
+    reaches: "only copy of a forced start is kept",
+    script(world) {
+      const { scheduler, network, slots } = world;
+      const forced = slots[0]!;
+      scheduler.after(2_000, () => {
+        for (const { node } of slots.slice(1)) {
+          network.cut(forced.node, node);
+          network.cut(node, forced.node);
+        }
+      });
+      // The others change the votes more often than the forced start does.
+      for (const [position, slot] of slots.slice(2).entries())
+        scheduler.after(3_500 + position * 1_500, () => {
+          world.crash(slot);
+          scheduler.after(700, () => world.start(slot));
+        });
+      scheduler.after(9_000, () => forceQuorum(world, forced));
+      scheduler.after(11_500, () => loseCopy(world, forced));
+    },
+  },
+  "the forced node's copy is the only one, and the node has not become active": {
+    mode: THREE_NODES,
+    commands: [],
+    reaches: "only copy of a forced start is kept",
+    script(world) {
+      const { scheduler, slots } = world;
+      const forced = slots[0]!;
+      const restore = (): void => {
+        if (!(LINEAGE_KEY in forced.disk.durable.metadata)) return scheduler.after(0.01, restore);
+        world.crash(forced);
+        // Keeps the node down until the backup is restored.
+        forced.disk.refuses = "errors";
+        restoreOld(world, forced);
+      };
+      scheduler.after(3_000, () => {
+        forceQuorum(world, forced);
+        restore();
+      });
     },
   },
 };

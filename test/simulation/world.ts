@@ -550,9 +550,22 @@ export class World {
     const others = this.slots.filter((other) => other !== slot && !other.lostCopy);
     const kept = others.map((other) => ({ node: other.node, store: other.disk.storeId }));
     if (others.length === 0) return false;
+    if (this.#holdsForcedStartAlone(slot, others)) {
+      this.coverage.count("only copy of a forced start is kept");
+      return false;
+    }
     // Who does not know new votes to be committed needs a quorum under the old ones too.
     const known = Math.min(...others.map((other) => knownVotes(other)));
     return [...this.#votes].every(([version, weights]) => version < known || isQuorum([weights], kept));
+  }
+
+  /**
+   * A forced node has the only vote until another node joins it (rule 13). `#votes` cannot show that: it has the forced
+   * votes only once the node is active, and versions from before the forced start are not comparable with them.
+   */
+  #holdsForcedStartAlone(slot: Slot, others: readonly Slot[]): boolean {
+    const lineage = lineageOf(slot.disk.durable);
+    return lineage > this.lineage || others.every((other) => lineageOf(other.disk.durable) < lineage);
   }
 
   #tick(slot: Slot, member: Member): void {
