@@ -66,7 +66,8 @@ export function whyWaiting(
   { reason, waitingFor }: Extract<LogStatus, { readonly phase: "waiting" }>,
   nameOf: (node: NodeId) => string,
 ): string {
-  return `${reason ?? "not enough nodes for a majority"}, waiting for ${waitingFor.map(nameOf).join(", ")}`;
+  const why = reason ?? "not enough nodes for a majority";
+  return waitingFor.length === 0 ? why : `${why}, waiting for ${waitingFor.map(nameOf).join(", ")}`;
 }
 
 /** Names of the roles that run on this node, if they stop without a majority: on hold they do not. */
