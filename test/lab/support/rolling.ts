@@ -60,6 +60,8 @@ export class Rolling {
   async install(name: string, release: string): Promise<void> {
     const { cluster } = this.#scene;
     const api = cluster.api(name);
+    // `judge` counts the generations that this client saw, and it may be slower to start than the first drain.
+    await cluster.until("the role has answered the client", async () => this.#client.lastReply !== null);
     const [fromMs, isOwner] = [nowMs(), (await this.#scene.owner()) === name];
     await api.send("POST", `/v1/nodes/${name}/pause`, { body: { drain: true } });
     await cluster.until(`${name} is drained`, async () =>
