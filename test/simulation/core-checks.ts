@@ -284,6 +284,8 @@ export class CoreChecks {
     const timeoutS = Number(state.tables.cluster.get("-")?.properties["GroupDependencyTimeout"] ?? 600);
     const nowMs = state.tables.position.get("-")!.clusterTimeMs;
     if (nowMs >= (before.gateSinceMs ?? nowMs) + 1_000 * timeoutS) return;
+    // A role that was found running has had its turn. On hold, its gate opens only at the release.
+    if (resourcesOf(state, group).some(({ id }) => state.tables.resourceRuntime.get(id)?.state === "Online")) return;
     for (const name of providersOf(state, group))
       throw new BrokenInvariant(`${place}: '${group.name}' is started before '${name}' is online`);
   }

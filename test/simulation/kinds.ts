@@ -40,8 +40,8 @@ export interface FixedScenario {
   readonly mode: QuorumMode;
   /** Configure a whole cluster at its start: roles, the witness. The log alone ignores them. */
   readonly commands: readonly Command[];
-  /** Schedules the faults, within the first 12 s. */
-  script(world: World): void;
+  /** Schedules the faults, within the first 12 s. The log alone has no `cluster`. */
+  script(world: World, cluster?: SimulatedCluster): void;
 }
 
 /** Runs it with the load and the checks of a random run. The seed draws only clocks, latencies and load. */
@@ -67,5 +67,8 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
     factory: (world: World) => clusterOf(world).factory(),
   };
   const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
-  return runSeed(options, trace, CLUSTER_FAULTS_MS, { ...hooks, script });
+  return runSeed(options, trace, CLUSTER_FAULTS_MS, {
+    ...hooks,
+    script: script && ((world) => script(world, clusterOf(world))),
+  });
 }

@@ -147,6 +147,42 @@ for (const [name, scenario] of Object.entries(CLUSTER))
       }
     });
 
+test("cluster: a role that kept running during a hold does not wait for its start order again", () => {
+  const scenario: FixedScenario = {
+    mode: THREE_NODES,
+    commands: [
+      { verb: "group.create", name: "provider" },
+      { verb: "group.create", name: "mail" },
+      createAddress("mail"),
+      { ...createAddress("batch"), group: "mail" },
+      { ...createProgram("mail", {}), dependency: "" },
+      { verb: "group.online", group: "mail" },
+      { verb: "group.set", group: "mail", startsAfter: ["provider"] },
+      { verb: "cluster.hold" },
+    ],
+    script(world, cluster) {
+      const { scheduler, slots } = world;
+      scheduler.after(6_000, () => {
+        for (const monitor of cluster!.monitors.values()) monitor.failOne();
+      });
+      // All services leave, which loses the run-time state. On hold, their resources keep running.
+      scheduler.after(7_000, () => {
+        for (const { disk } of slots) disk.refuses = "errors";
+      });
+      scheduler.after(8_000, () => {
+        for (const slot of slots) {
+          slot.disk.refuses = null;
+          world.start(slot);
+        }
+      });
+    },
+  };
+  for (const seed of SEEDS) {
+    const { error } = playScenario("cluster", scenario, seed);
+    checkSafety("simulation", () => assert.equal(error, null, `seed ${seed}: ${error?.message}`));
+  }
+});
+
 for (const [name, scenario] of Object.entries(BALANCING))
   test(`nlb: ${name}`, () => {
     for (const seed of SEEDS) {
