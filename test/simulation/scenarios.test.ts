@@ -148,6 +148,7 @@ for (const [name, scenario] of Object.entries(CLUSTER))
     });
 
 test("cluster: a role that kept running during a hold does not wait for its start order again", () => {
+  let isReached = false;
   const scenario: FixedScenario = {
     mode: THREE_NODES,
     commands: [
@@ -175,12 +176,20 @@ test("cluster: a role that kept running during a hold does not wait for its star
           world.start(slot);
         }
       });
+      scheduler.after(11_900, () => {
+        const { groupRuntime, resourceRuntime, resources } = cluster!.nodes.get(1)!.machine.state.tables;
+        const ids = resources.keys();
+        const online = ids.filter((id) => resourceRuntime.get(id)?.state === "Online");
+        const isWaiting = online.some((id) => groupRuntime.get(resources.get(id)!.group)?.startGate === "waiting");
+        isReached ||= isWaiting && online.length < ids.length;
+      });
     },
   };
   for (const seed of SEEDS) {
     const { error } = playScenario("cluster", scenario, seed);
     checkSafety("simulation", () => assert.equal(error, null, `seed ${seed}: ${error?.message}`));
   }
+  assert.ok(isReached, "no seed left the role partly online behind a closed start gate");
 });
 
 for (const [name, scenario] of Object.entries(BALANCING))
