@@ -92,6 +92,8 @@ export function tryActivate(state: LogState): void {
   state.installing = null;
   state.proposeAtMs = null;
   state.suspects = [];
+  state.overdueMs.clear();
+  state.awaitedMs.clear();
   state.diverged.clear();
   for (const [node, { member }] of state.departures)
     if (!includes(install.members, member)) state.departures.delete(node);

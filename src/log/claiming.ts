@@ -10,7 +10,7 @@ export function onClaimed(state: LogState, epoch: number, outcome: ClaimOutcome)
   // Another event has intervened: a claim won for this epoch is never used for another.
   if (ballot === null || ballot.epoch !== epoch || ballot.claiming === null) return;
   const { claiming } = ballot;
-  const retryMs = state.options.claimRetryMs;
+  const { claimRetryMs: retryMs, silenceMs } = state.options;
   switch (outcome.kind) {
     case "won":
       return claiming.install(claiming.voters);
@@ -21,8 +21,13 @@ export function onClaimed(state: LogState, epoch: number, outcome: ClaimOutcome)
       return startForming(state, "the witness has seen a later attempt");
     case "refused":
       return claiming.wait(`the witness refused: ${outcome.reason}`, retryMs);
-    case "failed":
-      return claiming.wait(`the witness cannot vote: ${outcome.reason}`, retryMs);
+    case "deferred":
+      return claiming.wait("a node that may run roles is still heard, and asks the witness first", silenceMs);
+    case "failed": {
+      // While the permit lasts, another attempt can still save the roles.
+      const isUrgent = state.clock.nowMs < state.permitUntilMs;
+      return claiming.wait(`the witness cannot vote: ${outcome.reason}`, isUrgent ? silenceMs : retryMs);
+    }
   }
 }
 

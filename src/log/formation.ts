@@ -6,7 +6,15 @@ import { tryActivate } from "./activation.ts";
 import { claimingTick } from "./claiming.ts";
 import { decide, mayGoOn, whoMissedAView } from "./decision.ts";
 import { forcedTick } from "./forced.ts";
-import { isForcing, fetchesWhatItLacks, postponeProposal, propose, sayHow, startForming } from "./proposing.ts";
+import {
+  isForcing,
+  fetchesWhatItLacks,
+  noteOverdue,
+  postponeProposal,
+  propose,
+  sayHow,
+  startForming,
+} from "./proposing.ts";
 import type { Ballot, Installing, LogState } from "./state.ts";
 import {
   assertRule,
@@ -21,6 +29,7 @@ import {
   send,
   setStatus,
 } from "./state.ts";
+import { timesOf } from "./times.ts";
 import type { FetchedLog, Install, LogMessage, MemberState, RuntimePosition } from "./types.ts";
 
 /**
@@ -36,6 +45,8 @@ export const WHOLE_COPY = -1;
 
 /** The engine's membership changed or was created again. */
 export function onMembers(state: LogState, members: readonly Member[]): void {
+  // Another incarnation of a node starts with its whole time.
+  for (const member of members) if (!includes(state.engineMembers, member)) state.awaitedMs.delete(member.node);
   state.engineMembers = members;
   state.suspects = state.suspects.filter((member) => includes(members, member));
   startForming(state, "the membership changed");
@@ -52,6 +63,7 @@ export function onPropose(state: LogState, from: Member, message: Extract<LogMes
   state.promised = message.epoch;
   state.early = [];
   if (state.ballot !== null && state.ballot.epoch < message.epoch) state.ballot = null;
+  noteOverdue(state);
   endEpoch(state, `node ${from.node} forms a view`);
   state.proposeAtMs = state.clock.nowMs + (rank(state) + 4) * silenceMs;
   persist(state, { promised: message.epoch }, () => {
@@ -96,11 +108,13 @@ export function onRefuse(state: LogState, message: Extract<LogMessage, { kind: "
 
 export function onState(state: LogState, message: Extract<LogMessage, { kind: "state" }>): void {
   const ballot = state.ballot;
+  state.awaitedMs.delete(message.state.member.node);
   if (ballot === null || ballot.epoch !== message.epoch || !sameMember(message.to, state.options.self)) return;
   ballot.states.set(message.state.member.node, message.state);
   if (leaveOutWhoMissed(state, ballot)) return;
-  if (ballot.members.every((member) => ballot.states.has(member.node))) decide(state, [...ballot.states.values()]);
-  else leaveOutSilent(state);
+  const states = [...ballot.states.values()];
+  if (ballot.members.every((member) => ballot.states.has(member.node))) decide(state, states);
+  else ballot.sufficientSinceMs = mayGoOn(states) ? (ballot.sufficientSinceMs ?? state.clock.nowMs) : null;
 }
 
 /**
@@ -118,16 +132,30 @@ function leaveOutWhoMissed(state: LogState, ballot: Ballot): boolean {
   return missed.length > 0;
 }
 
-/** Rule 3: once T has passed, the silent are left out, provided that the others can continue without them. */
-export function leaveOutSilent(state: LogState): void {
-  const ballot = state.ballot;
-  if (ballot === null || state.clock.nowMs < ballot.deadlineMs) return;
-  const states = [...ballot.states.values()];
-  if (states.length === ballot.members.length || !mayGoOn(states)) return;
-  propose(
-    state,
-    ballot.members.filter((member) => ballot.states.has(member.node)),
-  );
+/**
+ * Rule 3: the silent are left out, provided that the others can continue without them. A member of the last view may
+ * run roles, so it gets the whole detection time. Only time counts in which this node ran and the others had answered:
+ * before that, the engine may have delivered nothing.
+ */
+function leaveOutSilent(state: LogState): void {
+  const { ballot, clock, options, awaitedMs, overdueMs } = state;
+  if (ballot === null || ballot.sufficientSinceMs === null || ballot.claiming !== null) return;
+  const passedMs = Math.min(state.sinceTickMs, clock.nowMs - ballot.sufficientSinceMs, options.silenceMs / 2);
+  const lastMembers = [...state.lastMembers, ...[...ballot.states.values()].flatMap((one) => one.acceptedMembers)];
+  const limitMs = (member: Member): number =>
+    includes(lastMembers, member)
+      ? Math.max(options.silenceMs, timesOf(state).detectionMs - (overdueMs.get(member.node) ?? 0))
+      : options.silenceMs;
+  const silent = ballot.members.filter(({ node }) => !ballot.states.has(node));
+  for (const { node } of silent) awaitedMs.set(node, (awaitedMs.get(node) ?? 0) + passedMs);
+  if (silent.every((member) => awaitedMs.get(member.node)! >= limitMs(member)))
+    propose(
+      state,
+      ballot.members.filter(({ node }) => ballot.states.has(node)),
+    );
+  // The others must not propose meanwhile. They are as patient as with a witness, which release 0.4 understands too.
+  else if (clock.nowMs - ballot.sufficientSinceMs >= options.silenceMs)
+    send(state, { kind: "present", epoch: ballot.epoch, state: "claiming", leftOut: [] });
 }
 
 export function onWaiting(state: LogState, message: Extract<LogMessage, { kind: "waiting" }>): void {

@@ -92,6 +92,7 @@ function weightsVersion(state: LogState): number {
 
 /** A member that was thought lost is not: outside a view it is asked again. */
 export function onHeard(state: LogState, from: Member): void {
+  state.overdueMs.delete(from.node);
   if (state.view !== null || !includes(state.suspects, from)) return;
   state.suspects = state.suspects.filter((member) => !sameMember(member, from));
   if (state.status.phase === "waiting" || state.ballot !== null)
@@ -173,7 +174,10 @@ function gatherEvidence(state: LogState, view: View): void {
   if (number === view.evidence) return;
   view.evidence = number;
   const armedAtMs = view.armedAtMs.get(number);
-  if (armedAtMs !== undefined) state.effects.push({ kind: "permit", untilMs: armedAtMs + timesOf(state).permitMs });
+  if (armedAtMs !== undefined) {
+    state.permitUntilMs = armedAtMs + timesOf(state).permitMs;
+    state.effects.push({ kind: "permit", untilMs: state.permitUntilMs });
+  }
   finishReads(state, view);
 }
 

@@ -13,6 +13,7 @@ export const NEWCOMER_PATIENCE_MS = 60_000;
 /** Closes the epoch; the lowest candidate proposes at once, the others when no other node did. */
 export function startForming(state: LogState, reason: string): void {
   const tookPart = state.view !== null || state.installing !== null;
+  noteOverdue(state);
   endEpoch(state, reason);
   state.ballot = null;
   state.refused = false;
@@ -23,8 +24,18 @@ export function startForming(state: LogState, reason: string): void {
   if (tookPart && rank(state) > 0) sayHow(state, "over");
 }
 
+/** Before a view closes: the silence of a member so far counts towards its detection. */
+export function noteOverdue(state: LogState): void {
+  const { view, clock } = state;
+  const { tickMs } = timesOf(state);
+  // A node that was itself paused cannot judge the silence of others.
+  if (view === null || clock.nowMs - (state.lastTickMs ?? clock.nowMs) > 2 * tickMs) return;
+  for (const [node, heardAtMs] of view.heardAtMs)
+    state.overdueMs.set(node, Math.max(0, clock.nowMs - heardAtMs - tickMs));
+}
+
 export function propose(state: LogState, members: readonly Member[]): void {
-  const { self, silenceMs } = state.options;
+  const { self } = state.options;
   if (!includes(members, self)) return;
   const epoch = Math.max(state.promised, state.highestSeen) + 1;
   state.highestSeen = epoch;
@@ -34,7 +45,7 @@ export function propose(state: LogState, members: readonly Member[]): void {
     members,
     leftOut,
     states: new Map(),
-    deadlineMs: state.clock.nowMs + silenceMs,
+    sufficientSinceMs: null,
     claiming: null,
   };
   state.proposeAtMs = null;

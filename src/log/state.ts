@@ -56,6 +56,12 @@ export interface LogState {
   early: { readonly from: Member; readonly message: LogMessage }[];
   /** Members of the last view whose ticks stayed away. */
   suspects: Member[];
+  /** By node: how late its next tick was when the last view closed, if nothing has come from it since. */
+  readonly overdueMs: Map<NodeId, number>;
+  /** By node: how long this node has waited for its STATE while the others could continue. Spans ballots. */
+  readonly awaitedMs: Map<NodeId, number>;
+  /** The end of the newest permit. */
+  permitUntilMs: number;
   /** Members of the last view that reported a divergence before they left. */
   readonly diverged: Map<NodeId, Divergence>;
   /** Members that announced why they leave, until a view has reported it. */
@@ -94,7 +100,8 @@ export interface Ballot {
   readonly members: readonly Member[];
   readonly leftOut: readonly Member[];
   readonly states: Map<NodeId, MemberState>;
-  readonly deadlineMs: number;
+  /** Since when those that have answered could continue without the others; null = they cannot. */
+  sufficientSinceMs: number | null;
   /** All have answered, and the witness was asked. */
   claiming: {
     readonly sinceMs: number;
@@ -214,6 +221,9 @@ export function createLogState(options: LogOptions, recovery: LogRecovery): LogS
     engineMembers: [],
     excluded: [],
     suspects: [],
+    overdueMs: new Map(),
+    awaitedMs: new Map(),
+    permitUntilMs: Number.NEGATIVE_INFINITY,
     diverged: new Map(),
     departures: new Map(),
     lastMembers: [],

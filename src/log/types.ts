@@ -147,7 +147,7 @@ export type LogMessage =
 
 /**
  * The epoch is over for the sender; it fetches what it lacks for it; it waits (for a majority, for its disk, for
- * ACTIVE); it asks the witness.
+ * ACTIVE); it asks the witness, or waits for a silent member.
  */
 export type PresentState = "over" | "fetching" | "waiting" | "claiming";
 
@@ -347,7 +347,7 @@ export interface LogOptions {
   readonly store: string;
   /** The build that this node runs, for reports of divergence. */
   readonly build?: string;
-  /** Silence after which a formation continues without a member (T of docs/safety.md). */
+  /** Silence after which a formation continues without a newcomer (T of docs/safety.md). */
   readonly silenceMs: number;
   /** Between two ticks that are not answers; how often the log gets the time is independent of this. */
   readonly tickMs: number;

@@ -11,11 +11,11 @@ const STORED_MS: ReadonlyMap<string | undefined, number> = new Map([
   ["hours", 3_600_000],
 ]);
 
-/** Reads 500ms, 5s, 5m, 2h, 1d or 0. @returns milliseconds; null if the text is not a duration */
+/** Reads 500ms, 5s, 5.5s, 5m, 2h, 1d or 0. @returns milliseconds; null if the text is not a duration */
 export function readDuration(text: string): number | null {
   if (text.trim() === "0") return 0;
-  const match = /^(\d{1,12})(ms|s|min|m|h|d)$/.exec(text.trim());
-  return match === null ? null : Number(match[1]) * SUFFIX_MS[match[2] === "min" ? "m" : match[2]!]!;
+  const match = /^(\d{1,12}|\d{1,9}\.\d{1,3}(?!ms))(ms|s|min|m|h|d)$/.exec(text.trim());
+  return match === null ? null : Math.round(Number(match[1]) * SUFFIX_MS[match[2] === "min" ? "m" : match[2]!]!);
 }
 
 /** The inverse, in the largest unit that leaves a whole number. */

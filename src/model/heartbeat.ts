@@ -1,14 +1,23 @@
 import { MusterError } from "./errors.ts";
 import { clusterProperties } from "./properties.ts";
+import type { PropertyBag, PropertyValue } from "./property-definition.ts";
 import type { Weights, WeightsInForce } from "./votes.ts";
 
-/** The meaning of Windows' heartbeat properties: the token of the engine, and when a silent node is missed. */
+/** The meaning of DetectionTime and of Windows' heartbeat properties: the token of the engine. */
 
-/** "Roles continue through a cut of the network of up to 500 ms. …": beside how soon a silent node is detected. */
-export function cutText({ survivedMs, endedMs }: CutView): string {
+/** "DetectionTime is 1.1 s: roles survive a pause or network outage of up to 0.5 s." */
+export function detectionText(tokenMs: number): string {
   return (
-    `Roles continue through a network outage of up to ${survivedMs} ms. ` +
-    `A node that has no majority for longer stops its roles within ${endedMs} ms.`
+    `DetectionTime is ${detectionTimeOf(tokenMs) / 1_000} s: ` +
+    `roles survive a pause or network outage of up to ${Math.floor(tokenMs / 10) / 100} s.`
+  );
+}
+
+/** The same, and what happens in a longer outage. */
+export function heartbeatText({ tokenMs, detectionMs, cut }: HeartbeatView["inForce"]): string {
+  return (
+    `${detectionText(tokenMs)} A node that stops responding is removed within ${detectionMs} ms ` +
+    `(token ${tokenMs} ms). A node that has no majority stops its roles within ${cut.endedMs} ms.`
   );
 }
 
@@ -26,6 +35,17 @@ export const DETECTION_PER_TOKEN = 2.2;
 const FORMING_MS = 100;
 const FORMING_PER_NODE_MS = 5;
 
+/** The DetectionTime that a token stands for, in milliseconds, rounded to hundredths of a second. */
+export function detectionTimeOf(tokenMs: number): number {
+  return 10 * Math.round((tokenMs * DETECTION_PER_TOKEN) / 10);
+}
+
+/** The token for a DetectionTime, both in milliseconds. */
+export function tokenOfDetectionTime(detectionMs: number): number {
+  // In whole numbers, because 5500 / 2.2 is less than 2500 in floating point.
+  return Math.floor((10 * detectionMs) / (10 * DETECTION_PER_TOKEN));
+}
+
 /**
  * Worst case, in milliseconds, from the moment a node falls silent until the others have a membership without it:
  * token + consensus (1.2 × token), and what forming takes, which grows with the nodes (reference corosync 5, measured).
@@ -36,6 +56,8 @@ export function detectionTimeMs(tokenMs: number, nodes: number): number {
 
 /** The heartbeat properties of the cluster (reference failover-clustering 1.6); a missing one has its default. */
 export interface HeartbeatProperties {
+  /** Takes precedence unless it is 0. */
+  readonly DetectionTime?: number;
   readonly SameSubnetDelay?: number;
   readonly SameSubnetThreshold?: number;
   readonly CrossSubnetDelay?: number;
@@ -49,7 +71,7 @@ export interface HeartbeatProperties {
  */
 export type Distance = "CrossSubnet" | "CrossSite";
 
-export const HEARTBEAT_PROPERTIES = [
+export const WINDOWS_HEARTBEAT_PROPERTIES = [
   "SameSubnetDelay",
   "SameSubnetThreshold",
   "CrossSubnetDelay",
@@ -57,6 +79,26 @@ export const HEARTBEAT_PROPERTIES = [
   "CrossSiteDelay",
   "CrossSiteThreshold",
 ] as const satisfies readonly (keyof HeartbeatProperties)[];
+export const HEARTBEAT_PROPERTIES = ["DetectionTime", ...WINDOWS_HEARTBEAT_PROPERTIES] as const;
+
+/**
+ * A change of the cluster's properties, completed so that the newest way to set the detection time wins: DetectionTime
+ * resets Windows' properties, and these reset it.
+ *
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if the change uses both ways
+ */
+export function withOneDetectionTime(change: PropertyBag): PropertyBag {
+  const defaultOf = (name: string): PropertyValue => clusterProperties.find((one) => one.name === name)!.default;
+  const isSet = (name: string): boolean => name in change && change[name] !== defaultOf(name);
+  const other = WINDOWS_HEARTBEAT_PROPERTIES.find(isSet);
+  if (!isSet("DetectionTime")) return other === undefined ? change : { ...change, DetectionTime: 0 };
+  if (other !== undefined)
+    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+      field: other,
+      problem: "it also sets DetectionTime, so give only one of the two",
+    });
+  return { ...change, ...Object.fromEntries(WINDOWS_HEARTBEAT_PROPERTIES.map((name) => [name, defaultOf(name)])) };
+}
 
 export interface HeartbeatToken {
   readonly tokenMs: number;
@@ -68,7 +110,7 @@ export interface HeartbeatToken {
 
 /** The effect of a network cut on the roles of a node that hears no majority. */
 export interface CutView {
-  /** A shorter outage changes nothing. */
+  /** A shorter outage, or a shorter pause of the machine, changes nothing. */
   readonly survivedMs: number;
   /**
    * If the outage lasts, the node has stopped its roles at most this long after it began. Other nodes start them then.
@@ -103,7 +145,9 @@ export interface HeartbeatView {
 }
 
 /**
- * The token that belongs to Windows' heartbeat properties. Windows removes a node after delay × threshold; corosync
+ * The token that belongs to DetectionTime or, if that is 0, to Windows' heartbeat properties.
+ *
+ * Windows removes a node after delay × threshold; corosync
  * after 2.2 × token. So a pair that an administrator _changed_ is met to the letter: token = delay × threshold / 2.2. A
  * pair that has its default stands for the profile that the cluster was created with (standard: 1.1 s, not Windows' 10
  * or 20 s): the defaults of Windows are as long as they are for heartbeats that are lost, and a token is sent again
@@ -124,7 +168,9 @@ export function tokenFromHeartbeat(
     CrossSubnet: pairToken(properties, "CrossSubnet", profileTokenMs),
     CrossSite: pairToken(properties, "CrossSite", profileTokenMs),
   };
-  const wanted = Math.max(tokens.SameSubnet, ...distances.map((distance) => tokens[distance]));
+  const wanted = properties.DetectionTime
+    ? tokenOfDetectionTime(properties.DetectionTime)
+    : Math.max(tokens.SameSubnet, ...distances.map((distance) => tokens[distance]));
   const tokenMs = Math.min(TOKEN_MS_MAX, Math.max(TOKEN_MS_MIN, wanted));
   return { tokenMs, boundedFromMs: tokenMs === wanted ? null : wanted };
 }
@@ -174,10 +220,13 @@ function formerTokensOf(weights: WeightsInForce): number[] {
   return weights.flatMap(({ formerTokenMs }) => (formerTokenMs === undefined ? [] : [formerTokenMs]));
 }
 
-/** The tokens that carry over to new weights: a change of the votes changes no token. */
-export function tokensIn({
-  tokenMs,
-  formerTokenMs,
-}: Pick<Weights, "tokenMs" | "formerTokenMs">): Pick<Weights, "tokenMs" | "formerTokenMs"> {
-  return { ...(tokenMs === undefined ? {} : { tokenMs }), ...(formerTokenMs === undefined ? {} : { formerTokenMs }) };
+type Timing = Pick<Weights, "tokenMs" | "formerTokenMs" | "hasLongPermit">;
+
+/** What carries over to new weights: a change of the votes changes no token and no permit. */
+export function tokensIn({ tokenMs, formerTokenMs, hasLongPermit }: Timing): Timing {
+  return {
+    ...(tokenMs === undefined ? {} : { tokenMs }),
+    ...(formerTokenMs === undefined ? {} : { formerTokenMs }),
+    ...(hasLongPermit === undefined ? {} : { hasLongPermit }),
+  };
 }

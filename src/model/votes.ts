@@ -19,6 +19,11 @@ export interface Weights {
   readonly tokenMs?: number;
   /** The token before this one, while a node may still act by it: others are waited for by the longer of the two. */
   readonly formerTokenMs?: number;
+  /**
+   * All nodes wait for a permit that outlasts the detection time (`lossTimes`). Absent = a node may run release 0.4,
+   * which waits only for 5 s or one lease, so no permit may be longer than that.
+   */
+  readonly hasLongPermit?: true;
 }
 
 export interface Vote {

@@ -86,6 +86,8 @@ export interface NodeEnvironment extends Pick<
   onLeave(cause: LeaveCause, reason: string): void;
   /** A way to the witness; null = this engine has none for its kind. Absent = for no kind. */
   connectWitness?(record: WitnessRecord): Witness | null;
+  /** Whether nodes beside these may still run, and be apart only because this node has lately had no engine. */
+  mayBeApartFrom?(nodes: readonly NodeId[]): boolean;
   readonly witnessTimes?: KeeperTimes;
   /** Reads this node's adapters; absent = it reports none. */
   readonly adapters?: AdapterReader;

@@ -1,4 +1,4 @@
-import { clusterNumber, ledgerOf, recordedFailure } from "../core/index.ts";
+import { clusterNumber, ledgerOf, recordedFailure, runsRoles } from "../core/index.ts";
 import type { DurableState } from "../database/contract.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../log/types.ts";
 import type { LogEntry, LogOptions, LogStatus } from "../log/types.ts";
@@ -11,9 +11,11 @@ import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem, Rele
 import type { LoadReport } from "../model/load.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { ReadinessReport } from "../model/readiness.ts";
+import { arbitrationMs } from "../model/time-limits.ts";
 import type { VolumesReport } from "../model/volumes.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
+import type { ClaimRequest } from "../quorum/claims.ts";
 import type { Witness } from "../quorum/witness.ts";
 import type { Handled } from "./core-machine.ts";
 import type { CommandOutcome, NodeEnvironment } from "./environment.ts";
@@ -36,6 +38,7 @@ import { WitnessKeeper } from "./witness-keeper.ts";
 export class ClusterNode {
   readonly #environment: NodeEnvironment;
   readonly #self: Member;
+  readonly #profileTokenMs: number;
   readonly #machine: LeveledMachine;
   readonly #replica: Replica<Handled>;
   readonly #keeper: WitnessKeeper;
@@ -63,6 +66,7 @@ export class ClusterNode {
   constructor(options: LogOptions, durable: DurableState, initialWeights: Weights, environment: NodeEnvironment) {
     this.#environment = environment;
     this.#self = options.self;
+    this.#profileTokenMs = options.profileTokenMs ?? 0;
     this.#machine = new LeveledMachine(durable.rows, options.profileTokenMs ?? null, environment.carriedCore);
     const nowMs = (): number => environment.clock().nowMs;
     const inventory = (): readonly InventoryItem[] => environment.inventory();
@@ -95,6 +99,7 @@ export class ClusterNode {
       claim: ({ record }, request, done) => {
         const witness = record === undefined ? null : this.#connectWitness(record);
         if (witness === null) done({ kind: "failed", reason: "this node cannot reach a witness of its type" });
+        else if (this.#yieldsWitness(request)) done({ kind: "deferred" });
         else {
           this.#claim.ask(witness, request, environment.clock().nowMs, this.#arbitrationMs(), (outcome) => {
             environment.onClaim?.(outcome);
@@ -119,7 +124,7 @@ export class ClusterNode {
         : new NetworkReport({
             self: options.self,
             reader: environment.adapters,
-            flapMs: () => waitingTokenMs(this.#replica.weights, options.profileTokenMs ?? 0),
+            flapMs: () => waitingTokenMs(this.#replica.weights, this.#profileTokenMs),
             status: () => this.#replica.status,
             state: () => this.#machine.state,
             send: (command) => this.#askFor(command),
@@ -168,7 +173,17 @@ export class ClusterNode {
   }
 
   #arbitrationMs(): number {
-    return 1_000 * clusterNumber(this.#machine.state, "QuorumArbitrationTimeMax");
+    const tokenMs = waitingTokenMs(this.#replica.weights, this.#profileTokenMs);
+    return arbitrationMs(tokenMs, clusterNumber(this.#machine.state, "QuorumArbitrationTimeMax"));
+  }
+
+  /**
+   * A standby whose engine has restarted knows at once that it is alone, long before the owner has detected that. If it
+   * won the claim, the owner's roles would stop for nothing.
+   */
+  #yieldsWitness({ voters }: ClaimRequest): boolean {
+    const nodes = voters.map(({ node }) => node);
+    return this.#environment.mayBeApartFrom?.(nodes) === true && !runsRoles(this.#machine.state, this.#self.node);
   }
 
   #connectWitness(record: WitnessRecord): Witness | null {

@@ -34,6 +34,8 @@ export type ClaimOutcome =
   | { readonly kind: "lost" }
   /** Others continued without this set: it waits for one of them. */
   | { readonly kind: "refused"; readonly reason: string; readonly waitsFor: readonly NodeId[] }
+  /** The witness was not asked, because the side that runs roles is about to ask it. */
+  | { readonly kind: "deferred" }
   | { readonly kind: "outdated"; readonly epoch: number }
   | { readonly kind: "failed"; readonly reason: string };
 

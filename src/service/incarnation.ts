@@ -287,6 +287,7 @@ function environmentOf(
           keepsMachines: true,
           takeoverWaitsOf: (_excluded: readonly Member[], install: AcceptedInstall) => lease.accept(install),
         }),
+    mayBeApartFrom: (nodes) => engines.mayBeApartFrom?.(nodes) === true,
     ...(engines.connectWitness === undefined ? {} : { connectWitness: engines.connectWitness }),
     ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
     adapters: engines.adapters ?? machineAdapters,

@@ -248,13 +248,7 @@ function watchLease(
     tick: (nowMs) => watchdog.tick(incarnation, nowMs),
     findings: (nowMs) => [
       ...finding("watchdog", watchdogProblem(self.name, lease.watchdog), `muster node show ${self.name}`),
-      ...leaseFindings(
-        self.name,
-        lease,
-        engines.isRealTime ?? null,
-        incarnation.node.machine.state.nodeIds().length,
-        nowMs,
-      ),
+      ...leaseFindings(self.name, lease, engines.isRealTime ?? null, nowMs),
     ],
   };
 }

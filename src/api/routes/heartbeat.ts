@@ -1,6 +1,12 @@
 import { describeHeartbeat } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { cutText, HEARTBEAT_PROPERTIES, TOKEN_MS_MAX, TOKEN_MS_MIN } from "../../model/heartbeat.ts";
+import {
+  detectionTimeOf,
+  HEARTBEAT_PROPERTIES,
+  heartbeatText,
+  TOKEN_MS_MAX,
+  TOKEN_MS_MIN,
+} from "../../model/heartbeat.ts";
 import type { CutView, HeartbeatView } from "../../model/heartbeat.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
@@ -20,8 +26,8 @@ export function withHeartbeat(facade: ServiceFacade, command: Command, done: Don
   const changes = command.verb === "cluster.set" ? (command.properties ?? {}) : {};
   const heartbeat = HEARTBEAT_PROPERTIES.some((name) => name in changes) ? heartbeatOf(facade, changes) : null;
   if (heartbeat === null) return done;
-  const isProfile = heartbeat.tokenMs === facade.configuration.host?.tokenMs;
-  const text = heartbeatText(heartbeat) + (isProfile ? PROFILE_NOTE : "");
+  const isProfile = heartbeat.tokenMs === facade.configuration.host?.tokenMs && !changes["DetectionTime"];
+  const text = changeText(heartbeat) + (isProfile ? PROFILE_NOTE : "");
   const { plan } = done;
   return {
     ...done,
@@ -30,14 +36,13 @@ export function withHeartbeat(facade: ServiceFacade, command: Command, done: Don
   };
 }
 
-function heartbeatText({ tokenMs, detectionMs, boundedFromMs, cut, inForce }: HeartbeatView): string {
-  const before = tokenMs === inForce.tokenMs ? "" : `, so far ${inForce.tokenMs} ms`;
+function changeText(heartbeat: HeartbeatView): string {
+  const { tokenMs, boundedFromMs, inForce } = heartbeat;
+  const before =
+    tokenMs === inForce.tokenMs ? "" : ` So far DetectionTime was ${detectionTimeOf(inForce.tokenMs) / 1_000} s.`;
   const bounded =
     boundedFromMs === null
       ? ""
       : ` The properties ask for a token of ${boundedFromMs} ms. Possible are ${TOKEN_MS_MIN} to ${TOKEN_MS_MAX} ms.`;
-  return (
-    `A node that stops responding is detected within ${detectionMs} ms (token ${tokenMs} ms${before}). ` +
-    `${cutText(cut)}${bounded}`
-  );
+  return `${heartbeatText(heartbeat)}${before}${bounded}`;
 }

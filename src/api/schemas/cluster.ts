@@ -11,7 +11,7 @@ import { PropertyBagSchema } from "./common.ts";
 
 const Cut = Type.Object(
   {
-    survivedMs: number("A shorter outage has no effect."),
+    survivedMs: number("A shorter outage, or a shorter pause of the machine, has no effect."),
     endedMs: number("In a longer outage, the node has stopped its roles after at most this time."),
   },
   { description: "What a cut of the network does to the roles of a node that hears no majority." },

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterAnswer } from "../../client/queries.ts";
-import { cutText } from "../../model/heartbeat.ts";
+import { detectionTimeOf, heartbeatText } from "../../model/heartbeat.ts";
 import { clusterProperties } from "../../model/properties.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -43,11 +43,8 @@ function clusterText(one: ClusterAnswer): string {
 
 function heartbeatLines({ heartbeat }: ClusterAnswer): string[] {
   if (heartbeat === undefined || heartbeat === null) return [];
-  const { inForce, tokenMs, detectionMs } = heartbeat;
+  const { inForce, tokenMs } = heartbeat;
   const next =
-    tokenMs === inForce.tokenMs ? "" : ` Soon within ${detectionMs} ms, as the heartbeat properties ask for it.`;
-  return [
-    `A node that stops responding is detected within ${inForce.detectionMs} ms (token ${inForce.tokenMs} ms).${next} ` +
-      cutText(inForce.cut),
-  ];
+    tokenMs === inForce.tokenMs ? "" : ` DetectionTime is changing to ${detectionTimeOf(tokenMs) / 1_000} s.`;
+  return [`${heartbeatText(inForce)}${next}`];
 }

@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import { detectionText } from "../../model/heartbeat.ts";
 import type { LeaseView } from "../../model/views.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -21,7 +22,7 @@ function leaseText(view: LeaseView): string {
   const { gate, realTime } = view;
   return [
     `${view.node}: ${gateText(gate)}${view.epoch === null ? "; it is in no view" : `, under view ${view.epoch}`}.`,
-    `Token ${view.tokenMs} ms. A node that stops responding is detected within ${view.detectionMs} ms.`,
+    `Token ${view.tokenMs} ms. ${detectionText(view.tokenMs)}`,
     `Lease (L) ${view.leaseMs} ms, renewed every ${view.tickMs} ms (P) to 2 P.`,
     `Other nodes wait ${view.holdMs} ms (H) after their last answer; ${view.granularityMs} ms of it are for timers.`,
     `Processes without an address: permit ${view.permitMs} ms, other nodes wait ${view.permitHoldMs} ms.`,

@@ -8,6 +8,7 @@ import { levelOf } from "../state/level.ts";
 import { isClusterStopped, runningOn } from "../state/shutdown.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { detectionTimeInForce } from "../votes/heartbeat.ts";
 import { knownWeights } from "../votes/votes.ts";
 import { describeNodes, nodeName } from "./describe.ts";
 import { accessPointOf } from "./domain.ts";
@@ -46,6 +47,7 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
       ...hideSecrets(clusterProperties, effectiveProperties(clusterProperties, cluster?.properties ?? {})),
       AdminAccessPoint: AccessPoint[accessPointOf(state)],
       ClusterFunctionalLevel: levelOf(state),
+      DetectionTime: detectionTimeInForce(state),
       FixQuorum: state.tables.quorum.get(ONLY)?.forced === true ? 1 : 0,
       WitnessDynamicWeight: knownWeights(state).witness?.votes ?? 0,
     },

@@ -1,8 +1,10 @@
 import { MusterError, invalid } from "../../model/errors.ts";
+import { withOneDetectionTime } from "../../model/heartbeat.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
 import { ResumeFailback } from "../../model/states.ts";
 import { quoted } from "../context/words.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
@@ -265,10 +267,14 @@ function setCluster({ state }: Configuring, command: CommandOf<"cluster.set">): 
   if (before === undefined) throw new MusterError("MUSTER_INTERNAL", { problem: "the state has no cluster" });
   checkPreferredSite(state, command.properties);
   const name = command.name === undefined ? before.name : checkName(command.name);
+  const merged = (change: unknown): PropertyBag =>
+    mergeProperties(clusterProperties, before.properties, change, "properties", "a cluster");
+  // The change is validated as it was given.
+  merged(command.properties);
   state.tables.cluster.put(ONLY, {
     ...before,
     name,
-    properties: mergeProperties(clusterProperties, before.properties, command.properties, "properties", "a cluster"),
+    properties: merged(withOneDetectionTime(command.properties ?? {})),
   });
   return (context) => {
     sayChanged(context, null, `The cluster '${before.name}' was changed.${renamed(before.name, name)}`);

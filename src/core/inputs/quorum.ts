@@ -1,5 +1,5 @@
 import type { ClusterEventName } from "../../model/events.ts";
-import { detectionTimeMs } from "../../model/heartbeat.ts";
+import { detectionText, detectionTimeOf } from "../../model/heartbeat.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ViewInput, WeightsInput, WitnessInput } from "../../model/inputs.ts";
 import type { WitnessKind } from "../../model/states.ts";
@@ -65,11 +65,8 @@ export function configureWeights(state: ClusterState, { weights }: WeightsInput)
 export function reactToWeights(context: StepContext, { weights }: WeightsInput, before: Weights | undefined): void {
   const { tokenMs, formerTokenMs } = weights;
   if (tokenMs !== undefined && formerTokenMs !== undefined && tokenMs !== before?.tokenMs) {
-    const detectionMs = detectionTimeMs(tokenMs, context.state.nodeIds().length);
     context.event("HeartbeatChanged", {
-      text:
-        `The heartbeat has changed: a node that stops responding is now detected within ${detectionMs} ms ` +
-        `(token ${tokenMs} ms, before: ${formerTokenMs} ms).`,
+      text: `${detectionText(tokenMs)} It was ${detectionTimeOf(formerTokenMs) / 1_000} s before.`,
     });
   }
   const hadVote = (id: NodeId): boolean =>

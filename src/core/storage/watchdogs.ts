@@ -1,5 +1,6 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { lossTimes } from "../../model/time-limits.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
@@ -16,8 +17,6 @@ import type { ClusterState } from "../state/state.ts";
 /** A promise without the watchdog's figures. */
 export type UnguardedDisk = Pick<CommandOf<"disk.promise">, "id" | "start"> & { readonly resource: string };
 
-/** The watchdog's timeout follows the permit, and is never longer: this, or 1.5 tokens. */
-const PERMIT_MIN_MS = 5_000;
 /** Two timeouts, because the last feed may be delayed by one, and a quarter more for the two clocks. */
 const TIMEOUTS = 2.5;
 
@@ -62,8 +61,8 @@ export function startResetTimes(context: StepContext, node: NodeId): void {
   const { tokenMs = 0, formerTokenMs = 0 } = votes.get(ONLY) ?? {};
   for (const id of promised) {
     const promise = watchdogPromises.get(id)!;
-    // The heartbeat may have been lengthened since the promise.
-    const timeoutMs = Math.max(promise.timeoutMs, PERMIT_MIN_MS, 1.5 * tokenMs, 1.5 * formerTokenMs);
+    // The timeout is never longer than the permit, which may have been lengthened since the promise.
+    const timeoutMs = Math.max(promise.timeoutMs, lossTimes(Math.max(tokenMs, formerTokenMs)).permitMs);
     watchdogPromises.put(id, { ...promise, resetAtMs: fedUntilMs + Math.ceil(TIMEOUTS * timeoutMs) });
   }
 }

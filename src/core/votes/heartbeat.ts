@@ -1,12 +1,21 @@
-import { detectionTimeMs, HEARTBEAT_PROPERTIES, tokenFromHeartbeat } from "../../model/heartbeat.ts";
+import {
+  detectionTimeMs,
+  detectionTimeOf,
+  HEARTBEAT_PROPERTIES,
+  tokenFromHeartbeat,
+  tokenOfDetectionTime,
+  withOneDetectionTime,
+} from "../../model/heartbeat.ts";
 import type { CutView, Distance, HeartbeatToken, HeartbeatView } from "../../model/heartbeat.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { isInside } from "../../model/subnets.ts";
+import { lossTimes, PERMIT_MIN_MS } from "../../model/time-limits.ts";
 import type { Weights } from "../../model/votes.ts";
 import { allNetworks } from "../networks/networks.ts";
 import { domainsOf } from "../placement/fault-domains.ts";
+import { clusterNumber } from "../state/cluster-properties.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownWeights, wantedWeights } from "./votes.ts";
@@ -14,19 +23,33 @@ import { knownWeights, wantedWeights } from "./votes.ts";
 /** The token that the heartbeat properties ask for (docs/safety.md, "The token changes"). Reads durable tables only. */
 
 /**
- * The weights that should follow the current ones: other votes, another token, or both. A token is changed only when no
- * node still uses an earlier one.
+ * The weights that should follow the current ones: other votes, another token, a longer permit. A token is changed only
+ * when no node still uses an earlier one.
  *
  * @param profileTokenMs token of the profile the cluster was created with; null = this engine has none
  */
 export function wantedRecord(state: ClusterState, current: Weights, profileTokenMs: number | null): Weights | null {
   const votes = wantedWeights(state, current);
-  if (profileTokenMs === null || current.formerTokenMs !== undefined || state.tables.cluster.get(ONLY) === undefined)
-    return votes;
-  const { tokenMs } = wantedToken(state, profileTokenMs, {});
+  if (profileTokenMs === null || state.tables.cluster.get(ONLY) === undefined) return votes;
   const formerTokenMs = current.tokenMs ?? profileTokenMs;
-  if (tokenMs === formerTokenMs) return votes;
-  return { ...(votes ?? { ...current, version: current.version + 1 }), tokenMs, formerTokenMs };
+  const tokenMs = current.formerTokenMs === undefined ? wantedToken(state, profileTokenMs, {}).tokenMs : formerTokenMs;
+  // This core decides only when no node runs release 0.4 any more.
+  const lacksPermit = current.hasLongPermit !== true && lossTimes(tokenMs).permitMs > PERMIT_MIN_MS;
+  if (tokenMs === formerTokenMs && !lacksPermit) return votes;
+  return {
+    ...(votes ?? { ...current, version: current.version + 1 }),
+    ...(tokenMs !== formerTokenMs && { tokenMs, formerTokenMs }),
+    // With the token, so that the core can derive the permit even if the token is that of the profile.
+    ...(lacksPermit && { tokenMs, hasLongPermit: true }),
+  };
+}
+
+/** DetectionTime as it is in force, in milliseconds; 0 = this engine has no token. */
+export function detectionTimeInForce(state: ClusterState): number {
+  const tokenMs = knownWeights(state).tokenMs ?? state.failoverWaits?.tokenMs;
+  const set = clusterNumber(state, "DetectionTime");
+  // The value that was set is shown as it was given, although the token is rounded.
+  return tokenMs === undefined || tokenOfDetectionTime(set) === tokenMs ? set : detectionTimeOf(tokenMs);
 }
 
 /**
@@ -41,7 +64,7 @@ export function describeHeartbeat(
   changes: PropertyBag = {},
 ): HeartbeatView | null {
   if (profileTokenMs === null) return null;
-  const { tokenMs, boundedFromMs } = wantedToken(state, profileTokenMs, changes);
+  const { tokenMs, boundedFromMs } = wantedToken(state, profileTokenMs, withOneDetectionTime(changes));
   const nodes = state.nodeIds().length;
   const distances = distancesIn(state);
   const inForceMs = knownWeights(state).tokenMs ?? profileTokenMs;

@@ -62,7 +62,7 @@ function componentOf(start: NodeId, nodes: readonly NodeId[], reach: (a: NodeId,
 /**
  * What a decision must outlast before anything is done: for half a second after a node died some still hear of it and
  * others do not. With the silence that is waited for before, and what stopping corosync takes, a view is stable some
- * four seconds after a cut; ten are promised.
+ * four seconds after a cut. Fifteen are promised, which includes the restart of a corosync that is stuck.
  */
 export const ASIDE_AFTER_MS = 1_500;
 /** The same in tokens of the standard profile. */
@@ -74,7 +74,7 @@ export const BACK_AFTER_MS = 5_000;
 
 /** Turns the rule's momentary result into an action. */
 export class StandingAside {
-  readonly #asideAfterMs: number;
+  readonly #tokenMs: () => number;
   #isAside = false;
   #changedAtMs: number | null = null;
   #otherwiseAtMs: number | null = null;
@@ -84,8 +84,8 @@ export class StandingAside {
    * @param graceMs after a start: the others have not been heard yet
    * @param tokenMs a long token means that nodes stall, and a stall looks like a cut for a moment
    */
-  constructor(nowMs: number, graceMs: number, tokenMs = 0) {
-    this.#asideAfterMs = Math.max(ASIDE_AFTER_MS, ASIDE_AFTER_TOKENS * tokenMs);
+  constructor(nowMs: number, graceMs: number, tokenMs = (): number => 0) {
+    this.#tokenMs = tokenMs;
     this.#newcomerUntilMs = nowMs + graceMs;
   }
 
@@ -102,7 +102,8 @@ export class StandingAside {
     }
     this.#otherwiseAtMs = null;
     this.#changedAtMs ??= nowMs;
-    if (nowMs - this.#changedAtMs < (shouldBe ? this.#asideAfterMs : BACK_AFTER_MS)) return false;
+    const asideAfterMs = Math.max(ASIDE_AFTER_MS, ASIDE_AFTER_TOKENS * this.#tokenMs());
+    if (nowMs - this.#changedAtMs < (shouldBe ? asideAfterMs : BACK_AFTER_MS)) return false;
     this.#isAside = shouldBe;
     this.#changedAtMs = null;
     return true;

@@ -166,9 +166,14 @@ export class CorosyncDaemon {
     return done;
   }
 
-  /** Stops corosync, unless another program runs it. */
-  async stop(): Promise<void> {
+  /**
+   * Stops corosync, unless another program runs it.
+   *
+   * @param isStuck it would not finish an orderly stop, and is killed at once
+   */
+  async stop(isStuck = false): Promise<void> {
     this.#isStopping = true;
+    if (isStuck) this.#child?.kill("SIGKILL");
     this.#wake?.();
     await this.#endChild();
     await this.#running;

@@ -41,8 +41,10 @@ export interface CorosyncEngineOptions {
 }
 
 export interface CorosyncEngine extends Engine {
-  /** For how long this node has been out of corosync's process group; 0 = it is in it, or the engine has stopped. */
-  aloneMs(): number;
+  /** Whether this node is in corosync's process group; null = the engine has not started, or has stopped. */
+  isAdmitted(): boolean | null;
+  /** Milliseconds since the engine was made, or since this node last entered or left the group. */
+  unchangedMs(): number;
   /** The links to the other nodes as corosync last reported them; empty without corosync. */
   links(): readonly LinkState[];
   /** This node has other addresses: fetches are answered there as well. */
@@ -103,7 +105,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   /** Set when the listener knows a membership; alone when it is this process only, for want of corosync. */
   #isMember = false;
   #isAlone = false;
-  #aloneSinceMs = 0;
+  #changedAtMs = performance.now();
   /** Sent while alone and not yet delivered. */
   #own: Uint8Array[] = [];
   #ownBytes = 0;
@@ -185,8 +187,12 @@ class CorosyncGroupEngine implements CorosyncEngine {
     return this.#links;
   }
 
-  aloneMs(): number {
-    return this.#isAlone && !this.#isOver ? performance.now() - this.#aloneSinceMs : 0;
+  isAdmitted(): boolean | null {
+    return this.#isMember ? !this.#isAlone : null;
+  }
+
+  unchangedMs(): number {
+    return performance.now() - this.#changedAtMs;
   }
 
   refused(): readonly Refusal[] {
@@ -246,6 +252,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
     // Messages sent while alone belong to the membership before this one.
     this.#deliverOwn();
     if (this.#isOver) return;
+    if (this.#isAlone) this.#changedAtMs = performance.now();
     this.#isAlone = false;
     this.#isMember = true;
     for (const { node } of members) this.#refused.delete(node);
@@ -258,7 +265,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   #onAlone(problem: string): void {
     if (this.#isOver) return;
     this.#notice(`this node is alone: ${problem}`);
-    if (!this.#isAlone) this.#aloneSinceMs = performance.now();
+    if (!this.#isAlone) this.#changedAtMs = performance.now();
     this.#isAlone = true;
     this.#isMember = true;
     this.#datagrams?.follow([]);

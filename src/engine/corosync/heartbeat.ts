@@ -40,8 +40,8 @@ export interface HeartbeatOptions {
    */
   readonly hasView: () => boolean;
   readonly nowMs: () => number;
-  /** The token of the profile. With a long one, this node waits longer before it withdraws. */
-  readonly tokenMs?: number;
+  /** The token in force. With a long one, this node waits longer before it withdraws. */
+  readonly tokenMs?: () => number;
   /** This node is to stop its engine, and why; null = it may run again. */
   readonly onAside: (reason: string | null) => void;
   readonly onNotice: (text: string) => void;

@@ -51,13 +51,13 @@ export class LeaseLengths {
     const last = this.#last;
     if (last?.weights.length === weights.length && weights.every((one, at) => one === last.weights[at])) return last;
     const profile = this.#profile;
-    const by = (tokenOf: typeof actingTokenMs): LeaseParameters => {
-      const tokenMs = tokenOf(weights, profile.tokenMs);
-      return tokenMs === profile.tokenMs ? profile : forToken(profile, tokenMs);
-    };
+    const by = (tokenOf: typeof actingTokenMs, hasLongPermit = true): LeaseParameters =>
+      forToken(profile, tokenOf(weights, profile.tokenMs), hasLongPermit);
+    // A node always waits for the long permit, and uses it only when all others are known to wait for it.
+    const isLong = weights.length > 0 && weights.every((one) => one.hasLongPermit === true);
     this.#last = {
       weights: [...weights],
-      acting: by(actingTokenMs),
+      acting: by(actingTokenMs, isLong),
       sending: by(sendingTokenMs),
       waiting: by(waitingTokenMs),
     };

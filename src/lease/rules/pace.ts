@@ -78,6 +78,6 @@ export class TickPace {
 }
 
 /** In ticks: a node that is never first has its evidence with the tick after its own, about four and a half. */
-const EVIDENCE_OLD = 5;
+export const EVIDENCE_OLD = 5;
 /** For each change of the terms. Every answer goes to all members, so large clusters need a limit. */
 const PROMPT_ANSWERS = 8;

@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { CutView } from "../../model/heartbeat.ts";
-import { timeLimits } from "../../model/time-limits.ts";
+import { lossTimes, PERMIT_MIN_MS, timeLimits } from "../../model/time-limits.ts";
 
 /**
  * The lengths of time that safety rests on (docs/safety.md, "The lease"). Whole milliseconds and per mille,
@@ -39,6 +39,7 @@ export interface LeaseSettings {
   readonly driftPerMille?: number;
   /** g: how late the kernel's timers may be. */
   readonly granularityMs?: number;
+  /** The permit for short tokens. Long tokens lengthen it by as much as they lengthen the default. */
   readonly permitMs?: number;
   /** How long the end of a killed process tree may take. */
   readonly killBudgetMs?: number;
@@ -54,7 +55,6 @@ export const DEFAULT_DRIFT_PER_MILLE = 100;
 export const GRANULARITY_HZ_250_MS = 30;
 /** The same in ticks of the kernel: 70 ms at HZ 100. */
 const GRANULARITY_TICKS = 7;
-export const DEFAULT_PERMIT_MS = 5_000;
 export const DEFAULT_KILL_BUDGET_MS = 1_000;
 /** Freezing is one write for each control group, so it needs less time than killing. */
 const FREEZE_BUDGET_MS = 300;
@@ -72,16 +72,20 @@ const LIMITS: Readonly<Record<keyof LeaseSettings, readonly [minimum: number, ma
 /**
  * L, P, H and the rest from the token (docs/safety.md, "The lease": L = 1.5 x token, P = L/8, silence after 2.2 x
  * token).
+ *
+ * @param hasLongPermit false = the permit is no longer than release 0.4 waits for
+ * @throws MusterError MUSTER_PROPERTY_RANGE
  */
-export function leaseParameters(settings: LeaseSettings): LeaseParameters {
+export function leaseParameters(settings: LeaseSettings, hasLongPermit = true): LeaseParameters {
   const {
     tokenMs,
     driftPerMille = DEFAULT_DRIFT_PER_MILLE,
     granularityMs = GRANULARITY_HZ_250_MS,
+    permitMs: leastMs = PERMIT_MIN_MS,
     killBudgetMs = DEFAULT_KILL_BUDGET_MS,
   } = settings;
-  const { permitMs = Math.max(DEFAULT_PERMIT_MS, Number.isFinite(tokenMs) ? leaseFor(tokenMs) : 0) } = settings;
-  const given = { tokenMs, driftPerMille, granularityMs, permitMs, killBudgetMs };
+  const bounds = { driftPerMille, granularityMs, permitMs: leastMs, killBudgetMs };
+  const given = { tokenMs, ...bounds };
   for (const field of Object.keys(LIMITS) as (keyof LeaseSettings)[]) {
     const [minimum, maximum] = LIMITS[field];
     const value = given[field];
@@ -94,13 +98,10 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
   }
   const leaseMs = leaseFor(tokenMs);
   // A permit that expires before the lease would make processes flap where the gate stays open.
-  if (permitMs < leaseMs)
-    throw new MusterError("MUSTER_PROPERTY_RANGE", {
-      field: "permitMs",
-      value: permitMs,
-      range: `at least the lease (${leaseMs} ms)`,
-    });
-  const freezeMs = Math.min(permitMs, FREEZE_LEASES * leaseMs);
+  const shortPermitMs = Math.max(leastMs, leaseMs);
+  const permitMs = Math.max(shortPermitMs, hasLongPermit ? leastMs + lossTimes(tokenMs).permitMs - PERMIT_MIN_MS : 0);
+  // A longer permit does not delay the failover of programs that can be frozen.
+  const freezeMs = Math.min(shortPermitMs, FREEZE_LEASES * leaseMs);
   return {
     tokenMs,
     leaseMs,
@@ -113,7 +114,7 @@ export function leaseParameters(settings: LeaseSettings): LeaseParameters {
     freezeMs,
     freezeWaitMs: takeoverWaitFor(freezeMs, driftPerMille, granularityMs) + Math.min(FREEZE_BUDGET_MS, killBudgetMs),
     mainLoopLimitMs: timeLimits(tokenMs).hangMs,
-    bounds: { driftPerMille, granularityMs, permitMs: settings.permitMs ?? DEFAULT_PERMIT_MS, killBudgetMs },
+    bounds,
   };
 }
 
@@ -127,10 +128,13 @@ export function gateTimeoutMs(lengthMs: number, granularityMs: number, kernelTic
   return Math.max(1, lengthMs - excessMs);
 }
 
-/** The same for another token. A permit is never shorter than the lease. @throws MusterError MUSTER_PROPERTY_RANGE */
-export function forToken({ bounds }: Pick<LeaseParameters, "bounds">, tokenMs: number): LeaseParameters {
-  const made = leaseParameters({ ...bounds, tokenMs, permitMs: Math.max(bounds.permitMs, leaseFor(tokenMs)) });
-  return { ...made, bounds };
+/** The same for another token. @throws MusterError MUSTER_PROPERTY_RANGE */
+export function forToken(
+  { bounds }: Pick<LeaseParameters, "bounds">,
+  tokenMs: number,
+  hasLongPermit = true,
+): LeaseParameters {
+  return leaseParameters({ ...bounds, tokenMs }, hasLongPermit);
 }
 
 /**

@@ -354,6 +354,18 @@ export const clusterProperties = propertyTable([
     description: "This node gives up its vote when the votes would be even; 0 = none.",
   },
   {
+    name: "DetectionTime",
+    type: "number",
+    default: 0,
+    minimum: 220,
+    maximum: 132_000,
+    unset: 0,
+    unit: "ms",
+    description:
+      "Muster's own: a node that is silent for this long has failed. Roles survive a pause of 45 % of it. " +
+      "The value in force is shown. 0 = as the heartbeat delays and thresholds or the profile set it.",
+  },
+  {
     name: "DiskTimeout",
     type: "number",
     default: 10_000,
@@ -370,7 +382,7 @@ export const clusterProperties = propertyTable([
     minimum: 1,
     maximum: 3600,
     unit: "s",
-    description: "Longest time to wait for the witness.",
+    description: "Longest time to wait for the witness. At least 2 s and 45 % of DetectionTime are always allowed.",
   },
   {
     name: "RequestReplyTimeout",
@@ -419,8 +431,8 @@ export const clusterProperties = propertyTable([
     maximum: 2000,
     unit: "ms",
     description:
-      "Time between heartbeats in the same subnet; a silent node fails after this times SameSubnetThreshold. " +
-      "If both have their defaults, the profile applies.",
+      "Time between heartbeats in the same subnet. Sets DetectionTime to this times SameSubnetThreshold, " +
+      "unless both have their defaults.",
   },
   {
     name: "SameSubnetThreshold",

@@ -1,17 +1,14 @@
 import type { LeaseHost } from "../../lease/thread/host.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import { detectionTimeMs } from "../../model/heartbeat.ts";
-import { clusterProperties } from "../../model/properties.ts";
+import { detectionTimeOf, TOKEN_MS_MAX } from "../../model/heartbeat.ts";
 
-const DELAY_MS = 250;
 const LEASE_PER_TOKEN = 1.5;
 
-/** Conditions that delay lease renewals, now or under load. @param nodes how many there are */
+/** Conditions that delay lease renewals, now or under load. */
 export function leaseFindings(
   name: string,
   lease: Pick<LeaseHost, "late" | "realTimeProblem">,
   isEngineRealTime: boolean | null,
-  nodes: number,
   nowMs: number,
 ): NodeFinding[] {
   const findings: NodeFinding[] = [];
@@ -22,8 +19,8 @@ export function leaseFindings(
       text:
         `The lease of ${name} is repeatedly renewed late, and has ${worst.leftMs > 0 ? "nearly " : ""}expired. ` +
         `While it is expired, clients do not reach the roles of ${name}. The machine or its network is overloaded. ` +
-        "If that cannot be changed, increase the failure detection time.",
-      command: detectLater(worst.leaseMs / LEASE_PER_TOKEN, nodes),
+        "If that cannot be changed, increase DetectionTime.",
+      command: detectLater(worst.leaseMs / LEASE_PER_TOKEN),
     });
   const problem = realTimeProblem(lease.realTimeProblem, isEngineRealTime);
   if (problem !== null)
@@ -41,11 +38,9 @@ function realTimeProblem(ofLease: string | null, isEngineRealTime: boolean | nul
   return refused.length === 0 ? null : `the system refused real-time priority to ${refused.join(" and ")}`;
 }
 
-/** The command that doubles the time after which a silent node is missed; it shows first what that means. */
-function detectLater(tokenMs: number, nodes: number): string | null {
-  const { maximum = 0 } = clusterProperties.find((property) => property.name === "SameSubnetThreshold")!;
-  const threshold = Math.ceil((2 * detectionTimeMs(tokenMs, nodes)) / DELAY_MS);
-  return threshold > maximum
+/** The command that doubles the detection time. It shows first what that means. */
+function detectLater(tokenMs: number): string {
+  return 2 * tokenMs > TOKEN_MS_MAX
     ? "muster cluster show"
-    : `muster cluster set SameSubnetDelay=${DELAY_MS}ms SameSubnetThreshold=${threshold} --dry-run`;
+    : `muster cluster set DetectionTime=${detectionTimeOf(2 * tokenMs) / 1_000}s --dry-run`;
 }

@@ -1,8 +1,12 @@
 import { configuredWitness, witnessState } from "../../core/index.ts";
+import type { LeaseHost } from "../../lease/thread/host.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
+import { detectionTimeOf, TOKEN_MS_MAX } from "../../model/heartbeat.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
+import { lossTimes, WITNESS_MS } from "../../model/time-limits.ts";
 import type { ClusterNode } from "../../node/node.ts";
+import { monotonicMs } from "../../platform/clock.ts";
 import type { Witness, WitnessAnswer } from "../../quorum/witness.ts";
 import type { EngineSource } from "../engines/engines.ts";
 
@@ -13,9 +17,15 @@ export interface WitnessWatchOptions {
   readonly watched: () => WitnessRecord | null;
   readonly connect: (record: WitnessRecord) => Witness | null;
   readonly onNotice: (text: string) => void;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+  /** The token in force. */
+  readonly tokenMs: () => number;
 }
 
 const LOOK_MS = 60_000;
+/** A claim reads the records, creates one and reads them again. */
+const READS_PER_CLAIM = 3;
 
 /** Watches the witness from this incarnation's node. */
 export function watchWitness(
@@ -28,7 +38,7 @@ export function watchWitness(
     readonly engines: Pick<EngineSource, "connectWitness">;
     readonly log: (line: string) => void;
   },
-  incarnation: { readonly node: ClusterNode },
+  incarnation: { readonly node: ClusterNode; readonly lease: Pick<LeaseHost, "failoverWaits"> | null },
 ): WitnessWatch {
   return new WitnessWatch({
     node: node.name,
@@ -40,6 +50,8 @@ export function watchWitness(
     },
     connect: (record) => engines.connectWitness?.(record) ?? null,
     onNotice: log,
+    nowMs: monotonicMs,
+    tokenMs: () => incarnation.lease?.failoverWaits.tokenMs ?? 0,
   });
 }
 
@@ -51,6 +63,10 @@ export class WitnessWatch {
   readonly #options: WitnessWatchOptions;
   #look: { readonly witness: string; readonly atMs: number; isAnswered: boolean } | null = null;
   #problem: string | null = null;
+  /** How long the last read took. */
+  #readMs = 0;
+  /** How long a claim would take, by the faster of the last two reads: one slow read may have been a stall. */
+  #claimMs = 0;
 
   constructor(options: WitnessWatchOptions) {
     this.#options = options;
@@ -62,7 +78,19 @@ export class WitnessWatch {
   }
 
   findings(): NodeFinding[] {
-    return finding("witness", this.#problem, "muster witness show");
+    const { node, tokenMs } = this.#options;
+    const { witnessMs } = lossTimes(tokenMs());
+    if (this.#problem !== null || this.#claimMs <= witnessMs)
+      return finding("witness", this.#problem, "muster witness show");
+    // In whole seconds, so that the text does not change with every read.
+    const seconds = Math.ceil(this.#claimMs / 1_000);
+    const neededMs = detectionTimeOf(Math.min(TOKEN_MS_MAX, 1_000 * seconds - WITNESS_MS));
+    return finding(
+      "witness",
+      `The witness is slow: ${node} would need about ${seconds} s to get its vote, and has ${witnessMs / 1_000} s. ` +
+        "If a node is lost, the roles of the remaining nodes may restart. Use a faster witness, or allow more time.",
+      `muster cluster set DetectionTime=${neededMs / 1_000}s --dry-run`,
+    );
   }
 
   /** @param nowMs monotonic */
@@ -77,14 +105,20 @@ export class WitnessWatch {
     this.#look = look;
     const witness = this.#options.connect(record);
     if (witness === null) return;
+    const askedAtMs = this.#options.nowMs();
     witness.read((answer) => {
       look.isAnswered = true;
-      if (this.#look === look) this.#learn(problemOf(this.#options.node, record, answer));
+      if (this.#look !== look) return;
+      const readMs = this.#options.nowMs() - askedAtMs;
+      this.#claimMs = READS_PER_CLAIM * Math.min(readMs, this.#readMs);
+      this.#readMs = readMs;
+      this.#learn(problemOf(this.#options.node, record, answer));
     });
   }
 
   #forget(): void {
     this.#look = null;
+    this.#readMs = this.#claimMs = 0;
     this.#learn(null);
   }
 

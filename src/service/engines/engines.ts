@@ -6,6 +6,7 @@ import type { ReleaseOptions } from "../../lease/thread/release.ts";
 import type { LogOptions, LogStatus } from "../../log/types.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
+import { PERMIT_MIN_MS } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
@@ -38,6 +39,8 @@ export interface EngineSource {
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;
   /** Whether a node sends messages, in a view or not; absent = only those in the view do. */
   hears?(node: NodeId): boolean;
+  /** Whether this node has lately had no engine, and hears a node that is not one of these. */
+  mayBeApartFrom?(nodes: readonly NodeId[]): boolean;
   /** Where heartbeats and datagrams of the other nodes come; absent = there are none. */
   readonly ports?: { readonly heartbeats: number; readonly datagrams: number };
   /** Its links to the other nodes, as it sees them; absent = it has none. */
@@ -67,7 +70,7 @@ export interface EngineSource {
 }
 
 export const COMMON_TIMES = {
-  permitMs: 5_000,
+  permitMs: PERMIT_MIN_MS,
   keepEntries: 10_000,
   arbitrationMs: 3_600_000,
   claimRetryMs: 5_000,

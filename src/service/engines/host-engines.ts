@@ -12,6 +12,7 @@ import { createCorosyncEngine } from "../../engine/corosync/engine.ts";
 import type { CorosyncEngine, Refusal } from "../../engine/corosync/engine.ts";
 import { ConfigurationFollower } from "../../engine/corosync/follower.ts";
 import { Heartbeat } from "../../engine/corosync/heartbeat.ts";
+import { STUCK_CHECK_MS, StuckWatch } from "../../engine/corosync/stuck-watch.ts";
 import { LeaseLengths } from "../../lease/rules/lengths.ts";
 import { leaseParameters } from "../../lease/rules/parameters.ts";
 import type { LeaseParameters } from "../../lease/rules/parameters.ts";
@@ -21,7 +22,7 @@ import type { ReleaseOptions } from "../../lease/thread/release.ts";
 import type { LogStatus, TokenTimes } from "../../log/types.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
-import { timeLimits } from "../../model/time-limits.ts";
+import { lossTimes, timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
 import type { WeightsInForce } from "../../model/votes.ts";
@@ -59,9 +60,6 @@ const UNKNOWN_MS = 5_000;
 const REAL_TIME_PRIORITY = 10;
 /** corosync busy-waits while a membership forms. At real-time priority, that needs a processor to spare. */
 const LACKS_PROCESSORS = availableParallelism() === 1 || process.env["MUSTER_SHARED_PROCESSORS"] === "1";
-/** corosync is restarted if it runs but keeps this node out of its group for this many hang timeouts. */
-const STUCK_AFTER = 10;
-const STUCK_CHECK_MS = 5_000;
 
 /**
  * The engine of nodes that are machines: corosync, configured and supervised here, for as long as the service runs. It
@@ -86,8 +84,7 @@ export class HostEngines implements EngineSource {
   readonly #heartbeat: Heartbeat;
   readonly #follower: ConfigurationFollower;
   #daemon: CorosyncDaemon;
-  /** When the state of the daemon last changed, or its restart was ordered. */
-  #daemonSinceMs = 0;
+  readonly #stuck = new StuckWatch();
   #stuckCheck: Chore | null = null;
   #aside: string | null = null;
   /** The node that last reported that this machine is not a member. */
@@ -152,7 +149,7 @@ export class HostEngines implements EngineSource {
       votes: () => this.#votes,
       hasView: () => this.#hasView,
       nowMs: monotonicMs,
-      tokenMs: host.tokenMs,
+      tokenMs: () => this.#members.tokenMs,
       onAside: (reason) => this.#standAside(reason),
       onNotice: log,
       onUnknown: (by, successor) => this.#noteUnknown(by, successor),
@@ -221,10 +218,7 @@ export class HostEngines implements EngineSource {
       key: Buffer.from(this.#keys.current.engineKey, "base64"),
       mode: "supervise",
       limits: this.limits,
-      onState: ({ state, reason }) => {
-        this.#daemonSinceMs = monotonicMs();
-        this.#log(`corosync is ${state}: ${reason}`);
-      },
+      onState: ({ state, reason }) => this.#log(`corosync is ${state}: ${reason}`),
       onNotice: this.#log,
     });
   }
@@ -239,24 +233,23 @@ export class HostEngines implements EngineSource {
     this.#restartDaemon();
   }
 
-  /** The node is out of every membership by then, so the restart takes nothing from it. */
   #restartIfStuck(): void {
-    if (this.#aside !== null || this.#daemon.state.state !== "running") return;
-    const stuckMs = Math.min(this.#engine?.aloneMs() ?? 0, monotonicMs() - this.#daemonSinceMs);
-    if (stuckMs < STUCK_AFTER * this.limits().hangMs) return;
-    this.#log(`corosync has not admitted this node for ${Math.round(stuckMs / 1_000)} s, and is restarted`);
-    this.#daemonSinceMs = monotonicMs();
-    this.#restartDaemon();
+    const isAdmitted = this.#engine?.isAdmitted() ?? null;
+    const isAbsent = this.#aside !== null || this.#daemon.state.state !== "running" || isAdmitted === null;
+    const seen = isAbsent ? "absent" : isAdmitted ? "admitted" : "alone";
+    if (!this.#stuck.isStuck(monotonicMs(), seen, this.limits().hangMs)) return;
+    this.#log("corosync runs but does not admit this node, and is restarted");
+    this.#restartDaemon(true);
   }
 
   /** Stops corosync, and starts it again unless this node has withdrawn. */
-  #restartDaemon(): void {
+  #restartDaemon(isStuck = false): void {
     // One after the other: the links may change their mind meanwhile.
     this.#changing = this.#changing
       .then(async () => {
         if (this.#isStopped) return;
         this.#follower.stop();
-        await this.#daemon.stop();
+        await this.#daemon.stop(isStuck);
         if (this.#aside !== null || this.#isStopped) return;
         this.#daemon = this.#makeDaemon();
         this.#daemon.start();
@@ -309,6 +302,12 @@ export class HostEngines implements EngineSource {
 
   hears(node: NodeId): boolean {
     return this.#heartbeat.hears(node);
+  }
+
+  mayBeApartFrom(nodes: readonly NodeId[]): boolean {
+    // After one permit, the others have won their claim or have lost their roles.
+    if ((this.#engine?.unchangedMs() ?? 0) > lossTimes(this.#members.tokenMs).permitMs) return false;
+    return this.#members.nodes.some(({ id }) => id !== this.#host.id && !nodes.includes(id) && this.hears(id));
   }
 
   links(): readonly LinkState[] {

@@ -1,6 +1,7 @@
 import { randomInt } from "node:crypto";
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
+import { WITNESS_MS } from "../../model/time-limits.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { lockDevice, writeDirect } from "../../storage/direct-io.ts";
 import { isOfCluster, keyOf, printKey, WRITE_EXCLUSIVE } from "../../storage/drivers/scsi/keys.ts";
@@ -17,6 +18,8 @@ import { changeKey, preemptAndAbort, readHolder, register, reserve } from "../..
 
 /** A holder that is at work for longer is taken to be dead or frozen. */
 const PATIENCE_MS = 5_000;
+/** The same for a claim, which must succeed within the witness's limit even if the lost node held the lock. */
+export const CLAIM_PATIENCE_MS = WITNESS_MS / 2;
 const POLL_MS = 100;
 const TAKE_LIMIT_MS = 30_000;
 const LOCAL_WAIT_SECONDS = 10;
@@ -34,18 +37,20 @@ export interface Held {
  * If a write of `body` lands, no other node has written since `body` began.
  *
  * @param path a name such as "sdb"; `body` must read through it
+ * @param patienceMs how long a holder that is at work is waited for
  */
 export async function withLock<Value>(
   path: string,
   clusterId: string,
   body: (held: Held) => Promise<Value>,
+  patienceMs = PATIENCE_MS,
 ): Promise<Value> {
   const device = await open(`/dev/${path}`, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     // The storage cannot distinguish the processes of one node. A write of an earlier one may still be on its way.
     await lockDevice(device, LOCAL_WAIT_SECONDS);
     const own = newKey(clusterId);
-    await take(path, own, clusterId);
+    await take(path, own, clusterId, patienceMs);
     try {
       await rescanPath(path);
       return await body({
@@ -79,7 +84,7 @@ function newKey(clusterId: string): Key {
   return keyOf({ clusterId: `witness of ${clusterId}`, generation: 2 * randomInt(2 ** 47) }) | BUSY;
 }
 
-async function take(path: string, own: Key, clusterId: string): Promise<void> {
+async function take(path: string, own: Key, clusterId: string, patienceMs: number): Promise<void> {
   let isRegistered = false;
   let seen = { key: 0n, sinceMs: 0 };
   for (const untilMs = monotonicMs() + TAKE_LIMIT_MS; monotonicMs() < untilMs;) {
@@ -91,7 +96,7 @@ async function take(path: string, own: Key, clusterId: string): Promise<void> {
     // If this path is the holder already, the registration alone gives it the lock.
     if (!isRegistered) isRegistered = await register(path, own);
     else if (holder === null) isRegistered = await reserve(path, own, WRITE_EXCLUSIVE);
-    else if ((holder.key & BUSY) === BUSY && monotonicMs() - seen.sinceMs < PATIENCE_MS) await sleepMs(POLL_MS);
+    else if ((holder.key & BUSY) === BUSY && monotonicMs() - seen.sinceMs < patienceMs) await sleepMs(POLL_MS);
     else isRegistered = await preemptHolder(path, own, holder.key);
   }
   throw new Error(`other nodes keep its disk locked. See: sg_persist --read-full-status /dev/${path}`);

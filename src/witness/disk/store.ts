@@ -4,7 +4,7 @@ import type { RecordStore } from "../record-store.ts";
 import { readHead, readHeadOn, requireOwnOrEmpty } from "./head.ts";
 import type { Head } from "./head.ts";
 import { decodeSlot, encodeLabel, encodeSlot, newestOf, RECORDS } from "./layout.ts";
-import { withLock } from "./lock.ts";
+import { CLAIM_PATIENCE_MS, withLock } from "./lock.ts";
 import type { Held } from "./lock.ts";
 
 /**
@@ -53,7 +53,9 @@ export function diskStore(id: string, clusterId: string, place: string): RecordS
         // A disk that has since got another use must not even be reserved.
         await requireUsable(head, wanted);
         try {
-          return await withLock(head.path, clusterId, (held) => append(head.path, held, { ...wanted, attempt }));
+          const write = (held: Held): Promise<boolean> => append(head.path, held, { ...wanted, attempt });
+          // Only once, or two nodes on slow storage would take the lock from each other until both have failed.
+          return await withLock(head.path, clusterId, write, attempt === 1 ? CLAIM_PATIENCE_MS : undefined);
         } catch (error) {
           if (attempt === ATTEMPTS) throw error;
         }

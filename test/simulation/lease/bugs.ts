@@ -12,6 +12,7 @@ export const BUGS = [
   "a left-out incarnation returns",
   "the holder uses a longer L when it appends",
   "the echoer uses a shorter H at once",
+  "the echoer waits only for the short permit",
   "the record tells no former token",
   "the former token is forgotten at once",
   "an accepted view ends a claim",

@@ -1,5 +1,5 @@
 import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
-import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
+import { forToken, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseProgram, LeaseTick } from "../../../src/lease/rules/steps.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { TakeoverWait, Weights } from "../../../src/model/votes.ts";
@@ -117,6 +117,7 @@ export class LeaseCluster {
       votes,
       witness: hasWitness ? { id: "w", votes: 1 } : null,
       ...(tokenMs === null ? {} : { tokenMs }),
+      ...(this.random.chance(0.5) && { hasLongPermit: true }),
     };
     this.roles = ["address-1", "address-2", "address-3", "process-1", "process-2", FROZEN_ROLE];
     for (let node = 1; node <= nodes; node++) {
@@ -458,8 +459,10 @@ export class LeaseCluster {
 
   /** For the bug of that name: by how much the takeover waits are shorter than they should be. */
   #forgets({ life }: Service, install: readonly Weights[]): { readonly leaseMs: number; readonly permitMs: number } {
-    if (this.#bug !== "the echoer uses a shorter H at once") return { leaseMs: 0, permitMs: 0 };
     const right = LENGTHS.waiting([...life.ledger.weights, ...install]);
+    if (this.#bug === "the echoer waits only for the short permit")
+      return { leaseMs: 0, permitMs: right.permitWaitMs - forToken(right, right.tokenMs, false).permitWaitMs };
+    if (this.#bug !== "the echoer uses a shorter H at once") return { leaseMs: 0, permitMs: 0 };
     const wrong = LENGTHS.acting(install.slice(0, 1));
     return { leaseMs: right.takeoverWaitMs - wrong.takeoverWaitMs, permitMs: right.permitWaitMs - wrong.permitWaitMs };
   }
@@ -690,6 +693,8 @@ export class LeaseCluster {
     this.count("token changed");
     this.#number(service, {
       ...old,
+      // Until a cluster is upgraded, its weights lack this.
+      ...(this.random.chance(0.5) && { hasLongPermit: true }),
       tokenMs: this.random.pick(TOKENS_MS.filter((tokenMs) => tokenMs !== formerTokenMs)),
       formerTokenMs,
     });

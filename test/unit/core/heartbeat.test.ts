@@ -65,8 +65,14 @@ test("a pair that was changed brings another token, with the former one; the vot
   assert.deepEqual([before.tokenMs, before.formerTokenMs], [undefined, undefined]);
   set(driver, { SameSubnetThreshold: 20 });
   const weights = follow(driver);
-  assert.deepEqual(weights, { ...before, version: before.version + 1, tokenMs: 9_090, formerTokenMs: PROFILE_MS });
-  assert.match(core.events(driver.state).at(-1)!.text, /20113 ms .*9090 ms.* 500 ms/);
+  assert.deepEqual(weights, {
+    ...before,
+    version: before.version + 1,
+    tokenMs: 9_090,
+    formerTokenMs: PROFILE_MS,
+    hasLongPermit: true,
+  });
+  assert.match(core.events(driver.state).at(-1)!.text, /DetectionTime is 20 s: .* up to 9.09 s. It was 1.1 s before/);
   // The next change waits until no node uses the former token; a change of the votes does not, and takes both over.
   set(driver, { SameSubnetThreshold: 10 });
   assert.equal(follow(driver), null);
@@ -160,4 +166,43 @@ test("what comes of properties is said before they are set, with the bounds", ()
   });
   driver.refused({ verb: "cluster.set", properties: { SameSubnetDelay: 249 } }, "MUSTER_PROPERTY_RANGE");
   assert.equal(driver.lastOutcome?.error?.field, "SameSubnetDelay");
+});
+
+test("DetectionTime sets the token, and shows the value in force", () => {
+  const driver = Driver.started(3);
+  const shown = (): unknown => core.describeCluster(driver.state).properties["DetectionTime"];
+  driver.state.failoverWaits = { tokenMs: PROFILE_MS, detectionMs: 0, leaseMs: 0, freezeMs: 0, permitMs: 0 };
+  followVotes(driver);
+  set(driver, { DetectionTime: 3_001 });
+  assert.equal(shown(), 1_100, "the profile is still in force");
+  assert.equal(follow(driver)?.tokenMs, 1_364);
+  assert.equal(shown(), 3_001);
+});
+
+test("of DetectionTime and Windows' properties, the one that was set last counts", () => {
+  const driver = Driver.started(3);
+  const wanted = (): number => core.describeHeartbeat(driver.state, PROFILE_MS, cutOf)!.tokenMs;
+  set(driver, { SameSubnetThreshold: 20 });
+  set(driver, { DetectionTime: 5_500 });
+  assert.equal(wanted(), 2_500);
+  assert.equal(core.describeCluster(driver.state).properties["SameSubnetThreshold"], 10);
+  assert.equal(core.describeHeartbeat(driver.state, PROFILE_MS, cutOf, { SameSubnetThreshold: 3 })!.tokenMs, 1_363);
+  set(driver, { SameSubnetThreshold: 3 });
+  assert.equal(wanted(), 1_363);
+  assert.throws(() => set(driver, { DetectionTime: 5_500, SameSubnetDelay: 250 }), /SameSubnetDelay/);
+  set(driver, { DetectionTime: 5_500 });
+  set(driver, { DetectionTime: 0 });
+  assert.equal(wanted(), PROFILE_MS);
+});
+
+test("a cluster with a slow profile gets the long permit, once", () => {
+  const driver = Driver.started(3);
+  followVotes(driver);
+  const before = core.knownWeights(driver.state);
+  const weights = core.wantedRecord(driver.state, before, 2_500)!;
+  assert.deepEqual(weights, { ...before, version: before.version + 1, tokenMs: 2_500, hasLongPermit: true });
+  driver.step({ kind: "weights", weights });
+  assert.equal(core.wantedRecord(driver.state, weights, 2_500), null);
+  driver.down(3);
+  assert.equal(core.wantedRecord(driver.state, weights, 2_500)?.hasLongPermit, true);
 });

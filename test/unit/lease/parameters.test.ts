@@ -1,9 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
+import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
+import { EVIDENCE_OLD } from "../../../src/lease/rules/pace.ts";
 import { cutUnder, takeoverWaitFor, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseSettings } from "../../../src/lease/rules/parameters.ts";
 import { MusterError } from "../../../src/model/errors.ts";
+import {
+  detectionTimeMs,
+  PROFILES,
+  TOKEN_MS_MAX,
+  TOKEN_MS_MIN,
+  tokenOfDetectionTime,
+} from "../../../src/model/heartbeat.ts";
+import { NODES_MAX } from "../../../src/model/identifiers.ts";
+import { clusterProperties } from "../../../src/model/properties.ts";
+import { arbitrationMs, lossTimes } from "../../../src/model/time-limits.ts";
+import { CLAIM_PATIENCE_MS } from "../../../src/witness/disk/lock.ts";
 import { Bench, PARAMETERS, member, terms } from "./support.ts";
 
 test("L = 1.5 x token, P = L/8, H = L(1+rho)/(1-rho) + g, silence after 2.2 x token", () => {
@@ -37,10 +50,44 @@ test("the hold of a permit is counted the same way, with the time that killing t
 test("a cut that is shorter than the token changes nothing, and a longer one ends all when the permit is over", () => {
   const profile = leaseParameters({ tokenMs: 500 });
   assert.deepEqual(cutUnder(profile, 500), { survivedMs: 500, endedMs: 6_000 });
-  // Heartbeats of 2 s, 15 of them: measured were 12 s without harm, and the end of a program after 18.7 s.
-  assert.deepEqual(cutUnder(profile, 13_636), { survivedMs: 13_636, endedMs: 21_454 });
+  // Heartbeats of 2 s, 15 of them: measured were 12 s without harm.
+  assert.deepEqual(cutUnder(profile, 13_636), { survivedMs: 13_636, endedMs: 61_092 });
   for (const tokenMs of [100, 500, 13_636, 60_000])
     assert.ok(cutUnder(profile, tokenMs).survivedMs < leaseParameters({ tokenMs, permitMs: 600_000 }).leaseMs);
+});
+
+test("for every allowed setting, the permit outlasts the detection of a lost partner and the witness's answer", () => {
+  const { minimum, maximum } = clusterProperties.find(({ name }) => name === "DetectionTime")!;
+  assert.deepEqual([minimum!, maximum!].map(tokenOfDetectionTime), [TOKEN_MS_MIN, TOKEN_MS_MAX]);
+  const lengths = new LeaseLengths(leaseParameters({ tokenMs: PROFILES.standard }));
+  for (let tokenMs = TOKEN_MS_MIN; tokenMs <= TOKEN_MS_MAX; tokenMs++) {
+    const weights = [{ version: 1, votes: [], witness: null, tokenMs, hasLongPermit: true as const }];
+    const { tickMs, leaseMs, freezeMs, permitMs, detectionMs } = lengths.acting(weights);
+    const { witnessMs, formingMs } = lossTimes(tokenMs);
+    const detectedMs = EVIDENCE_OLD * tickMs + Math.max(detectionMs, detectionTimeMs(tokenMs, NODES_MAX));
+    const ascending = [
+      [tokenMs, leaseMs, freezeMs, permitMs, lengths.waiting(weights).permitWaitMs],
+      [detectedMs + formingMs + witnessMs, permitMs],
+      [2 * CLAIM_PATIENCE_MS, witnessMs, arbitrationMs(tokenMs, 1)],
+    ];
+    for (const times of ascending)
+      if (times.some((ms, at) => ms < (times[at - 1] ?? 0))) assert.fail(`token ${tokenMs}: ${times.join(" <= ")}`);
+  }
+});
+
+test("a node uses the long permit only when no node can run release 0.4, and always waits for it", () => {
+  const lengths = new LeaseLengths(leaseParameters({ tokenMs: PROFILES.slow }));
+  const short = { version: 1, votes: [], witness: null };
+  const long = { ...short, version: 2, hasLongPermit: true as const };
+  const inForce = [[], [short], [long, short], [long]];
+  assert.deepEqual(
+    inForce.map((weights) => lengths.acting(weights).permitMs),
+    [5_000, 5_000, 5_000, 13_320],
+  );
+  for (const weights of inForce) {
+    assert.equal(lengths.waiting(weights).permitMs, 13_320);
+    assert.equal(lengths.acting(weights).freezeMs, 5_000, "as release 0.4 expects");
+  }
 });
 
 test("a hold outlasts a lease that began at the same moment, by the slowest clock and the fastest", () => {
@@ -65,7 +112,7 @@ test("nonsense is refused and names the field", () => {
     [{ tokenMs: 200, driftPerMille: -1 }, "driftPerMille"],
     [{ tokenMs: 200, driftPerMille: 1_000 }, "driftPerMille"],
     [{ tokenMs: 200, granularityMs: 0 }, "granularityMs"],
-    [{ tokenMs: 200, permitMs: 299 }, "permitMs"],
+    [{ tokenMs: 200, permitMs: 99 }, "permitMs"],
     [{ tokenMs: 200, killBudgetMs: -5 }, "killBudgetMs"],
   ];
   for (const [settings, field] of table) {

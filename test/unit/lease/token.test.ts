@@ -120,9 +120,7 @@ test("lengths for another token keep what does not follow from it", () => {
     killBudgetMs: 0,
   });
   assert.deepEqual(forToken(base, 200), base);
-  assert.deepEqual(forToken(base, 1_000), {
-    ...leaseParameters({ tokenMs: 1_000, driftPerMille: 50, granularityMs: 70, permitMs: 1_500, killBudgetMs: 0 }),
-    bounds: base.bounds,
-  });
+  assert.deepEqual(forToken(base, 1_000).bounds, base.bounds);
+  assert.equal(forToken(base, 1_000, false).permitMs, 1_500, "a permit is never shorter than the lease");
   assert.deepEqual(forToken(forToken(base, 60_000), 200), base);
 });

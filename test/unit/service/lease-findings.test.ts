@@ -18,29 +18,29 @@ function lateBy(leftMs: number): LateRenewals {
 
 test("all is healthy: nothing is found", () => {
   const lease = { late: new LateRenewals(), realTimeProblem: null };
-  assert.deepEqual(leaseFindings("n3", lease, true, 3, 0), []);
+  assert.deepEqual(leaseFindings("n3", lease, true, 0), []);
   // corosync is just starting, or the nodes are not machines.
-  assert.deepEqual(leaseFindings("n3", lease, null, 3, 0), []);
+  assert.deepEqual(leaseFindings("n3", lease, null, 0), []);
 });
 
 test("a lease that is renewed late has a command that gives it more time", () => {
-  const [finding, more] = leaseFindings("n3", { late: lateBy(40), realTimeProblem: null }, true, 3, 2 * MINUTE_MS);
+  const [finding, more] = leaseFindings("n3", { late: lateBy(40), realTimeProblem: null }, true, 2 * MINUTE_MS);
   assert.deepEqual(finding, {
     code: "lease",
     text:
       "The lease of n3 is repeatedly renewed late, and has nearly expired. While it is expired, clients do not " +
-      "reach the roles of n3. The machine or its network is overloaded. If that cannot be changed, increase the " +
-      "failure detection time.",
-    command: "muster cluster set SameSubnetDelay=250ms SameSubnetThreshold=10 --dry-run",
+      "reach the roles of n3. The machine or its network is overloaded. If that cannot be changed, increase " +
+      "DetectionTime.",
+    command: "muster cluster set DetectionTime=2.2s --dry-run",
   });
   assert.equal(more, undefined);
-  const [ranOut] = leaseFindings("n3", { late: lateBy(-40), realTimeProblem: null }, true, 3, 2 * MINUTE_MS);
+  const [ranOut] = leaseFindings("n3", { late: lateBy(-40), realTimeProblem: null }, true, 2 * MINUTE_MS);
   assert.match(ranOut!.text, /renewed late, and has expired\./);
 });
 
 test("real-time priority that was refused is said of what asked for it", () => {
   const said = (problem: string | null, isEngine: boolean): string | undefined =>
-    leaseFindings("n3", { late: new LateRenewals(), realTimeProblem: problem }, isEngine, 3, 0)[0]?.text;
+    leaseFindings("n3", { late: new LateRenewals(), realTimeProblem: problem }, isEngine, 0)[0]?.text;
   const start = "When the machine of n3 is busy, its roles may pause or move: the system refused real-time priority to";
   assert.equal(said("refused", true), `${start} its lease.`);
   assert.equal(said(null, false), `${start} corosync.`);

@@ -18,6 +18,8 @@ interface Looking {
   readonly looks: ((answer: WitnessAnswer) => void)[];
   readonly notices: string[];
   watched: WitnessRecord | null;
+  nowMs: number;
+  tokenMs: number;
 }
 
 function looking(): Looking {
@@ -28,10 +30,14 @@ function looking(): Looking {
     looks,
     notices,
     watched: share("1.1"),
+    nowMs: 0,
+    tokenMs: 500,
     sight: new WitnessWatch({
       node: "n2",
       watched: () => made.watched,
       connect: () => witness,
+      nowMs: () => made.nowMs,
+      tokenMs: () => made.tokenMs,
       onNotice: (text) => notices.push(text),
     }),
   };
@@ -82,4 +88,22 @@ test("without a witness to look at, or when this node looks after it itself, the
   made.watched = null;
   made.sight.tick(1);
   assert.equal(made.sight.problem, null);
+});
+
+test("a witness that is repeatedly too slow for a claim is reported, with a detection time that is long enough", () => {
+  const made = looking();
+  const read = (minute: number, tookMs: number): void => {
+    made.sight.tick((made.nowMs = minute * MINUTE_MS));
+    made.nowMs += tookMs;
+    made.looks.at(-1)!(SEEN);
+  };
+  read(0, 50);
+  read(1, 1_500);
+  assert.deepEqual(made.sight.findings(), [], "one slow read may have been a stall");
+  read(2, 1_400);
+  const [slow] = made.sight.findings();
+  assert.match(slow!.text, /n2 would need about 5 s to get its vote, and has 2\.5 s/);
+  assert.equal(slow!.command, "muster cluster set DetectionTime=6.6s --dry-run");
+  made.tokenMs = 3_000;
+  assert.deepEqual(made.sight.findings(), []);
 });

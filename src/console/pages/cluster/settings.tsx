@@ -1,3 +1,4 @@
+import { detectionText } from "../../../model/heartbeat.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { Settings } from "../../forms/Settings.tsx";
 import { Toolbar } from "../../parts/Actions.tsx";
@@ -8,14 +9,14 @@ import { Waiting } from "../../parts/Waiting.tsx";
 export function List() {
   const answer = useAnswer("cluster show", "", { on: ["cluster", "node"] });
   if (answer.value === null) return <Waiting of={answer} />;
-  const { hold, stop, upgrade, answeredBy, properties } = answer.value;
+  const { hold, stop, upgrade, answeredBy, heartbeat, properties } = answer.value;
   const of = { state: stop === null ? "Online" : "Offline", isOnHold: hold !== null && hold.phase !== "over" };
   return (
     <>
       <Toolbar kinds={["cluster"]} of={of} />
       <p class="quiet">
         Muster {answeredBy.version} on {answeredBy.node}, functional level{" "}
-        {String(properties["ClusterFunctionalLevel"])}.
+        {String(properties["ClusterFunctionalLevel"])}. {heartbeat && detectionText(heartbeat.inForce.tokenMs)}
       </p>
       {upgrade !== null && (
         <Notice look="warn">

@@ -148,7 +148,7 @@ test("a message that comes late does not undo a cut, two do", () => {
 });
 
 test("with a long token, a node withdraws only after three tokens", () => {
-  const standing = new StandingAside(0, 0, 2_500);
+  const standing = new StandingAside(0, 0, () => 2_500);
   assert.deepEqual(
     [0, 1_500, 7_499, 7_500].map((nowMs) => standing.next(nowMs, true)),
     [false, false, false, true],

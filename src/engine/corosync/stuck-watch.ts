@@ -1,0 +1,33 @@
+/** How often {@link StuckWatch.isStuck} is to be called. */
+export const STUCK_CHECK_MS = 250;
+/** Each restart that does not help doubles the wait, up to this many hang timeouts: corosync may only be slow. */
+const HANG_TIMEOUTS_MAX = 10;
+
+/**
+ * Decides when a corosync that runs, but keeps this node out of its group, is restarted. The node is out of every
+ * membership by then, so the restart takes nothing from it. If the ring has stopped on all nodes, it is the only
+ * remedy.
+ */
+export class StuckWatch {
+  #aloneMs = 0;
+  #checkedAtMs = 0;
+  /** A node that was admitted is alone only after one hang timeout, so it waits for one less than a new one. */
+  #hangTimeouts = 2;
+
+  /**
+   * @param seen "absent" = corosync is starting, has failed, or was stopped on purpose
+   * @returns true once for each restart that is due
+   */
+  isStuck(nowMs: number, seen: "admitted" | "alone" | "absent", hangMs: number): boolean {
+    // Time in which this process was stalled does not count.
+    const passedMs = Math.min(nowMs - this.#checkedAtMs, 2 * STUCK_CHECK_MS);
+    this.#checkedAtMs = nowMs;
+    this.#aloneMs = seen === "alone" ? this.#aloneMs + passedMs : 0;
+    if (seen === "admitted") this.#hangTimeouts = 1;
+    if (seen === "absent") this.#hangTimeouts = Math.max(2, this.#hangTimeouts);
+    if (this.#aloneMs < this.#hangTimeouts * hangMs) return false;
+    this.#aloneMs = 0;
+    this.#hangTimeouts = Math.min(HANG_TIMEOUTS_MAX, 2 * this.#hangTimeouts);
+    return true;
+  }
+}

@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import type { ClusterAnswer } from "../../src/client/index.ts";
+import { PROFILES } from "../../src/model/heartbeat.ts";
+import { lossTimes } from "../../src/model/time-limits.ts";
+import { sampleOf } from "../support/sample.ts";
+import type { Sampled } from "../support/sample.ts";
+import { longestOutageMs } from "./support/answers.ts";
+import { nowMs } from "./support/clock.ts";
+import * as faults from "./support/faults.ts";
+import { Scene, sleep } from "./support/scene.ts";
+import type { Fault } from "./support/scene.ts";
+import { Witnesses } from "./support/witnesses.ts";
+import type { Kind } from "./support/witnesses.ts";
+
+/** Two nodes and a witness: whatever happens to the standby, the owner's programs keep running. */
+
+interface Loss extends Sampled {
+  readonly name: string;
+  readonly fault: Fault;
+  readonly witness: Kind;
+  readonly profile: keyof typeof PROFILES;
+}
+
+/** As systemd does. The new service is there before the owner has detected the loss of the old one. */
+const serviceRestarted: Fault = async (scene, name) => {
+  await faults.corosyncKilled(scene, name);
+  await faults.serviceKilled(scene, name);
+  await scene.untilWhole();
+  return null;
+};
+
+const LOSSES: readonly Loss[] = [
+  { name: "its corosync is killed", fault: faults.corosyncKilled, witness: "daemon", profile: "standard" },
+  { name: "its corosync hangs", fault: faults.corosyncStopped, witness: "daemon", profile: "standard" },
+  { name: "its service hangs", fault: faults.serviceStopped, witness: "daemon", profile: "standard" },
+  { name: "it loses power", fault: faults.poweredOff, witness: "daemon", profile: "standard" },
+  { name: "it loses power", fault: faults.poweredOff, witness: "cloud", profile: "standard" },
+  { name: "it loses power", fault: faults.poweredOff, witness: "fileShare", profile: "standard" },
+  { name: "it loses power", fault: faults.poweredOff, witness: "fileShare", profile: "slow" },
+  { name: "it loses power", fault: faults.poweredOff, witness: "cloud", profile: "slow" },
+  { name: "it loses power", fault: faults.poweredOff, witness: "daemon", profile: "slow", isSampled: true },
+  { name: "it is cut off", fault: faults.cutOff, witness: "daemon", profile: "slow" },
+  { name: "it is paused", fault: faults.paused, witness: "daemon", profile: "slow" },
+  { name: "its corosync is killed", fault: faults.corosyncKilled, witness: "daemon", profile: "slow", isSampled: true },
+  { name: "its service restarts", fault: serviceRestarted, witness: "daemon", profile: "slow" },
+];
+
+async function useToken(scene: Scene, tokenMs: number): Promise<void> {
+  const [name = ""] = scene.names;
+  const shown = (): Promise<ClusterAnswer> => scene.cluster.api(name).get<ClusterAnswer>("/v1/cluster");
+  if ((await shown()).heartbeat!.inForce.tokenMs === tokenMs) return;
+  await scene.cluster.muster(
+    name,
+    "cluster",
+    "set",
+    "SameSubnetDelay=500ms",
+    `SameSubnetThreshold=${(2.2 * tokenMs) / 500}`,
+  );
+  await scene.cluster.until(
+    "the token is in force",
+    async () => (await shown()).heartbeat!.inForce.tokenMs >= tokenMs - 1,
+  );
+}
+
+/** Puts both roles on the owner. */
+async function gather(scene: Scene, owner: string): Promise<void> {
+  await scene.untilWhole();
+  await scene.moveTo(owner);
+  if (scene.lastBeat.node === owner) return;
+  await scene.through((api) => api.send("POST", "/v1/groups/batch/move", { body: { node: owner } }));
+  await scene.cluster.until(`batch runs on ${owner}`, async () => scene.lastBeat.node === owner);
+}
+
+async function play(context: TestContext, scene: Scene, { fault, profile }: Loss, owner: string): Promise<void> {
+  await gather(scene, owner);
+  const { life } = scene.lastBeat;
+  const { generation } = scene.client.lastReply!;
+  const fromMs = nowMs();
+  const undo = await fault(scene, scene.others(owner)[0]!);
+  await sleep(lossTimes(PROFILES[profile]).detectionMs);
+  await scene.untilServed({ sinceMs: nowMs() });
+  await undo?.();
+  await scene.untilWhole();
+  const wholeMs = nowMs();
+  await scene.cluster.until("batch runs", async () => scene.lastBeat.atMs > wholeMs);
+  context.diagnostic(`no answer for ${longestOutageMs(scene.client.answers, fromMs, nowMs()).toFixed(0)} ms`);
+  assert.equal(scene.lastBeat.life, life, "the owner's program was restarted");
+  assert.equal(scene.client.lastReply!.generation, generation, "the owner lost its address");
+}
+
+test("the loss of the standby never stops the roles of the owner", async (context) => {
+  await Scene.with({ hosts: 2 }, (scene) =>
+    Witnesses.with(scene, async (witnesses) => {
+      let witness: Kind = "none";
+      for (const [at, loss] of sampleOf(LOSSES).entries()) {
+        await scene.untilWhole();
+        if (loss.witness !== witness) await witnesses.use((witness = loss.witness));
+        await useToken(scene, PROFILES[loss.profile]);
+        // The node with the lower number proposes views, so both take turns.
+        const owner = scene.names[at % 2]!;
+        await context.test(`${loss.name} (${witness}, ${loss.profile})`, (inner) => play(inner, scene, loss, owner));
+      }
+    }),
+  );
+});
