@@ -83,6 +83,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "ports",
       "sabotage",
       "shutdown",
+      "standby",
       "support-bundle",
       "updating",
       "upgrade",

@@ -16,7 +16,7 @@ import type { VolumesReport } from "../model/volumes.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
-import type { Witness } from "../quorum/witness.ts";
+import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
 import type { Handled } from "./core-machine.ts";
 import type { CommandOutcome, NodeEnvironment } from "./environment.ts";
 import { FindingsReport } from "./findings-report.ts";
@@ -96,17 +96,7 @@ export class ClusterNode {
       },
       onRead: (id, ok) => this.#onRead(id, ok),
       onLeave: (cause, reason) => environment.onLeave(cause, reason),
-      claim: ({ record }, request, done) => {
-        const witness = record === undefined ? null : this.#connectWitness(record);
-        if (witness === null) done({ kind: "failed", reason: "this node cannot reach a witness of its type" });
-        else if (this.#yieldsWitness(request)) done({ kind: "deferred" });
-        else {
-          this.#claim.ask(witness, request, environment.clock().nowMs, this.#arbitrationMs(), (outcome) => {
-            environment.onClaim?.(outcome);
-            done(outcome);
-          });
-        }
-      },
+      claim: ({ record }, request, done) => this.#askWitness(record, request, done),
       takeoverWaitsOf: (excluded, install) => environment.takeoverWaitsOf?.(excluded, install) ?? [],
     });
     this.#keeper = new WitnessKeeper(
@@ -169,6 +159,16 @@ export class ClusterNode {
       state: () => (this.#replica.status.phase === "active" ? this.#machine.state : null),
       order: (order) => this.#environment.order(order),
       send: (command, done) => this.commandsWaiting < REQUESTS_IN_FLIGHT_MAX && this.command(command, done) > 0,
+    });
+  }
+
+  #askWitness(record: WitnessRecord | undefined, request: ClaimRequest, done: (outcome: ClaimOutcome) => void): void {
+    const witness = record === undefined ? null : this.#connectWitness(record);
+    if (witness === null) return done({ kind: "failed", reason: "this node cannot reach a witness of its type" });
+    if (this.#yieldsWitness(request)) return done({ kind: "deferred" });
+    this.#claim.ask(witness, request, this.#environment.clock().nowMs, this.#arbitrationMs(), (outcome) => {
+      this.#environment.onClaim?.(outcome);
+      done(outcome);
     });
   }
 

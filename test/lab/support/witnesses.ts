@@ -25,49 +25,47 @@ export class Witnesses {
   readonly #scene: Scene;
   readonly #daemon: ChildProcess;
   readonly #credentials: Readonly<Record<string, string>>;
-  readonly #store: ObjectStore;
+  /** Started at its first use, so that other tests do not need Ceph. */
+  #store: ObjectStore | null = null;
+  #passing: { close(): void } | null = null;
 
-  private constructor(scene: Scene, daemon: ChildProcess, printed: string, store: ObjectStore) {
+  private constructor(scene: Scene, daemon: ChildProcess, printed: string) {
     this.#scene = scene;
     this.#daemon = daemon;
     const [, Fingerprint = "", AdmissionCode = ""] = /Fingerprint=(\S+) AdmissionCode=(\S+)/.exec(printed)!;
     this.#credentials = { Fingerprint, AdmissionCode };
-    this.#store = store;
   }
 
   static async with(scene: Scene, body: (witnesses: Witnesses) => Promise<void>): Promise<void> {
-    const store = await startObjectStore();
+    mkdirSync(join(scene.shared, "share"));
+    const daemon = scene.lab.client.spawn(
+      [...NODE, MUSTER, "witness", "serve", "--listen", String(DAEMON_PORT), "--directory", "/run/witness"],
+      { stdio: ["ignore", "pipe", "ignore"] },
+    );
+    const printed = await new Promise<string>((resolve) =>
+      daemon.stdout!.once("data", (piece: Buffer) => resolve(piece.toString())),
+    );
+    const witnesses = new Witnesses(scene, daemon, printed);
     try {
-      const made = await createAsk({
-        endpoint: store.endpoint,
-        bucket: BUCKET,
-        region: "us-east-1",
-        account: store.account,
-        key: store.key,
-      })("PUT", "");
-      if (made.status !== 200) throw made.refusal();
-      const { client } = scene.lab;
-      mkdirSync(join(scene.shared, "share"));
-      const daemon = client.spawn(
-        [...NODE, MUSTER, "witness", "serve", "--listen", String(DAEMON_PORT), "--directory", "/run/witness"],
-        { stdio: ["ignore", "pipe", "ignore"] },
-      );
-      const printed = await new Promise<string>((resolve) =>
-        daemon.stdout!.once("data", (piece: Buffer) => resolve(piece.toString())),
-      );
-      // The store is on the machine; hosts of the lab reach only each other, and files.
-      const socket = join(scene.shared, STORE_SOCKET);
-      const passing = await passOn({ path: socket }, { host: "127.0.0.1", port: Number(new URL(store.endpoint).port) });
-      client.spawn([...NODE, RELAY, ADDRESS, String(STORE_PORT), socket], { stdio: ["ignore", "ignore", "inherit"] });
-      const witnesses = new Witnesses(scene, daemon, printed, store);
-      try {
-        await body(witnesses);
-      } finally {
-        passing.close();
-      }
+      await body(witnesses);
     } finally {
-      await store.stop();
+      witnesses.#passing?.close();
+      await witnesses.#store?.stop();
     }
+  }
+
+  async #startStore(): Promise<void> {
+    const { endpoint, account, key } = (this.#store = await startObjectStore());
+    const made = await createAsk({ endpoint, bucket: BUCKET, region: "us-east-1", account, key })("PUT", "");
+    if (made.status !== 200) throw made.refusal();
+    // The store is on the machine; hosts of the lab reach only each other, and files.
+    const socket = join(this.#scene.shared, STORE_SOCKET);
+    this.#passing = await passOn({ path: socket }, { host: "127.0.0.1", port: Number(new URL(endpoint).port) });
+    const { client } = this.#scene.lab;
+    client.spawn([...NODE, RELAY, ADDRESS, String(STORE_PORT), socket], { stdio: ["ignore", "ignore", "inherit"] });
+    await this.#scene.cluster.until("the relay listens", async () =>
+      (await client.run(["ss", "-Hltn", `sport = :${STORE_PORT}`])).stdout.includes(ADDRESS),
+    );
   }
 
   get sharePath(): string {
@@ -80,6 +78,7 @@ export class Witnesses {
 
   /** Until the cluster has it, and it answers. */
   async use(kind: Kind): Promise<void> {
+    if (kind === "cloud" && this.#store === null) await this.#startStore();
     await this.#scene.through((api) =>
       api.send("PUT", "/v1/quorum", {
         body: { witness: kind === "none" ? null : { kind, properties: this.#properties(kind) } },
@@ -106,8 +105,8 @@ export class Witnesses {
         return {
           EndpointInfo: `http://${ADDRESS}:${STORE_PORT}`,
           ContainerName: BUCKET,
-          AccountName: this.#store.account,
-          PrimaryKey: this.#store.key,
+          AccountName: this.#store!.account,
+          PrimaryKey: this.#store!.key,
         };
     }
   }
