@@ -1,5 +1,6 @@
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { sameMember } from "../../model/identifiers.ts";
+import { RunningTime } from "../../model/running-time.ts";
 import { newestEvidence } from "./evidence.ts";
 import { LeaseLengths } from "./lengths.ts";
 import { TickPace } from "./pace.ts";
@@ -48,6 +49,8 @@ export class LeaseWorker {
   readonly #heldSlots = new Set<number>();
   /** The gate points at one of these. */
   #isHeld = false;
+  /** The last sign of life of the main loop, and for how long this thread has run since. */
+  #main: { readonly aliveMs: number; readonly silence: RunningTime } | null = null;
 
   /**
    * @param parameters for weights that carry no token
@@ -125,10 +128,13 @@ export class LeaseWorker {
     if (terms !== null && this.#pace.isDue(nowMs, this.tickMs)) yield* this.#round(terms);
   }
 
-  /** Shuts everything down if the main loop stalls. */
+  /** Shuts everything down if the main loop hangs while this thread runs. */
   *#goesOn(nowMs: number): LeaseProgram<boolean> {
     const aliveMs = yield { do: "load", cell: "mainAlive", node: OWN };
-    if (nowMs - aliveMs <= this.#lengths.acting(this.#terms?.weights ?? []).mainLoopLimitMs) return true;
+    if (aliveMs !== this.#main?.aliveMs) this.#main = { aliveMs, silence: new RunningTime(aliveMs) };
+    const { mainLoopLimitMs, tickMs } = this.#lengths.acting(this.#terms?.weights ?? []);
+    const gapMaxMs = Math.max(mainLoopLimitMs / STALLS_PER_HANG, CHECK_TICKS * tickMs);
+    if (this.#main.silence.read(nowMs, gapMaxMs) <= mainLoopLimitMs) return true;
     yield* this.end("the main loop of the service has stopped responding");
     return false;
   }
@@ -316,6 +322,10 @@ export class LeaseWorker {
   }
 }
 
+/** A main loop that does not run between so many stalls of this thread counts as hung. */
+const STALLS_PER_HANG = 3;
+/** In units of P: a worker that runs checks the main loop more often. */
+const CHECK_TICKS = 3;
 /** In units of P: every node answers the ticks of the nodes that tick most often. */
 const QUIET_TICKS = 2.5;
 /** In units of P: two ticks may cross for so long. It is less than one, after which an unanswered owner ticks again. */

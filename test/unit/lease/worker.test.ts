@@ -271,7 +271,7 @@ test("the owned set is untimed, passes what the gate passes, and is answered for
 test("with a longer token, the main loop may stand still for longer", () => {
   const bench = new Bench();
   bench.under(terms({ weights: [{ ...weights(1, [1]), tokenMs: 2_500 }] }));
-  bench.nowMs += 15_000;
+  withoutMainLoop(bench, 15_000);
   bench.run(bench.worker.timer());
   assert.equal(bench.worker.ended, false);
   bench.nowMs += 1;
@@ -279,12 +279,41 @@ test("with a longer token, the main loop may stand still for longer", () => {
   assert.equal(bench.worker.ended, true);
 });
 
+/** The worker runs for so long, and the main loop does not. */
+function withoutMainLoop(bench: Bench, lengthMs: number, step = () => bench.run(bench.worker.timer())): void {
+  for (let passedMs = 0; passedMs < lengthMs; passedMs += 100) {
+    bench.nowMs += 100;
+    step();
+  }
+}
+
+test("a worker that was stalled does not blame the main loop, also at its first check", () => {
+  for (const rounds of [0, 5]) {
+    const bench = new Bench();
+    for (let round = 0; round < rounds; round++) bench.round();
+    for (let stall = 0; stall < 10; stall++) {
+      bench.nowMs += 40_000;
+      withoutMainLoop(bench, 1_000);
+      bench.round();
+    }
+    assert.deepEqual(bench.exits, []);
+  }
+});
+
+test("a main loop that hangs is found on a machine that stalls between all checks", () => {
+  const bench = new Bench();
+  for (let stall = 0; stall < 4; stall++) {
+    bench.nowMs += 40_000;
+    bench.run(bench.worker.timer());
+  }
+  assert.equal(bench.worker.ended, true);
+});
+
 test("a main loop that stands still for 3 s: the worker closes the gate and exits", () => {
   const bench = new Bench();
   bench.under(terms({ weights: [weights(1, [1])] }));
   assert.equal(bench.isOpen, true);
-  bench.nowMs += 3_000;
-  bench.run(bench.worker.timer());
+  withoutMainLoop(bench, 3_000);
   assert.deepEqual([bench.isOpen, bench.worker.ended], [true, false], "not before");
   bench.nowMs += 1;
   bench.run(bench.worker.timer());
@@ -298,9 +327,11 @@ test("a main loop that stands still for 3 s: the worker closes the gate and exit
 test("a worker that only answers the ticks of others notices a main loop that stands still, too", () => {
   const bench = new Bench();
   bench.under(terms());
+  let number = 0;
+  const hear = (): void => bench.run(bench.worker.tick(tick(2, ++number)));
+  withoutMainLoop(bench, 3_000, hear);
   const sent = bench.sent.length;
-  bench.nowMs += 3_001;
-  bench.run(bench.worker.tick(tick(2, 1)));
+  withoutMainLoop(bench, 100, hear);
   assert.deepEqual([bench.worker.ended, bench.sent.length], [true, sent]);
 });
 

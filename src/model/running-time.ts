@@ -1,0 +1,26 @@
+/**
+ * The time in which a watcher ran, from its own readings of the clock (docs/safety.md, "Stalls"). A watcher that was
+ * stopped must not blame others for that time, because they were probably stopped with it.
+ *
+ * It is for finding hangs only. Whatever other nodes rely on, such as a lease or a permit, counts all time.
+ */
+export class RunningTime {
+  #readAtMs: number;
+  #ranMs = 0;
+
+  constructor(sinceMs: number) {
+    this.#readAtMs = sinceMs;
+  }
+
+  /**
+   * How long the watcher has run. A stall is not left out entirely, so a hang is still found on a machine that stalls
+   * again and again.
+   *
+   * @param gapMaxMs a watcher that runs reads more often than this, so a longer gap counts as this long
+   */
+  read(nowMs: number, gapMaxMs: number): number {
+    this.#ranMs += Math.min(Math.max(0, nowMs - this.#readAtMs), gapMaxMs);
+    this.#readAtMs = nowMs;
+    return this.#ranMs;
+  }
+}
