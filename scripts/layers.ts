@@ -23,7 +23,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   platform: {
-    uses: [],
+    uses: ["model"],
     about: "operating system helpers: clocks, atomic files, processes, datagrams, programs to start",
   },
   quorum: {

@@ -28,7 +28,7 @@ import { createApi } from "./server.ts";
 /** Reports progress to the process supervisor. Never throws. */
 export interface NodeObserver {
   /** The API answers. */
-  ready(service: Pick<ServiceFacade, "status" | "onChange">): void;
+  ready(service: Pick<ServiceFacade, "status" | "onChange"> & { readonly isOnHold: boolean | null }): void;
   /** The process is about to exit. Its roles move away first where possible. */
   stopping(reason: string): void;
 }

@@ -1,4 +1,5 @@
 import { connect } from "node:net";
+import { HangTimer } from "../platform/clock.ts";
 import { NFS_PORT } from "./ganesha-conf.ts";
 
 /** The kernel accepts a connection even for a server that hangs, so each probe waits for an answer in the protocol. */
@@ -61,13 +62,14 @@ export async function hasExport(address: string, name: string): Promise<boolean>
 /** @returns the first bytes of the answer, or why there is none, as a clause */
 function exchange(host: string, port: number, request: Buffer): Promise<Buffer | string> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, localAddress: host, timeout: PROBE_LIMIT_MS }, () => socket.write(request));
+    const socket = connect({ host, port, localAddress: host }, () => socket.write(request));
     const finish = (answer: Buffer | string): void => {
+      timer.stop();
       socket.destroy();
       resolve(typeof answer === "string" ? `port ${port} of ${host} ${answer}` : answer);
     };
     socket.once("data", finish);
-    socket.once("timeout", () => finish(`does not answer within ${PROBE_LIMIT_MS / 1_000} s`));
+    const timer = new HangTimer(() => finish(`does not answer within ${PROBE_LIMIT_MS / 1_000} s`), PROBE_LIMIT_MS);
     socket.once("error", (error: NodeJS.ErrnoException) => finish(`cannot be reached (${error.code})`));
     socket.once("close", () => finish("closes the connection"));
   });

@@ -13,6 +13,8 @@ import type { ServiceStatus } from "../service/facade.ts";
  */
 const EXTENSION_MS = 60_000;
 const EXTENSION_EVERY_MS = 10_000;
+/** systemd counts a stall of the machine against the service. The lease thread still finds a main loop that hangs. */
+const WATCHDOG_ON_HOLD_MS = 3_600_000;
 const STATUS_LENGTH_MAX = 500;
 
 export interface SupervisorAddress {
@@ -67,7 +69,11 @@ function observerOf(teller: Teller): NodeObserver {
   return {
     ready(service) {
       teller.ready(statusLine(service.status));
-      service.onChange(() => teller.say(statusLine(service.status)));
+      teller.hold(service.isOnHold);
+      service.onChange(() => {
+        teller.say(statusLine(service.status));
+        teller.hold(service.isOnHold);
+      });
     },
     stopping: (reason) => teller.stopping(reason),
   };
@@ -77,11 +83,14 @@ function observerOf(teller: Teller): NodeObserver {
 export interface Teller {
   ready(status: string): void;
   say(status: string): void;
+  /** On hold, a restart would stop the roles for the rest of the hold. null = not known at the moment. */
+  hold(isOnHold: boolean | null): void;
   stopping(reason: string): void;
 }
 
 function createTeller(datagram: Pick<Datagram, "send">, watchdogMs: number | null): Teller {
   let told = "";
+  let wasOnHold = false;
   return {
     ready(status) {
       told = oneLine(status);
@@ -93,6 +102,11 @@ function createTeller(datagram: Pick<Datagram, "send">, watchdogMs: number | nul
       if (oneLine(status) === told) return;
       told = oneLine(status);
       datagram.send(`STATUS=${told}`);
+    },
+    hold(isOnHold) {
+      if (watchdogMs === null || isOnHold === null || isOnHold === wasOnHold) return;
+      wasOnHold = isOnHold;
+      datagram.send(`WATCHDOG_USEC=${Math.round(1_000 * Math.max(watchdogMs, isOnHold ? WATCHDOG_ON_HOLD_MS : 0))}`);
     },
     stopping(reason) {
       const extend = (): void => datagram.send(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1_000}`);

@@ -163,6 +163,8 @@ export const EventCatalogue = {
   VolumeActive: { code: 20144, level: "information", title: "a shared volume works on a node again" },
   RoleReady: { code: 20131, level: "information", title: "a node can start a role again" },
   NodeSilent: { code: 20086, level: "information", title: "how long a lost node had been silent" },
+  NodeStalled: { code: 20180, level: "warning", title: "a node did not run for a while" },
+  LeftOutWithPermit: { code: 20181, level: "warning", title: "a node was left out while its roles still had a permit" },
   WrongTokens: { code: 20120, level: "warning", title: "a client keeps sending wrong tokens" },
   Asked: { code: 20098, level: "audit", title: "a user changed something, or was refused" },
   ServiceStarted: { code: 20083, level: "information", title: "the service of a node was started" },
@@ -226,9 +228,11 @@ export type EventName = keyof typeof EventCatalogue;
 /** Local events of a node. They are not in the replicated log, so the core never creates them. */
 export const OWN_EVENTS = [
   "Asked",
+  "LeftOutWithPermit",
   "MonitorDied",
   "MonitorSeparated",
   "NodeSilent",
+  "NodeStalled",
   "QuorumLost",
   "ServiceLeft",
   "ServiceStarted",

@@ -1,3 +1,6 @@
+/** The loops of the service and its monitors come round more often than this, unless they are stalled. */
+export const GAP_MAX_MS = 1_000;
+
 /**
  * The time in which a watcher ran, from its own readings of the clock (docs/safety.md, "Stalls"). A watcher that was
  * stopped must not blame others for that time, because they were probably stopped with it.
@@ -18,8 +21,9 @@ export class RunningTime {
    *
    * @param gapMaxMs a watcher that runs reads more often than this, so a longer gap counts as this long
    */
-  read(nowMs: number, gapMaxMs: number): number {
-    this.#ranMs += Math.min(Math.max(0, nowMs - this.#readAtMs), gapMaxMs);
+  read(nowMs: number, gapMaxMs = GAP_MAX_MS): number {
+    if (nowMs <= this.#readAtMs) return this.#ranMs;
+    this.#ranMs += Math.min(nowMs - this.#readAtMs, gapMaxMs);
     this.#readAtMs = nowMs;
     return this.#ranMs;
   }

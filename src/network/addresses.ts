@@ -2,7 +2,7 @@ import { normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import { isInSubnet } from "../model/subnets.ts";
 import type { Subnet } from "../model/subnets.ts";
-import { monotonicMs } from "../platform/clock.ts";
+import { HangTimer, monotonicMs } from "../platform/clock.ts";
 import { listenToGroups } from "./netlink-groups.ts";
 import {
   ADDRESS_PROTOCOL,
@@ -39,7 +39,7 @@ interface Request {
   readonly onRoute: ((body: Buffer) => void) | null;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
-  readonly timer: NodeJS.Timeout;
+  readonly timer: HangTimer;
 }
 
 /**
@@ -87,7 +87,7 @@ export class AddressTable {
   close(): void {
     this.#socket.close();
     for (const { reject, timer } of this.#requests.values()) {
-      clearTimeout(timer);
+      timer.stop();
       reject(new MusterError("MUSTER_INTERNAL", { problem: "the table of addresses was closed" }));
     }
     this.#requests.clear();
@@ -287,7 +287,7 @@ export class AddressTable {
           new MusterError("MUSTER_BUSY", { what: "The queue of changes of addresses", limit: REQUESTS_MAX }),
         );
       const sequence = ++this.#sequence;
-      const timer = setTimeout(() => {
+      const timer = new HangTimer(() => {
         this.#requests.delete(sequence);
         reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: ANSWER_LIMIT_MS }));
       }, ANSWER_LIMIT_MS);
@@ -304,7 +304,7 @@ export class AddressTable {
     const request = this.#requests.get(sequence);
     if (request === undefined) return;
     this.#requests.delete(sequence);
-    clearTimeout(request.timer);
+    request.timer.stop();
     if (error === null) request.resolve();
     else request.reject(error);
   }

@@ -55,7 +55,7 @@ export class MonitorOrders {
     for (const order of held) this.#way.order({ ...order, startBeforeMs: untilMs });
   }
 
-  /** After a hold: what was permitted before counts no more. */
+  /** After a hold, or when this node was left out: what was permitted before no longer counts. */
   replacePermit(untilMs: number, freezeAtMs: number): void {
     this.#permitUntilMs = untilMs;
     this.#way.order({ kind: "permit", untilMs, freezeAtMs, replaces: true });

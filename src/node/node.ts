@@ -407,6 +407,11 @@ export class ClusterNode {
     if (this.#environment.keepsMachines === true) this.#resiliency.permitted(untilMs);
   }
 
+  /** This incarnation was left out: the monitor stops its roles now, unless the node is on hold. */
+  revokePermit(): void {
+    if (this.heldUntilMs === null) this.#orders.replacePermit(0, 0);
+  }
+
   /** Until when its roles run without a lease, because the cluster is on hold; null = they need one. */
   get heldUntilMs(): number | null {
     return this.#hold.untilMs;

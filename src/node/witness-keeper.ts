@@ -3,6 +3,7 @@ import type { ClusterState } from "../core/index.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { WitnessInput } from "../model/inputs.ts";
 import type { WitnessRecord } from "../model/objects.ts";
+import { RunningTime } from "../model/running-time.ts";
 import type { ClaimRecord } from "../quorum/claims.ts";
 import type { Witness } from "../quorum/witness.ts";
 import type { KeeperTimes } from "./environment.ts";
@@ -32,7 +33,7 @@ export class WitnessKeeper {
     readonly state: "online" | "failed";
     readonly reason: string;
   } | null = null;
-  #probe: { readonly witness: string; readonly epoch: number; readonly sinceMs: number } | null = null;
+  #probe: { readonly witness: string; readonly epoch: number; readonly waited: RunningTime } | null = null;
   #nextMs = 0;
   /** The generation of the keys that all members used at the last probe. */
   #probedGeneration = 0;
@@ -64,7 +65,7 @@ export class WitnessKeeper {
     const { epoch } = status;
     if (this.#known?.witness !== record.id || this.#known.epoch !== epoch) this.#known = null;
     if (this.#probe?.witness !== record.id || this.#probe.epoch !== epoch) this.#probe = null;
-    if (this.#probe !== null && nowMs - this.#probe.sinceMs > this.#limitMs())
+    if (this.#probe !== null && this.#probe.waited.read(nowMs) > this.#limitMs())
       this.#learn(nowMs, "failed", `it did not answer within ${this.#limitMs() / 1000} s`);
     // A witness daemon accepts the old keys until it sees the new ones.
     const generation = this.#generationInUse();
@@ -87,7 +88,7 @@ export class WitnessKeeper {
   }
 
   #look(nowMs: number, record: WitnessRecord, epoch: number): void {
-    const probe = { witness: record.id, epoch, sinceMs: nowMs };
+    const probe = { witness: record.id, epoch, waited: new RunningTime(nowMs) };
     this.#probe = probe;
     const answered = (state: "online" | "failed", reason: string): void => {
       // Ignore the result of an abandoned probe.

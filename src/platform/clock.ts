@@ -1,3 +1,5 @@
+import { RunningTime } from "../model/running-time.ts";
+
 /** The one clock of durations: settings of the time of day move none of them. */
 
 const NS_PER_US = 1_000;
@@ -55,17 +57,82 @@ export function sleepMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** The promise's value, or `onTimeout` when it takes longer. What the promise does later is ignored. */
+/** A stall costs a limit one step at most. */
+const STEPS = 8;
+const STEP_MS_MIN = 25;
+const STEP_MS_MAX = 1_000;
+
+/**
+ * A timer for what does not answer. It leaves out the time in which this thread was stalled (docs/safety.md, "Stalls"),
+ * because it waits in steps, and a step that is late counts no more than one that is on time.
+ */
+export class HangTimer {
+  readonly #onHang: () => void;
+  #ranMs = 0;
+  #step = { sinceMs: 0, lengthMs: 0 };
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(onHang: () => void, limitMs: number) {
+    this.#onHang = onHang;
+    this.#plan(limitMs);
+  }
+
+  /** The time that has passed counts against the new limit. */
+  changeLimit(limitMs: number): void {
+    this.stop();
+    this.#ranMs += new RunningTime(this.#step.sinceMs).read(monotonicMs(), this.#step.lengthMs);
+    this.#plan(limitMs);
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #plan(limitMs: number): void {
+    const stepMs = Math.min(Math.max(limitMs / STEPS, STEP_MS_MIN), STEP_MS_MAX);
+    const lengthMs = Math.ceil(clampTimerMs(Math.min(stepMs, limitMs - this.#ranMs)));
+    this.#step = { sinceMs: monotonicMs(), lengthMs };
+    this.#timer = setTimeout(() => {
+      this.#ranMs += lengthMs;
+      if (this.#ranMs < limitMs) this.#plan(limitMs);
+      else this.#onHang();
+    }, lengthMs);
+  }
+}
+
+/** The limit of a loop that polls. Like {@link HangTimer}, it leaves out stalls. */
+export class PollLimit {
+  readonly #limitMs: number;
+  readonly #running = new RunningTime(monotonicMs());
+
+  constructor(limitMs: number) {
+    this.#limitMs = limitMs;
+  }
+
+  /** To be read in each round. A round counts a third of the limit at most. */
+  get leftMs(): number {
+    return this.#limitMs - this.#running.read(monotonicMs(), this.#limitMs / 3);
+  }
+
+  get isOver(): boolean {
+    return this.leftMs <= 0;
+  }
+}
+
+/**
+ * The promise's value, or `onTimeout` when it takes longer, by a {@link HangTimer}. What the promise does later is
+ * ignored.
+ */
 export function withinMs<T, U>(promise: Promise<T>, limitMs: number, onTimeout: U): Promise<T | U> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => resolve(onTimeout), clampTimerMs(limitMs));
+    const timer = new HangTimer(() => resolve(onTimeout), limitMs);
     promise.then(
       (value) => {
-        clearTimeout(timer);
+        timer.stop();
         resolve(value);
       },
       (error: unknown) => {
-        clearTimeout(timer);
+        timer.stop();
         reject(error);
       },
     );

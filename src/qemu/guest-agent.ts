@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { fieldsOf, parseFields, printable } from "../model/untrusted.ts";
-import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { HangTimer, PollLimit, sleepMs } from "../platform/clock.ts";
 import { CommandRefused, connectWithin, requestIds } from "./json-lines.ts";
 
 const LIMIT_MS = 3_000;
@@ -53,7 +53,7 @@ export class GuestAgent {
   /** Runs a program in the guest. @returns its output, whatever its exit code @throws Error after 10 s */
   async run(path: string, words: readonly string[]): Promise<string> {
     const pid = await this.#execute("guest-exec", { path, arg: words, "capture-output": true }, processIdIn);
-    for (const deadline = monotonicMs() + RUN_LIMIT_MS; monotonicMs() < deadline;) {
+    for (const limit = new PollLimit(RUN_LIMIT_MS); !limit.isOver;) {
       await sleepMs(LOOK_MS);
       const { exited, output } = await this.#execute("guest-exec-status", { pid }, statusIn);
       if (exited) return output;
@@ -96,7 +96,7 @@ export class GuestAgent {
       const search = new AnswerSearch(JSON.stringify(id));
       const settle = (outcome: string | Error | null): void => {
         if (outcome === null) return;
-        clearTimeout(timer);
+        timer.stop();
         port.off("data", take).off("close", closed);
         if (port.listenerCount("data") === 0) port.pause();
         if (outcome instanceof Error) reject(outcome);
@@ -106,7 +106,7 @@ export class GuestAgent {
       const closed = (): void => settle(new Error("the connection to the guest agent is closed"));
       const late = (): void =>
         settle(new Error(`the guest agent did not answer ${command} within ${LIMIT_MS / 1_000} s`));
-      const timer = setTimeout(late, LIMIT_MS);
+      const timer = new HangTimer(late, LIMIT_MS);
       if (port.destroyed) return closed();
       port.on("data", take).on("close", closed).resume();
       // Requests that the guest does not read must not collect in this process.

@@ -2,7 +2,7 @@ import { createConnection } from "node:net";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { fieldsOf, parseFields, printable } from "../model/untrusted.ts";
-import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { HangTimer, PollLimit, sleepMs } from "../platform/clock.ts";
 import { readLines } from "../platform/fair-reading.ts";
 
 /** The framing of QMP: one JSON object on each line, and answers matched by `id`. */
@@ -24,14 +24,14 @@ const REASON_MAX = 2_000;
  * @throws the error of the last attempt, after `limitMs` or when `signal` is aborted
  */
 export async function connectWithin(path: string, limitMs: number, signal?: AbortSignal): Promise<Socket> {
-  const deadline = monotonicMs() + limitMs;
+  const limit = new PollLimit(limitMs);
   for (;;) {
     try {
       return await new Promise<Socket>((resolve, reject) => {
         const socket = createConnection(path, () => resolve(socket)).once("error", reject);
       });
     } catch (error) {
-      if (monotonicMs() >= deadline || signal?.aborted === true) throw error;
+      if (limit.isOver || signal?.aborted === true) throw error;
       await sleepMs(RETRY_MS, signal);
     }
   }
@@ -82,14 +82,14 @@ export class JsonLines {
     const id = this.#nextId();
     return new Promise((resolve, reject) => {
       const settle = (answer: Message | Error): void => {
-        clearTimeout(timer);
+        timer.stop();
         this.#waiting.delete(id);
         if (answer instanceof Error) reject(answer);
         else if ("return" in answer) resolve(answer["return"] as Answer);
         else reject(new CommandRefused(`${this.#peer} refused ${command}: ${reasonIn(answer)}`));
       };
       const late = (): void => settle(new Error(`${this.#peer} did not answer ${command} within ${limitMs / 1_000} s`));
-      const timer = setTimeout(late, limitMs);
+      const timer = new HangTimer(late, limitMs);
       this.#waiting.set(id, settle);
       this.#stream.write(`${JSON.stringify({ [verb]: command, arguments: args, id })}\n`);
     });

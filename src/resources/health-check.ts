@@ -1,6 +1,7 @@
 import { connect } from "node:net";
 import { getSystemErrorMap } from "node:util";
 import { MusterError } from "../model/errors.ts";
+import { HangTimer } from "../platform/clock.ts";
 import { takesDatagrams } from "../platform/listening-ports.ts";
 
 /** Result of one question to a program: null = it answered well, else what was wrong. */
@@ -102,12 +103,12 @@ function bounded(
   const finish = (result: CheckResult): void => {
     if (!open) return;
     open = false;
-    clearTimeout(timer);
+    timer.stop();
     signal.removeEventListener("abort", giveUp);
     done(result);
   };
   const giveUp = (): void => finish("the check was aborted");
-  const timer = setTimeout(() => finish(onTimeout), limitMs);
+  const timer = new HangTimer(() => finish(onTimeout), limitMs);
   signal.addEventListener("abort", giveUp, { once: true });
   if (signal.aborted) giveUp();
   return finish;

@@ -2,7 +2,7 @@ import type { Server } from "node:net";
 import { connect, createServer, isIPv4 } from "node:net";
 import { MusterError } from "../model/errors.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
-import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { PollLimit, sleepMs } from "../platform/clock.ts";
 
 /**
  * An address in 127.0.0.0/8, which is on every Linux host without doing anything. What is left to do is what Windows
@@ -33,11 +33,11 @@ export class LoopbackClaim {
 
   /** @throws MusterError MUSTER_ADDRESS_IN_USE naming the holder */
   static async take(context: ResourceContext, address: string): Promise<LoopbackClaim> {
-    const deadlineMs = monotonicMs() + CLAIM_PATIENCE_MS;
+    const limit = new PollLimit(CLAIM_PATIENCE_MS);
     for (;;) {
       const server = await listenOn(socketNameOf(address), describeHolder(context));
       if (server !== null) return new LoopbackClaim(server);
-      if (monotonicMs() > deadlineMs || context.signal.aborted) break;
+      if (limit.isOver || context.signal.aborted) break;
       await sleepMs(CLAIM_RETRY_MS, context.signal);
     }
     throw new MusterError("MUSTER_ADDRESS_IN_USE", { address, holder: await askHolder(socketNameOf(address)) });

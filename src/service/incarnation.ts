@@ -34,7 +34,9 @@ import type { OpenedStore } from "./directory/store.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { addressesOf } from "./engines/gated-addresses.ts";
 import { SilenceWatch } from "./events/silence-watch.ts";
+import type { StallEvents } from "./events/stall-events.ts";
 import { ServiceLoop } from "./loop.ts";
+import { rolesEnding } from "./roles-ending.ts";
 import { createSubsystems } from "./subsystems.ts";
 import type { SubsystemOptions, Subsystems } from "./subsystems.ts";
 
@@ -61,6 +63,7 @@ export interface Incarnation {
 export interface IncarnationOptions extends SubsystemOptions {
   readonly configuration: ClusterConfiguration;
   readonly workingDirectory: string;
+  readonly stalls: StallEvents;
   /** For what is encrypted on the disk. */
   readonly storedKeys: KeySource;
   /**
@@ -152,6 +155,7 @@ async function runIncarnation(
   // The lease worker takes a main loop that it does not hear of for dead, also while it starts.
   const run = (): void => {
     incarnation.lease?.alive();
+    options.stalls.tick();
     if (!isReady || incarnation.over) return;
     listener.guarded(() => incarnation.node.tick());
     incarnation.subsystems.tick();
@@ -207,10 +211,11 @@ function createMonitor(options: IncarnationOptions, incarnation: Beginning): Mon
 }
 
 function createLease(
-  { engines, kept }: IncarnationOptions,
+  options: IncarnationOptions,
   listener: IncarnationListener,
   incarnation: Beginning,
 ): LeaseHost | null {
+  const { engines, kept, stalls } = options;
   return (
     engines.createLease?.(incarnation.member, {
       ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
@@ -220,9 +225,20 @@ function createLease(
       onReleased: (released) => {
         if (!incarnation.over) listener.guarded(() => incarnation.node.onReleased(released));
       },
+      onRevoked: () => {
+        if (!incarnation.over) listener.guarded(() => revokePermit(options, incarnation));
+      },
+      onStalled: (lengthMs) => stalls.stalled(lengthMs),
       onExit: (reason) => listener.onLeave(incarnation, "lease", reason),
     }) ?? null
   );
+}
+
+/** This incarnation has learned that it was left out (docs/safety.md, "A node that was left out"). */
+function revokePermit({ stalls }: IncarnationOptions, incarnation: Beginning): void {
+  const roles = incarnation.node.permitUntilMs > monotonicMs() ? rolesEnding(incarnation) : [];
+  incarnation.node.revokePermit();
+  if (roles.length > 0) stalls.leftOutWith(roles);
 }
 
 function createNode(
@@ -246,10 +262,11 @@ function createNode(
 
 /** The real world, as the node sees it. */
 function environmentOf(
-  { engines, kept, secrets, volumes }: IncarnationOptions,
+  options: IncarnationOptions,
   listener: IncarnationListener,
   incarnation: Beginning,
 ): NodeEnvironment {
+  const { engines, kept, secrets, volumes } = options;
   const { engine, monitor, database, lease } = incarnation;
   return {
     clock: () => ({ nowMs: monotonicMs(), wallTimeMs: Date.now() }),
@@ -303,7 +320,7 @@ function environmentOf(
       }
       listener.onStatus(incarnation, status);
     },
-    onLeave: (cause, reason) => listener.onLeave(incarnation, cause, reason),
+    onLeave: (cause, reason) => leave(options, listener, incarnation, cause, reason),
     onEntry: (entry, handled, replayed) => {
       incarnation.loop.stir();
       if (!replayed) incarnation.subsystems.units.wake();
@@ -311,6 +328,21 @@ function environmentOf(
       listener.onEntry(incarnation, entry, handled, replayed);
     },
   };
+}
+
+function leave(
+  options: IncarnationOptions,
+  listener: IncarnationListener,
+  incarnation: Beginning,
+  cause: LeaveCause,
+  reason: string,
+): void {
+  // In both cases a view exists without this incarnation, and the monitor may be late.
+  if ((cause === "leftOut" || cause === "forced") && incarnation.lease !== null && !incarnation.over) {
+    incarnation.lease.leftOut();
+    revokePermit(options, incarnation);
+  }
+  listener.onLeave(incarnation, cause, reason);
 }
 
 /** As a clause. */

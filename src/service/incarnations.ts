@@ -3,6 +3,7 @@ import { MusterError } from "../model/errors.ts";
 import type { NodeId } from "../model/identifiers.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { isPortOpen } from "./catch-up-failures.ts";
+import { StallEvents } from "./events/stall-events.ts";
 import { isEmpty } from "./fencing/watchdog.ts";
 import { startIncarnation } from "./incarnation.ts";
 import type { KeptRoles, Incarnation, IncarnationListener, IncarnationOptions } from "./incarnation.ts";
@@ -14,7 +15,10 @@ const CLOSED_PORT_WAIT_MS = 1_800_000;
 const OTHER_CAUSE_WAIT_MS = 60_000;
 const PROBE_MS = 1_000;
 
-export interface IncarnationsOptions extends Omit<IncarnationOptions, "node" | "nextIncarnation" | "kept" | "volumes"> {
+export interface IncarnationsOptions extends Omit<
+  IncarnationOptions,
+  "node" | "nextIncarnation" | "kept" | "volumes" | "stalls"
+> {
   /** @throws MusterError MUSTER_NODE_NOT_FOUND */
   self(): IncarnationOptions["node"];
 }
@@ -36,6 +40,7 @@ export class Incarnations {
   readonly #listener: IncarnationsListener;
   readonly #rejoin = new Rejoin();
   readonly #volumes: Volumes | null;
+  readonly #stalls: StallEvents;
   #current: Incarnation | null = null;
   #lastIncarnation = 0;
   #begunAtMs = 0;
@@ -52,6 +57,7 @@ export class Incarnations {
     this.#options = options;
     this.#listener = listener;
     this.#start = options.start;
+    this.#stalls = new StallEvents(() => options.self().name, options.report);
     const { configuration, engines, log } = options;
     this.#volumes = engines.createLease === undefined ? null : new Volumes(configuration.clusterId, log);
   }
@@ -70,6 +76,7 @@ export class Incarnations {
       ...rest,
       node: self(),
       volumes: this.#volumes,
+      stalls: this.#stalls,
       nextIncarnation: (known) => (this.#lastIncarnation = Math.max(Date.now(), this.#lastIncarnation + 1, known + 1)),
       ...(start === undefined ? {} : { start }),
       ...(this.#kept === null ? {} : { kept: this.#kept }),

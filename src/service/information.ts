@@ -3,9 +3,7 @@ import type { LogStatus } from "../log/types.ts";
 import type { NodeId } from "../model/identifiers.ts";
 import { build, version } from "../model/version.ts";
 import type { NodeInformation } from "../model/views.ts";
-import type { MonitorHost } from "../monitor/contract.ts";
 import { outdatedCode } from "../monitor/processes/outdated-code.ts";
-import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import type { LinkView } from "./facade.ts";
@@ -68,18 +66,4 @@ export function whyWaiting(
 ): string {
   const why = reason ?? "not enough nodes for a majority";
   return waitingFor.length === 0 ? why : `${why}, waiting for ${waitingFor.map(nameOf).join(", ")}`;
-}
-
-/** Names of the roles that run on this node, if they stop without a majority: on hold they do not. */
-export function rolesEnding({
-  node,
-  monitor,
-}: {
-  readonly node: ClusterNode;
-  readonly monitor: MonitorHost;
-}): string[] {
-  if (node.heldUntilMs !== null) return [];
-  const { groups, resources } = node.machine.state.tables;
-  const ids = monitor.inventory().map(({ resource }) => resources.get(resource)?.group ?? "");
-  return [...new Set(ids)].flatMap((id) => groups.get(id)?.name ?? []).sort();
 }

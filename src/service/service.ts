@@ -1,4 +1,11 @@
-import { describeReadiness, dryRunSliced, nodesStillChecking, refusalOf, whatIfSliced } from "../core/index.ts";
+import {
+  clusterHold,
+  describeReadiness,
+  dryRunSliced,
+  nodesStillChecking,
+  refusalOf,
+  whatIfSliced,
+} from "../core/index.ts";
 import { checkedUpgrade, domainMembers, refuseLiveMachine } from "../core/index.ts";
 import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
@@ -53,10 +60,11 @@ import { testFence } from "./fence-test.ts";
 import { growDisk } from "./grow-disk.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
-import { linksOf, rolesEnding, whyWaiting } from "./information.ts";
+import { linksOf, whyWaiting } from "./information.ts";
 import { createKeyKeeper } from "./key-setup.ts";
 import { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
+import { rolesEnding } from "./roles-ending.ts";
 import { RpcHandlers } from "./rpc-handlers.ts";
 import { readAfterNow, sendCommand } from "./sending.ts";
 import { UpdateKeeper } from "./update-keeper.ts";
@@ -255,6 +263,12 @@ export class ClusterService implements ServiceFacade {
     await this.#incarnations.stop(reason, keepMachines);
     await this.#engines.stop();
     await this.history.close();
+  }
+
+  /** Whether the cluster is on hold; null = between two incarnations. */
+  get isOnHold(): boolean | null {
+    const { current } = this.#incarnations;
+    return current && clusterHold(current.node.machine.state) !== null;
   }
 
   // ---- what happens --------------------------------------------------------

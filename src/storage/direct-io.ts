@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import type { FileHandle } from "node:fs/promises";
+import { HangTimer } from "../platform/clock.ts";
 import { TOOL_PATH } from "./tools.ts";
 
 /**
@@ -70,16 +71,16 @@ export function runForBytes(
     child.stderr!.on("data", (chunk: Buffer) => (errors = (errors + String(chunk)).slice(-ERRORS_MAX)));
     // If the program exits early, its exit code has the reason.
     child.stdin!.on("error", () => undefined).end(input);
-    const timer = setTimeout(() => {
+    const timer = new HangTimer(() => {
       child.kill("SIGKILL");
       reject(new NoAnswerError(`the disk has not answered for ${LIMIT_MS / 1_000} s`));
     }, LIMIT_MS);
     child.once("error", (error) => {
-      clearTimeout(timer);
+      timer.stop();
       reject(new NoAnswerError(`${program} cannot be started: ${error.message}`));
     });
     child.once("close", (code) => {
-      clearTimeout(timer);
+      timer.stop();
       const reason = errors.trim().split("\n")[0]!.replace(/.*: /, "");
       if (code === 0) resolve(Buffer.concat(chunks));
       else reject(new Error(reason === "" ? failure : `${failure} (${reason})`));

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { PORT_FIRST } from "../../src/engine/corosync/configuration.ts";
 import type { GroupView } from "../../src/model/views.ts";
 import { IGNORE_ROOT_PROFILE } from "../support/login.ts";
 import { checkSafety } from "../support/safety.ts";
@@ -12,7 +13,7 @@ import { nowMs } from "./support/clock.ts";
 import { MONITOR } from "./support/faults.ts";
 import { checkHeartbeats, parseHeartbeats } from "./support/heartbeats.ts";
 import type { Heartbeat } from "./support/heartbeats.ts";
-import { sleep } from "./support/scene.ts";
+import { SERVICE_PATTERN, sleep } from "./support/scene.ts";
 import { Site } from "./support/site.ts";
 import { sh, writeUnit } from "./support/units.ts";
 
@@ -25,6 +26,8 @@ const STRAY = "stray";
 const ROLES = [...PROMISED, STRAY] as const;
 /** A frozen copy is silent for 0.6 s before its successor may start, and for 5.6 s if that waits for the kill. */
 const BETWEEN_THE_WAITS_MS = 4_000;
+/** Longer than a main loop may hang. `PAUSE_MS=35000` is longer than every limit. */
+const PAUSE_MS = Number(process.env["PAUSE_MS"] ?? 4_000);
 
 class Roles {
   readonly site: Site;
@@ -171,6 +174,81 @@ const SCENARIOS: readonly Scenario[] = [
       await lab.cut("n2");
       await roles.pausesAfterLossOf("n2", ["application"]);
       await lab.heal();
+    },
+  },
+  {
+    name: "a node that hears from the lease alone that it was left out stops its programs at once, and reports it",
+    isSampled: true,
+    async play(roles) {
+      const { cluster } = roles.site;
+      const sinceMs = Date.now();
+      // Only corosync is cut off, so the log of n2 learns nothing.
+      const chain = (hook: string): string =>
+        `chain ${hook} { type filter hook ${hook} priority 0; udp dport ${PORT_FIRST}-${PORT_FIRST + 1} drop; }`;
+      await sh(cluster.host("n2"), `nft 'table inet test { ${chain("input")}; ${chain("output")}; }'`);
+      const isReported = async (host: string): Promise<boolean> =>
+        (await roles.site.events(host, "LeftOutWithPermit")).some(({ wallTimeMs }) => wallTimeMs >= sinceMs);
+      await roles.pausesAfterLossOf("n2", PROMISED);
+      await cluster.until("n2 reports that it was left out", () => isReported("n2"));
+      await sh(cluster.host("n2"), "nft delete table inet test");
+      await roles.untilWhole();
+      await cluster.until("n1 has the event", () => isReported("n1"));
+    },
+  },
+  {
+    name: "on hold, a pause of all nodes or of the owner costs no role and no service its process",
+    isSampled: true,
+    async play(roles) {
+      const { cluster } = roles.site;
+      const { lab } = cluster;
+      const processes = (): unknown => [
+        ROLES.map((role) => roles.beats(role).at(-1)!.life),
+        lab.hosts.map((host) => host.processId(SERVICE_PATTERN)),
+      ];
+      const before = processes();
+      await cluster.muster("n1", "cluster", "hold");
+      for (const host of lab.hosts)
+        await cluster.until(`systemd on ${host.name} has the limit of a hold`, async () =>
+          (await sh(host, "systemctl show -p WatchdogUSec muster")).includes("=1h"),
+        );
+      for (const paused of [["n1", "n2", "n3"], ["n2"]]) {
+        await Promise.all(paused.map((node) => lab.pause(node)));
+        await lab.cut("n2");
+        await sleep(PAUSE_MS);
+        await lab.heal();
+        await Promise.all(paused.map((node) => lab.resume(node)));
+        const resumedMs = nowMs();
+        const runOn = async (): Promise<boolean> =>
+          ROLES.every((role) => roles.beats(role).at(-1)!.atMs > resumedMs + 1_500);
+        await cluster.until("all programs continue", runOn);
+        await roles.untilWhole();
+        assert.deepEqual(processes(), before);
+      }
+      const stalls = await roles.site.events("n1", "NodeStalled");
+      for (const { name } of lab.hosts)
+        assert.ok(
+          stalls.some(({ text }) => text.startsWith(`${name} was stalled for `)),
+          JSON.stringify(stalls),
+        );
+      await cluster.muster("n1", "cluster", "release");
+    },
+  },
+  {
+    name: "a service survives stalls while it starts",
+    async play(roles) {
+      const { cluster } = roles.site;
+      const host = cluster.host("n3");
+      await sh(host, "systemctl stop muster; systemctl start --no-block muster");
+      await cluster.until("its process runs", async () => host.processId(SERVICE_PATTERN) !== null);
+      const processId = host.processId(SERVICE_PATTERN);
+      for (let stalls = 0; stalls < 8; stalls++) {
+        await sleep(300);
+        await cluster.lab.pause("n3");
+        await sleep(4_000);
+        await cluster.lab.resume("n3");
+      }
+      await roles.untilWhole();
+      assert.equal(host.processId(SERVICE_PATTERN), processId);
     },
   },
   {

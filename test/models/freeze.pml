@@ -10,6 +10,9 @@
  * - The monitor or the lease thread may hang, but not both. The one that runs acts within one step of time: the freeze budget.
  * - The owner may be of an earlier release, which does not freeze and promises nothing.
  *
+ * With PAUSES, the owner's machine may be paused once with its clock. The program may then run beside its successor, but
+ * not after the lease thread has read LEFT OUT, and only until the answer to its next tick.
+ *
  * Each BUG_ leaves one rule out; the checker must find each.
  */
 #define FREEZE 2
@@ -25,16 +28,28 @@ byte now = 0;
 byte evidenced = 0;
 byte permitted = 0;
 
-bool freezes, hasPromised, isLeftOut, knowsItIsLeftOut, hasSuccessor, monitorHangs, threadHangs;
+/* What the owner's clock has lost, and for how long it has run since it was left out. */
+byte lost = 0;
+byte unanswered = 0;
+#define clock (now - lost)
+/* `evidenced` by the owner's clock. */
+byte evidencedHere = 0;
 
-#define monitorIsDue (!monitorHangs && freezes && program == running && now >= permitted + FREEZE)
+bool isPaused, isRevoked, freezes, hasPromised, isLeftOut, knowsItIsLeftOut, hasSuccessor, monitorHangs, threadHangs;
+
+#define monitorIsDue (!monitorHangs && freezes && program == running && clock >= permitted + FREEZE)
 #ifdef BUG_ONLY_THE_MONITOR_FREEZES
 #define threadIsDue 0
 #else
-#define threadIsDue (!threadHangs && freezes && program == running && now >= evidenced + FREEZE)
+#define threadIsDue (!threadHangs && freezes && program == running && (isRevoked || clock >= evidencedHere + FREEZE))
 #endif
 /* A monitor that hangs is killed by its service, and its guard kills the program. */
-#define killIsDue (program != dead && now >= permitted + PERMIT)
+#define killIsDue (program != dead && clock >= permitted + PERMIT)
+#if defined(PAUSES) && !defined(BUG_LEFT_OUT_IS_NOT_ANSWERED)
+#define answerIsDue (!threadHangs && freezes && isLeftOut && !isRevoked && unanswered > 0)
+#else
+#define answerIsDue 0
+#endif
 
 #ifdef BUG_SHORT_WAIT_WITHOUT_A_PROMISE
 #define wait FREEZE
@@ -43,7 +58,7 @@ bool freezes, hasPromised, isLeftOut, knowsItIsLeftOut, hasSuccessor, monitorHan
 #endif
 
 inline thaw() {
-  if :: program == frozen -> assert(!hasSuccessor); program = running :: else -> skip fi
+  if :: program == frozen -> assert(!isRevoked && (!hasSuccessor || lost > 0)); program = running :: else -> skip fi
 }
 
 active proctype world()
@@ -51,25 +66,40 @@ active proctype world()
   if :: freezes = 1 :: skip fi;
 end:
   do
-  :: atomic { now < END && !monitorIsDue && !threadIsDue && !killIsDue -> now++ }
+  :: atomic {
+       now < END && !isPaused && !monitorIsDue && !threadIsDue && !killIsDue && !answerIsDue ->
+       assert(!hasSuccessor || program != running || (lost > 0 && (threadHangs || unanswered == 0 || !freezes)));
+       if :: isLeftOut -> unanswered = 1 :: else fi;
+       now++
+     }
+#ifdef PAUSES
+  :: atomic { lost == 0 && !isPaused -> isPaused = 1 }
+  :: atomic { now < END && isPaused -> now++; lost++ }
+  :: atomic { isPaused -> isPaused = 0 }
+  :: atomic { !isPaused && !threadHangs && freezes && isLeftOut && !isRevoked -> isRevoked = 1 }
+#ifdef BUG_THE_OLD_PERMIT_THAWS
+  :: atomic { !monitorHangs && program == frozen && clock < permitted + FREEZE -> thaw() }
+#endif
+#endif
   :: atomic { !monitorHangs && !threadHangs -> if :: monitorHangs = 1 :: threadHangs = 1 fi }
   :: atomic { monitorHangs -> monitorHangs = 0 }
 
   /* ---- the majority ---- */
   :: atomic { freezes && !isLeftOut && !hasPromised -> hasPromised = 1 }
-  :: atomic { !isLeftOut && !threadHangs && evidenced < now -> evidenced = now }
+  :: atomic { !isLeftOut && !threadHangs && !isPaused && evidenced < now -> evidenced = now; evidencedHere = clock }
   :: atomic { !isLeftOut -> isLeftOut = 1 }
-  :: atomic { isLeftOut && !hasSuccessor && now >= evidenced + wait + BUDGET -> assert(program != running); hasSuccessor = 1 }
+  :: atomic { isLeftOut && !hasSuccessor && now >= evidenced + wait + BUDGET ->
+       assert(program != running || lost > 0); hasSuccessor = 1 }
 
   /* ---- the owner ---- */
   :: atomic { monitorIsDue || threadIsDue -> program = frozen }
-  /* A permit may have been on its way for any time. */
+  /* A permit may have been on its way for any time. After LEFT OUT, the service passes on none. */
   :: atomic {
-       !monitorHangs && permitted < evidenced -> permitted = evidenced;
+       !monitorHangs && !isRevoked && permitted < evidencedHere -> permitted = evidencedHere;
 #ifdef BUG_ANY_PERMIT_THAWS
        thaw()
 #else
-       if :: now < permitted + FREEZE -> thaw() :: else -> skip fi
+       if :: clock < permitted + FREEZE -> thaw() :: else -> skip fi
 #endif
      }
   :: atomic { isLeftOut && !knowsItIsLeftOut -> knowsItIsLeftOut = 1 }

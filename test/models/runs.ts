@@ -214,13 +214,16 @@ const MIGRATION_BUGS: Readonly<Record<string, Run["defines"]>> = {
 
 const FREEZE_BUGS: Readonly<Record<string, Run["defines"]>> = {
   ANY_PERMIT_THAWS: {},
+  LEFT_OUT_IS_NOT_ANSWERED: { PAUSES: 1 },
   ONLY_THE_MONITOR_FREEZES: {},
   SHORT_WAIT_WITHOUT_A_PROMISE: {},
   THAWS_BEFORE_THE_KILL: {},
+  THE_OLD_PERMIT_THAWS: { PAUSES: 1 },
 };
 
 export const RUNS: readonly Run[] = [
   { name: "freeze: one program and its successor", model: "freeze", defines: {} },
+  { name: "freeze: a machine that is paused with its clock", model: "freeze", defines: { PAUSES: 1 } },
   ...bugs("freeze", FREEZE_BUGS),
   ...HOLD,
   ...bugs("hold", HOLD_BUGS),

@@ -98,6 +98,7 @@ describe("telling systemd", () => {
       get status() {
         return status;
       },
+      isOnHold: false,
       onChange: (listener) => ((changed = listener), () => undefined),
     });
     changed();
@@ -117,11 +118,26 @@ describe("telling systemd", () => {
     ]);
   });
 
+  test("lengthens the watchdog's limit on hold, also between two incarnations", (t) => {
+    t.mock.timers.enable({ apis: ["setInterval"] });
+    const sent: string[] = [];
+    let changed = (): void => undefined;
+    const service = {
+      status: { phase: "starting", reason: "x" } as const,
+      isOnHold: false as boolean | null,
+      onChange: (listener: () => void) => ((changed = listener), () => undefined),
+    };
+    createObserver({ send: (text) => sent.push(text) }, 30_000).ready(service);
+    for (service.isOnHold of [true, null, true, false, false]) changed();
+    assert.deepEqual(sent.slice(1), ["WATCHDOG_USEC=3600000000", "WATCHDOG_USEC=30000000"]);
+  });
+
   test("shows no sign of life that nobody asked for", (t) => {
     t.mock.timers.enable({ apis: ["setInterval"] });
     const sent: string[] = [];
     createObserver({ send: (text) => sent.push(text) }, null).ready({
       status: { phase: "starting", reason: "x" },
+      isOnHold: true,
       onChange: () => () => undefined,
     });
     t.mock.timers.tick(600_000);

@@ -6,6 +6,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
+import { PollLimit, withinMs } from "../../platform/clock.ts";
 import { programPath } from "../../platform/programs.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { readCorosyncConfiguration } from "./configuration.ts";
@@ -366,9 +367,7 @@ export class CorosyncDaemon {
       const child = this.#child;
       if (child === null) return;
       child.kill(signal);
-      let timer: NodeJS.Timeout | undefined;
-      await Promise.race([this.#exited, new Promise((resolve) => (timer = setTimeout(resolve, timeMs)))]);
-      clearTimeout(timer);
+      await withinMs(this.#exited, timeMs, undefined);
     }
   }
 
@@ -415,9 +414,9 @@ export class CorosyncDaemon {
 
   /** @returns whether it holds, within the time; early when this supervisor stops */
   async #until(holds: () => boolean, timeMs: number): Promise<boolean> {
-    const until = performance.now() + timeMs;
+    const limit = new PollLimit(timeMs);
     while (!holds()) {
-      if (performance.now() >= until || this.#isStopping) return false;
+      if (limit.isOver || this.#isStopping) return false;
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
     return true;

@@ -36,6 +36,7 @@ export class Datagrams {
   readonly #unawaited = new Paced(UNAWAITED_MS);
   readonly #sockets = new Map<Family, UdpPort>();
   #members: readonly Member[] = [];
+  #senders: readonly Member[] = [];
 
   constructor(options: DatagramOptions & Surroundings) {
     this.#options = options;
@@ -59,9 +60,16 @@ export class Datagrams {
     this.#sockets.delete(family);
   }
 
-  /** Only those are sent to and listened to. */
-  follow(members: readonly Member[]): void {
+  /** Only those are sent to and listened to. @param formers are listened to as well */
+  follow(members: readonly Member[], formers: readonly Member[] = []): void {
     this.#members = members;
+    this.#senders = [...members, ...formers];
+  }
+
+  /** To each of these addresses, whether the node is a member or not. */
+  sendToAll(addresses: readonly string[], payload: Uint8Array): void {
+    const message = this.#cipher.seal(payload);
+    for (const address of addresses) this.#sendTo([address], message);
   }
 
   /** To the other members; one that is too long is lost, like any other. */
@@ -92,11 +100,11 @@ export class Datagrams {
   close(): void {
     for (const socket of this.#sockets.values()) socket.close();
     this.#sockets.clear();
-    this.#members = [];
+    this.follow([]);
   }
 
   #receive(message: Buffer): void {
-    const from = this.#cipher.senderOf(message, this.#members);
+    const from = this.#cipher.senderOf(message, this.#senders);
     if (from === null || from.node === this.#options.self.node) return;
     const payload = this.#cipher.open(from, message);
     if (payload === null) return;

@@ -1,4 +1,4 @@
-import type { Member } from "../../model/identifiers.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
 import { copyMessage, CpgConnection } from "./cpg.ts";
 import { LeaseDatagrams } from "./lease-datagrams.ts";
 import type { LeaseDatagramOptions, NodeAddresses, TickCare } from "./lease-datagrams.ts";
@@ -16,6 +16,7 @@ export interface CorosyncLeaseChannel {
   start(onMessage: (bytes: Uint8Array) => void): void;
   /** @param care absent = every way there is */
   send(bytes: Uint8Array, care?: TickCare): void;
+  sendTo(node: NodeId, bytes: Uint8Array): void;
   follow(members: readonly Member[]): void;
   reach(addresses: NodeAddresses): void;
   useKeys(keys: readonly Uint8Array[]): void;
@@ -84,6 +85,11 @@ class Channel implements CorosyncLeaseChannel {
     } catch (error) {
       this.#lose(error);
     }
+  }
+
+  /** Only as a datagram: a node that is in the group hears from the log. */
+  sendTo(node: NodeId, bytes: Uint8Array): void {
+    this.#datagrams?.sendTo(node, bytes);
   }
 
   close(): void {

@@ -36,6 +36,8 @@ export class LeaseDatagrams {
   readonly #datagrams: Datagrams;
   #turns = new Map<NodeId, ReturnType<typeof turnsOf>>();
   #others: readonly Member[] = [];
+  /** The last incarnation of each node that has left the view. Its ticks are heard, to be answered with LEFT OUT. */
+  #formers: readonly Member[] = [];
   readonly #heardAtMs = new Map<NodeId, number>();
   #turn = 0;
   #keys: readonly Buffer[] = [];
@@ -64,7 +66,8 @@ export class LeaseDatagrams {
 
   /** The members of the view. Only their answers count. */
   follow(members: readonly Member[]): void {
-    this.#datagrams.follow(members);
+    this.#formers = [...this.#formers, ...this.#others].filter(({ node }) => !members.some((one) => one.node === node));
+    this.#datagrams.follow(members, this.#formers);
     this.#others = members.filter((member) => !sameMember(member, this.#self));
   }
 
@@ -83,6 +86,11 @@ export class LeaseDatagrams {
     this.#datagrams.send(bytes);
     const sinceMs = monotonicMs() - quietMs;
     return !isUnanswered && this.#others.every(({ node }) => (this.#heardAtMs.get(node) ?? 0) >= sinceMs);
+  }
+
+  /** Over all links: it is not known which of them work. */
+  sendTo(node: NodeId, bytes: Uint8Array): void {
+    this.#datagrams.sendToAll([...new Set(this.#inTurn(node))], bytes);
   }
 
   close(): void {

@@ -5,6 +5,7 @@ import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { Chore } from "../../platform/chores.ts";
+import { HangTimer, withinMs } from "../../platform/clock.ts";
 import { programUrl } from "../../platform/programs.ts";
 import { decodeMembers, Frame, FrameReader, HEADER_BYTES, MEMBER_BYTES, readMember } from "../local/frames.ts";
 import type { LinkName, LinkState } from "./cmap.ts";
@@ -97,7 +98,7 @@ export class CorosyncThread {
   #given = 0;
   #restarting: NodeJS.Timeout | null = null;
   /** Runs until the listener knows a membership. */
-  #forming: NodeJS.Timeout | null;
+  #forming: HangTimer | null;
   #isCurrentGone = false;
   /** Messages handed to the thread. */
   #posted = 0;
@@ -113,7 +114,7 @@ export class CorosyncThread {
       new Chore(options.hangTimeoutMs / LOOKS, () => this.#look()),
       new Chore(options.linkIntervalMs, () => this.#askForLinks()),
     ];
-    this.#forming = setTimeout(
+    this.#forming = new HangTimer(
       () => this.#becomeAlone("corosync has not formed a membership yet"),
       options.hangTimeoutMs,
     );
@@ -254,7 +255,7 @@ export class CorosyncThread {
   }
 
   #hasFormed(): void {
-    if (this.#forming !== null) clearTimeout(this.#forming);
+    this.#forming?.stop();
     this.#forming = null;
   }
 
@@ -330,13 +331,11 @@ export class CorosyncThread {
   }
 
   #hasEnded(timeMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), timeMs);
-      void this.#exited.then(() => {
-        clearTimeout(timer);
-        resolve(true);
-      });
-    });
+    return withinMs(
+      this.#exited.then(() => true),
+      timeMs,
+      false,
+    );
   }
 
   /** Interrupts the thread's blocking call, and drops its membership on the other nodes. */

@@ -7,7 +7,7 @@ import { TickPace } from "./pace.ts";
 import { GATE_SLOTS, gateTimeoutMs } from "./parameters.ts";
 import type { LeaseParameters } from "./parameters.ts";
 import { OWN, weightsNumber } from "./steps.ts";
-import type { LeaseProgram, LeaseTerms, LeaseTick, Permit } from "./steps.ts";
+import type { LeaseProgram, LeaseTerms, LeaseTick, LeftOut, Permit } from "./steps.ts";
 import { watchdogSeconds } from "./watchdog.ts";
 
 /**
@@ -43,6 +43,10 @@ export class LeaseWorker {
   /** A peer has missed a tick: until then, all of them also take the reliable path. */
   #missedUntilMs = Number.NEGATIVE_INFINITY;
   #ended = false;
+  /** The newest epoch that is known to be without this incarnation. Only later terms give a lease. */
+  #leftOutOf = 0;
+  /** By node: when it was last sent LEFT OUT. */
+  readonly #leftOutSentAtMs = new Map<NodeId, number>();
   /** While the cluster is on hold: an armed slot stays open until then; null = for one lease. */
   #heldUntilMs: number | null = null;
   /** Slots that were armed for longer than a lease. */
@@ -161,8 +165,8 @@ export class LeaseWorker {
   *tick(tick: LeaseTick): LeaseProgram {
     const terms = this.#terms;
     if (this.#ended || terms === null || sameMember(tick.from, this.#self)) return;
+    if (!terms.members.some((member) => sameMember(member, tick.from))) return yield* this.#answerStranger(terms, tick);
     if (tick.epoch !== terms.epoch || tick.weights !== weightsNumber(terms)) return;
-    if (!terms.members.some((member) => sameMember(member, tick.from))) return;
     const { node } = tick.from;
     const known = this.#heard.get(node);
     const isNew = tick.number > (known?.heard ?? 0);
@@ -173,6 +177,31 @@ export class LeaseWorker {
       this.#echoedByPeer.set(node, Math.max(this.#echoedByPeer.get(node) ?? 0, echo[1]));
     yield* this.#confirm();
     if (isNew) yield* this.#reply(terms, node, known === undefined);
+  }
+
+  /** An incarnation that ticks has been in a view. If that is an older one, it can never return (rule 3). */
+  *#answerStranger({ epoch }: LeaseTerms, { from, epoch: itsEpoch }: LeaseTick): LeaseProgram {
+    if (itsEpoch >= epoch) return;
+    const nowMs = yield { do: "readClock" };
+    if (nowMs - (this.#leftOutSentAtMs.get(from.node) ?? Number.NEGATIVE_INFINITY) < this.tickMs / 2) return;
+    this.#leftOutSentAtMs.set(from.node, nowMs);
+    yield { do: "sendLeftOut", leftOut: { member: from, epoch } };
+  }
+
+  /**
+   * From a peer or the main thread. The roles may run elsewhere already: the clock of a paused machine stands still, so
+   * its lease and its permit may seem valid. On hold, no other node starts them.
+   */
+  *leftOut({ member, epoch }: LeftOut): LeaseProgram {
+    const terms = this.#terms;
+    if (this.#ended || this.isOnHold || terms === null || !sameMember(member, this.#self) || epoch <= terms.epoch)
+      return;
+    const isNews = this.#leftOutOf < terms.epoch;
+    this.#leftOutOf = Math.max(this.#leftOutOf, epoch);
+    if (!isNews) return;
+    this.#pointedSlot = null;
+    yield { do: "revoke" };
+    yield { do: "close" };
   }
 
   /**
@@ -288,7 +317,7 @@ export class LeaseWorker {
   /** 3. evidence, 4. confirm: point the gate at the slot of the newest evidenced tick. */
   *#confirm(): LeaseProgram {
     const terms = this.#terms;
-    if (terms === null) return;
+    if (terms === null || terms.epoch <= this.#leftOutOf) return;
     const number = newestEvidence(terms, this.#self.node, this.#vouched, this.#echoedByPeer, this.#evidenced);
     if (number <= this.#evidenced || number < this.#firstOfTerms) return;
     this.#evidenced = number;

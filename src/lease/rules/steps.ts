@@ -13,6 +13,9 @@ export type LeaseStep =
   /** Put the slot into the gate with a time-out, whatever it held before. */
   | { readonly do: "arm"; readonly slot: number; readonly timeoutMs: number }
   | { readonly do: "sendTick"; readonly tick: LeaseTick; readonly care: TickCare }
+  | { readonly do: "sendLeftOut"; readonly leftOut: LeftOut }
+  /** Freezes the programs now. The permits that were given so far count no longer. */
+  | { readonly do: "revoke" }
   /** From now on this slot alone decides whether the gate is open. */
   | { readonly do: "point"; readonly slot: number }
   /** No slot decides: closed. */
@@ -60,6 +63,13 @@ export interface LeaseTick {
   readonly number: number;
   /** The newest tick heard from each peer, by node. */
   readonly heard: readonly (readonly [NodeId, number])[];
+}
+
+/** The answer to a tick of an incarnation that is not in the view (docs/safety.md, "A node that was left out"). */
+export interface LeftOut {
+  readonly member: Member;
+  /** Of a view that is active without it. */
+  readonly epoch: number;
 }
 
 export interface LeaseMember extends Member {

@@ -13,6 +13,8 @@ export interface LeaseChannel {
   start(onMessage: (bytes: Uint8Array) => void): void | Promise<void>;
   /** To all others. Never throws for what the network does. @param care absent = every way there is */
   send(bytes: Uint8Array, care?: TickCare): void;
+  /** To one node, also if it is no longer a member; absent = `send` reaches it. */
+  sendTo?(node: NodeId, bytes: Uint8Array): void;
   /** Sets the recipients; absent = the channel finds them itself. */
   follow?(members: readonly Member[]): void;
   /** Where the nodes are reached has changed. */

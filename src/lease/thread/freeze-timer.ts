@@ -25,6 +25,13 @@ export class FreezeTimer {
     if (this.#timer === null) this.#check();
   }
 
+  /** The deadline is now. */
+  expire(): void {
+    this.stop();
+    this.#freezeAtMs = Number.NEGATIVE_INFINITY;
+    this.#check();
+  }
+
   stop(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
   }

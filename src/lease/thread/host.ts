@@ -7,6 +7,7 @@ import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import type { WatchdogView } from "../../model/views.ts";
 import type { TakeoverWait, Weights } from "../../model/votes.ts";
+import { HangTimer } from "../../platform/clock.ts";
 import { programUrl } from "../../platform/programs.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
 import { LateRenewals } from "../rules/late-renewals.ts";
@@ -22,6 +23,8 @@ import { monotonicMs } from "./clock.ts";
 import type { FromWorker, ToWorker, WorkerOptions, WorkerStatus } from "./messages.ts";
 import { isPermitNews, NO_PERMIT } from "./permits.ts";
 import { runProgram } from "./program.ts";
+import { GapMeter, stallOf } from "./stalls.ts";
+import type { Gap } from "./stalls.ts";
 import type { WatchdogOrder } from "./watchdog.ts";
 import { stopWatchdog } from "./watchdog.ts";
 
@@ -53,6 +56,10 @@ export interface LeaseHostOptions {
    * called repeatedly.
    */
   onReleased?(member: ReleasedMember): void;
+  /** A view was formed without this incarnation. Its programs are frozen, and its permits count no longer. */
+  onRevoked?(): void;
+  /** No thread of the service ran for so long. */
+  onStalled?(lengthMs: number): void;
   /** Another program had changed the gate's tables, and they were rebuilt. For a short time nothing was gated. */
   onRepaired(problem: string): void;
   /** The worker is gone: renewals have stopped, and the gate is closed or closes within the lease. Called once. */
@@ -60,7 +67,10 @@ export interface LeaseHostOptions {
 }
 
 /** The callbacks of one incarnation of the service. */
-export type LeaseListener = Pick<LeaseHostOptions, "heldUntilMs" | "onPermit" | "onExit" | "onReleased">;
+export type LeaseListener = Pick<
+  LeaseHostOptions,
+  "heldUntilMs" | "onPermit" | "onExit" | "onReleased" | "onRevoked" | "onStalled"
+>;
 
 /** For `muster lease show`. */
 export interface LeaseStatus extends WorkerStatus {
@@ -75,7 +85,7 @@ export interface LeaseStatus extends WorkerStatus {
 interface Waiting {
   readonly resolve: (status: WorkerStatus | null) => void;
   readonly reject: (error: Error) => void;
-  readonly timer: NodeJS.Timeout;
+  readonly timer: HangTimer;
 }
 
 const ORDERS_MAX = 1_024;
@@ -92,6 +102,7 @@ export class LeaseHost {
   readonly #lengths: LeaseLengths;
   readonly late = new LateRenewals();
   readonly #waiting = new Map<number, Waiting>();
+  readonly #gaps = new GapMeter();
   #worker: Worker | null = null;
   #order = 0;
   #realTime: RealTimeOutcome | null = null;
@@ -136,7 +147,7 @@ export class LeaseHost {
     this.#worker = worker;
     const started = Promise.withResolvers<void>();
     const { startMs } = this.#options.limits?.() ?? timeLimits();
-    const timer = setTimeout(
+    const timer = new HangTimer(
       () =>
         started.reject(
           new MusterError("MUSTER_INTERNAL", { problem: `the lease worker was not ready within ${startMs} ms` }),
@@ -165,7 +176,7 @@ export class LeaseHost {
       await worker.terminate();
       throw error;
     } finally {
-      clearTimeout(timer);
+      timer.stop();
     }
   }
 
@@ -181,8 +192,14 @@ export class LeaseHost {
 
   /** Called on each iteration of the main loop. It may deliver a new permit. */
   alive(): void {
+    this.#gaps.note(monotonicMs());
     this.#run(this.#ledger.alive());
-    this.#tellPermit({ untilMs: this.#cells.load("permit", OWN), freezeAtMs: this.#cells.load("freeze", OWN) });
+    this.#tellPermit();
+  }
+
+  /** The log has learned that this incarnation was left out. Unless the node is on hold, its programs are frozen. */
+  leftOut(): void {
+    this.#post({ type: "leftOut" });
   }
 
   /** ACTIVE was delivered and lists this node: before anything of its epoch is acknowledged. */
@@ -350,7 +367,7 @@ export class LeaseHost {
         return reject(new MusterError("MUSTER_BUSY", { what: "The lease worker's queue", limit: ORDERS_MAX }));
       const order = ++this.#order;
       const { answerMs } = this.#options.limits?.() ?? timeLimits();
-      const timer = setTimeout(() => {
+      const timer = new HangTimer(() => {
         this.#waiting.delete(order);
         reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: answerMs }));
       }, answerMs);
@@ -365,8 +382,12 @@ export class LeaseHost {
         this.#answered(message);
         return;
       case "permit":
-        this.#tellPermit(message.permit);
-        return;
+        return this.#tellPermit();
+      case "revoked":
+        this.#toldPermit = NO_PERMIT;
+        return this.#options.onRevoked?.();
+      case "stalled":
+        return this.#stalled(message.gap);
       case "held":
         this.#isHeld = message.isHeld;
         return;
@@ -393,7 +414,15 @@ export class LeaseHost {
     }
   }
 
-  #tellPermit(permit: Permit): void {
+  #stalled(gap: Gap): void {
+    this.#gaps.note(monotonicMs());
+    const lengthMs = stallOf(gap, this.#gaps.last);
+    if (lengthMs !== null) this.#options.onStalled?.(lengthMs);
+  }
+
+  /** From the cells, because the permit of a message may have been revoked since. */
+  #tellPermit(): void {
+    const permit: Permit = { untilMs: this.#cells.load("permit", OWN), freezeAtMs: this.#cells.load("freeze", OWN) };
     if (this.#isOver || !isPermitNews(permit, this.#toldPermit, monotonicMs())) return;
     this.#toldPermit = permit;
     this.#options.onPermit(permit.untilMs, permit.freezeAtMs);
@@ -403,14 +432,14 @@ export class LeaseHost {
     const waiting = this.#waiting.get(order);
     if (waiting === undefined) return;
     this.#waiting.delete(order);
-    clearTimeout(waiting.timer);
+    waiting.timer.stop();
     if (error === null) waiting.resolve(status ?? null);
     else waiting.reject(MusterError.fromBody(error));
   }
 
   #over(reason: string): void {
     for (const { reject, timer } of this.#waiting.values()) {
-      clearTimeout(timer);
+      timer.stop();
       reject(new MusterError("MUSTER_INTERNAL", { problem: reason }));
     }
     this.#waiting.clear();

@@ -6,8 +6,9 @@ import type { GateState } from "../../network/gate-state.ts";
 import type { RealTimeOutcome } from "../../platform/real-time.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
 import type { LeaseParameters } from "../rules/parameters.ts";
-import type { LeaseTerms, Permit } from "../rules/steps.ts";
+import type { LeaseTerms } from "../rules/steps.ts";
 import type { ChannelDescription, NodeAddresses } from "./channel.ts";
+import type { Gap } from "./stalls.ts";
 import type { LeaseFigures } from "./statistics.ts";
 import type { WatchdogOrder } from "./watchdog.ts";
 
@@ -43,6 +44,8 @@ export type ToWorker =
   | { readonly type: "status"; readonly order: number }
   | { readonly type: "reach"; readonly addresses: NodeAddresses }
   | { readonly type: "keys"; readonly keys: readonly Uint8Array[] }
+  /** The log has learned that a view was formed without this incarnation. */
+  | { readonly type: "leftOut" }
   /** The gate stays open until then without evidence; null = as usual. */
   | { readonly type: "hold"; readonly untilMs: number | null }
   | ({ readonly type: "watchdog" } & WatchdogOrder)
@@ -68,7 +71,12 @@ export type FromWorker =
       readonly error: ErrorBody | null;
       readonly status?: WorkerStatus;
     }
-  | { readonly type: "permit"; readonly permit: Permit }
+  /** The cells have a new permit. */
+  | { readonly type: "permit" }
+  /** This incarnation was left out: its programs are frozen, and its permits count no longer. */
+  | { readonly type: "revoked" }
+  /** The worker did not run in that time. */
+  | { readonly type: "stalled"; readonly gap: Gap }
   | { readonly type: "held"; readonly isHeld: boolean }
   /** Little was left of the lease when it was renewed, or nothing. */
   | { readonly type: "late"; readonly renewal: Renewal }

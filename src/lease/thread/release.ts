@@ -54,7 +54,8 @@ export function decodeRelease(clusterId: string, data: Uint8Array): ReleasedMemb
   return bytes.readUInt32BE(0) === MARK ? { node, incarnation } : { node, incarnation, keepsMachines: true };
 }
 
-function markOf(clusterId: string): Buffer {
+/** The eight bytes that stand for the cluster in a message. */
+export function markOf(clusterId: string): Buffer {
   return createHash("sha256").update(clusterId).digest().subarray(0, CLUSTER_BYTES);
 }
 

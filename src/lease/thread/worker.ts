@@ -8,17 +8,19 @@ import { isLate } from "../rules/late-renewals.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
 import { LeaseWorker } from "../rules/lease.ts";
 import { OWN } from "../rules/steps.ts";
-import type { LeaseProgram, LeaseStep, Permit } from "../rules/steps.ts";
+import type { LeaseProgram, LeaseStep, LeftOut, Permit } from "../rules/steps.ts";
 import { SharedCells } from "./cells.ts";
 import type { LeaseChannel } from "./channel.ts";
 import { monotonicMs } from "./clock.ts";
 import { LEASE_EXIT_CODE } from "./exit-code.ts";
 import { FreezeTimer } from "./freeze-timer.ts";
+import { decodeLeftOut, encodeLeftOut } from "./left-out.ts";
 import type { FromWorker, ToWorker, WorkerOptions } from "./messages.ts";
 import { openChannel } from "./open-channel.ts";
 import { isPermitNews, NO_PERMIT } from "./permits.ts";
 import { runProgram } from "./program.ts";
 import { decodeRelease } from "./release.ts";
+import { GapMeter } from "./stalls.ts";
 import { LeaseStatistics } from "./statistics.ts";
 import { TickCodec } from "./tick-codec.ts";
 import type { Permit as WatchdogPermit } from "./watchdog.ts";
@@ -41,6 +43,7 @@ class LeaseThread {
   readonly #gate: KernelGate;
   readonly #watchdog: WatchdogKeeper;
   readonly #freezer: FreezeTimer;
+  readonly #gaps = new GapMeter();
   #channel: LeaseChannel | null = null;
   #timer: NodeJS.Timeout | null = null;
   /** When the last beat was, or the last tick. */
@@ -143,6 +146,8 @@ class LeaseThread {
       case "hold":
         this.#worker.hold(message.untilMs);
         return;
+      case "leftOut":
+        return this.#guarded(() => this.#run(this.#worker.leftOut({ member: this.#options.self, epoch: Infinity })));
       case "watchdog":
         if (!this.#worker.ended) this.#watchdog.order(message, monotonicMs(), this.#lastPermit());
         return;
@@ -197,12 +202,16 @@ class LeaseThread {
   }
 
   #onOther(bytes: Uint8Array): void {
+    const leftOut = decodeLeftOut(this.#options.clusterId, bytes);
+    if (leftOut !== null) return this.#run(this.#worker.leftOut(leftOut));
     const member = decodeRelease(this.#options.clusterId, bytes);
     if (member === null) this.#statistics.foreign += 1;
     else this.#send({ type: "released", member });
   }
 
   #run(program: LeaseProgram): void {
+    const gap = this.#gaps.note(monotonicMs());
+    if (gap !== null) this.#send({ type: "stalled", gap });
     runProgram(program, (step) => this.#perform(step));
     if (!this.#worker.ended) this.#watchdog.tick(monotonicMs(), this.#lastPermit());
   }
@@ -224,6 +233,12 @@ class LeaseThread {
         return 0;
       case "sendTick":
         this.#channel?.send(this.#codec.encode(step.tick), step.care);
+        return 0;
+      case "sendLeftOut":
+        this.#sendLeftOut(step.leftOut);
+        return 0;
+      case "revoke":
+        this.#revoke();
         return 0;
       case "point":
         this.#renewed(this.#statistics.slotPointed(step.slot, monotonicMs()));
@@ -252,6 +267,20 @@ class LeaseThread {
     }
   }
 
+  #sendLeftOut(leftOut: LeftOut): void {
+    const bytes = encodeLeftOut(this.#options.clusterId, leftOut);
+    if (this.#channel?.sendTo === undefined) this.#channel?.send(bytes);
+    else this.#channel.sendTo(leftOut.member.node, bytes);
+  }
+
+  /** The watchdog is fed until the old permit expires: the monitor needs that time to kill. */
+  #revoke(): void {
+    this.#cells.store("permit", OWN, 0);
+    this.#cells.store("freeze", OWN, 0);
+    this.#freezer.expire();
+    this.#send({ type: "revoked" });
+  }
+
   /** While the cluster is on hold, the gate stays open without evidence. */
   #renewed(renewal: Renewal | null): void {
     if (renewal !== null && isLate(renewal) && this.#worker.heldUntilMs === null) this.#send({ type: "late", renewal });
@@ -265,7 +294,7 @@ class LeaseThread {
     this.#freezer.extend(permit.freezeAtMs);
     this.#cells.store("freeze", OWN, permit.freezeAtMs);
     this.#cells.store("permit", OWN, permit.untilMs);
-    if (isPermitNews(permit, before, monotonicMs())) this.#send({ type: "permit", permit });
+    if (isPermitNews(permit, before, monotonicMs())) this.#send({ type: "permit" });
   }
 
   /**

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../platform/clock.ts";
 import { MACHINES_SCOPE, removeGroups } from "../../platform/control-group.ts";
 import {
   hasEnded,
@@ -130,11 +130,11 @@ async function endMonitors(
     if (selector.monitor === undefined ? !token.startsWith(prefix) : token !== selector.monitor.token) continue;
     if (token !== selector.spared?.token && killProcess(entry.processId)) killed.push(entry.processId);
   }
-  const deadlineMs = monotonicMs() + limitMs;
+  const limit = new PollLimit(limitMs);
   for (const processId of killed) {
     ended.add(processId);
     while (isThere(processId)) {
-      if (monotonicMs() > deadlineMs) {
+      if (limit.isOver) {
         remaining.add(processId);
         break;
       }
@@ -155,7 +155,7 @@ async function endResource(
   ended: Set<number>,
   remaining: Set<number>,
 ): Promise<void> {
-  const deadlineMs = monotonicMs() + limitMs;
+  const limit = new PollLimit(limitMs);
   const descriptor = openSync(path, "r+");
   try {
     const selector = { clusterId: record.clusterId, resource: record.resource, generationMax: record.generation };
@@ -172,7 +172,7 @@ async function endResource(
         // A monitor that holds it now does not belong to the incarnations that were killed above: it is taking over.
         if (readVariable(processId, MONITOR_VARIABLE) === null && killProcess(processId)) ended.add(processId);
       }
-      if (monotonicMs() > deadlineMs) {
+      if (limit.isOver) {
         for (const processId of holders) remaining.add(processId);
         return;
       }

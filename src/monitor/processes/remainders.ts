@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
+import { HangTimer } from "../../platform/clock.ts";
 
 /**
  * Some roles have more than processes: a mount, an address. If their monitor is killed, no remaining process knows how
@@ -97,11 +98,11 @@ function run({ command, words, environment, limitMs, goodCodes }: Remainder): Pr
   return new Promise((resolve) => {
     const child = spawn(command, words, { cwd: "/", env: environment, detached: true, stdio: "ignore" });
     const end = (problem: string | null): void => {
-      clearTimeout(timer);
+      timer.stop();
       resolve(problem);
     };
     const line = [command, ...words].join(" ");
-    const timer = setTimeout(() => {
+    const timer = new HangTimer(() => {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
       end(`'${line}' did not exit within ${limitMs} ms`);
     }, limitMs);

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, readSync, realpathSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../platform/clock.ts";
 import { readLockHolders, readVariable } from "../../platform/process-table.ts";
 import { tryLock, waitForLock } from "./flock.ts";
 import { endRoleProcesses, killProcess } from "./role-processes.ts";
@@ -67,7 +67,7 @@ export async function takeRoleLock(
   const own = openSync(path, "r+");
   try {
     const isRestart = readRecord(own)?.generation === record.generation;
-    const ended = await acquire(own, realpathSync(path), record, monotonicMs() + limitMs, hasPrograms);
+    const ended = await acquire(own, realpathSync(path), record, new PollLimit(limitMs), hasPrograms);
     let open = true;
     return {
       get descriptor() {
@@ -90,7 +90,7 @@ async function acquire(
   descriptor: number,
   path: string,
   record: RoleLockRecord,
-  deadlineMs: number,
+  limit: PollLimit,
   hasPrograms: boolean,
 ): Promise<number[]> {
   const ended = new Set<number>();
@@ -100,7 +100,7 @@ async function acquire(
   for (let locked = tryLock(descriptor); ;) {
     refuseIfSuperseded(readRecord(descriptor), record);
     if (locked) break;
-    if (monotonicMs() > deadlineMs) throw stillHeld([...new Set([...remaining, ...readLockHolders(path)])]);
+    if (limit.isOver) throw stillHeld([...new Set([...remaining, ...readLockHolders(path)])]);
     const result = await endRoleProcesses(selector, 500);
     if (result.newerGeneration !== null) throw superseded(result.newerGeneration, record);
     for (const processId of [...result.ended, ...(await endHolders(descriptor, path, record))]) ended.add(processId);
@@ -111,7 +111,7 @@ async function acquire(
   // From here on, orders of lower generations are refused even if this process dies at once.
   writeRecord(descriptor, record);
   if (!hasPrograms) return [...ended];
-  const result = await endRoleProcesses(selector, Math.max(deadlineMs - monotonicMs(), 100));
+  const result = await endRoleProcesses(selector, Math.max(limit.leftMs, 100));
   if (result.newerGeneration !== null) throw superseded(result.newerGeneration, record);
   if (result.remaining.length > 0) throw stillHeld(result.remaining);
   for (const processId of result.ended) ended.add(processId);

@@ -1,4 +1,4 @@
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../platform/clock.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
 import { hasEnded, ownLineage, readFileLocksLimit, readProcesses, readVariable } from "../../platform/process-table.ts";
 import { endRoleUnits } from "./role-units.ts";
@@ -142,7 +142,7 @@ export interface EndResult {
  */
 export async function endRoleProcesses(selector: RoleSelector, limitMs: number): Promise<EndResult> {
   const ended = new Set<number>();
-  const startedMs = monotonicMs();
+  const limit = new PollLimit(limitMs);
   const { clusterId, resource, generationMax } = selector;
   let newerGeneration: number | null = null;
   let unitsRemain = true;
@@ -168,7 +168,7 @@ export async function endRoleProcesses(selector: RoleSelector, limitMs: number):
     }
     if (emptyScans >= 2) return { ended: [...ended], remaining: [], newerGeneration };
     if (remaining.length === 0) continue;
-    if (scans >= 1 && monotonicMs() - startedMs > limitMs) return { ended: [...ended], remaining, newerGeneration };
+    if (limit.isOver && scans >= 1) return { ended: [...ended], remaining, newerGeneration };
     await sleepMs(Math.min(2 + scans, 20));
   }
 }
@@ -185,14 +185,14 @@ export async function stopRoleProcesses(
   limitMs: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const deadlineMs = monotonicMs() + limitMs;
+  const limit = new PollLimit(limitMs);
   for (let isFirst = true; !signal.aborted; isFirst = false) {
     const found = findIn(await nextLook(), selector.clusterId, selector.resource);
     // A newer copy has taken over, and has killed this one.
     if (found.length === 0 || found.some(({ generation }) => (generation ?? 0) > selector.generationMax)) break;
     // Only once: a process that appears later may belong to the shutdown of another.
     if (isFirst) for (const { processId } of found) askToExit(processId);
-    if (monotonicMs() >= deadlineMs) return false;
+    if (limit.isOver) return false;
     await sleepMs(STOP_LOOK_MS, signal);
   }
   return true;

@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { HangTimer } from "../../platform/clock.ts";
 import { isUnitFrozen, killMembers, thawUnit, unitGroups } from "../../platform/freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { ROLE_TOKEN_VARIABLE, formatRoleToken, parseRoleToken, roleMark } from "./token.ts";
@@ -186,9 +187,11 @@ function run(
 ): Promise<{ readonly text: string; readonly problem: string }> {
   const env = { ...process.env, ...environment };
   return new Promise((resolve) => {
-    execFile("systemctl", ["--no-ask-password", ...words], { timeout: CALL_LIMIT_MS, env }, (_error, text, problem) =>
-      resolve({ text, problem }),
-    );
+    const child = execFile("systemctl", ["--no-ask-password", ...words], { env }, (_error, text, problem) => {
+      timer.stop();
+      resolve({ text, problem });
+    });
+    const timer = new HangTimer(() => child.kill(), CALL_LIMIT_MS);
   });
 }
 

@@ -1,4 +1,4 @@
-import { clampTimerMs, monotonicMs } from "../../platform/clock.ts";
+import { HangTimer, monotonicMs } from "../../platform/clock.ts";
 import type { CallOutcome } from "../call-figures.ts";
 import type { CallLimit } from "../limits.ts";
 import { fixedLimit } from "../limits.ts";
@@ -51,9 +51,8 @@ export class EntryCalls {
     const limit = typeof allowed === "number" ? fixedLimit(entry, allowed) : allowed;
     return new Promise<T>((resolve, reject) => {
       const startedMs = monotonicMs();
-      let limitTimer: NodeJS.Timeout | undefined;
-      let deadlockTimer: NodeJS.Timeout | undefined;
-      let progressMs = startedMs;
+      let limitTimer: HangTimer | undefined;
+      let deadlockTimer: HangTimer | undefined;
       let isOver = false;
       const over = (outcome: CallOutcome): void => {
         if (!isOver) this.#notes.over(entry, outcome, monotonicMs() - startedMs);
@@ -61,30 +60,26 @@ export class EntryCalls {
       };
       const timers: Timers = {
         progress: () => {
-          progressMs = monotonicMs();
-          timers.armLimit();
-          timers.armDeadlock();
-        },
-        armLimit: () => {
-          clearTimeout(limitTimer);
-          const leftMs = Math.ceil(progressMs + limit.ms() - monotonicMs());
-          limitTimer = setTimeout(() => {
+          limitTimer?.stop();
+          limitTimer = new HangTimer(() => {
             over("late");
             reject(limit.exceeded());
-          }, clampTimerMs(leftMs));
+          }, limit.ms());
+          timers.armDeadlock();
         },
+        armLimit: () => limitTimer?.changeLimit(limit.ms()),
         armDeadlock: () => {
-          clearTimeout(deadlockTimer);
+          deadlockTimer?.stop();
           const limitMs = this.#deadlockMs();
-          deadlockTimer = setTimeout(() => {
+          deadlockTimer = new HangTimer(() => {
             over("late");
             this.#onDeadlock(entry, limitMs);
-          }, clampTimerMs(limitMs));
+          }, limitMs);
         },
       };
       const finish = (): void => {
-        clearTimeout(limitTimer);
-        clearTimeout(deadlockTimer);
+        limitTimer?.stop();
+        deadlockTimer?.stop();
         this.#running.delete(timers);
       };
       this.#running.add(timers);

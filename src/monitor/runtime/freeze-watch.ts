@@ -43,6 +43,9 @@ export class FreezeWatch {
   #freezeAtMs = Number.POSITIVE_INFINITY;
   #thawedAtMs = Number.NEGATIVE_INFINITY;
   #hasFrozen = false;
+  #isOnHold = false;
+  /** Since the last review. */
+  #wasOnHold = false;
   #timer: NodeJS.Timeout | undefined;
   #reviewTimer: NodeJS.Timeout | undefined;
   #reviewAtMs = Number.POSITIVE_INFINITY;
@@ -76,6 +79,12 @@ export class FreezeWatch {
     this.#freezeAtMs = replaces || isFirst ? freezeAtMs : Math.max(this.#freezeAtMs, freezeAtMs);
     if (wasFrozen && !this.isFrozen) this.#thaw();
     this.#watch();
+  }
+
+  /** The whole cluster is on hold, or no longer. */
+  hold(isOnHold: boolean): void {
+    this.#isOnHold = isOnHold;
+    this.#wasOnHold ||= isOnHold;
   }
 
   /** Lists the resource's current processes. */
@@ -154,8 +163,10 @@ export class FreezeWatch {
   async #review(): Promise<void> {
     this.#reviewAtMs = Number.POSITIVE_INFINITY;
     this.#reviewIn(REVIEW_MS);
-    // The lease thread never thaws, and it may have frozen once more while the cluster was put on hold.
-    this.#thawGroups();
+    // The lease thread never thaws, and it may have frozen once more while the cluster was put on hold. At any
+    // other time, it has frozen because this node was left out.
+    if (this.#wasOnHold) this.#thawGroups();
+    this.#wasOnHold = this.#isOnHold;
     const censusOf = await this.#nextCensus();
     for (const member of this.#living()) member.review(censusOf(member.resource));
   }

@@ -82,6 +82,7 @@ export class Monitor {
         return;
       case "hold":
         this.#held = order.resources === "all" ? "all" : new Set(order.resources);
+        this.#freezeWatch.hold(order.resources === "all");
         for (const runner of this.#runners.values()) runner.holdChanged();
         return;
       case "update":

@@ -1,4 +1,5 @@
 import { MusterError } from "../../model/errors.ts";
+import { HangTimer } from "../../platform/clock.ts";
 import type { MonitorReport } from "../contract.ts";
 
 type OwnedReport = Extract<MonitorReport, { kind: "addresses" }>;
@@ -6,7 +7,7 @@ type OwnedReport = Extract<MonitorReport, { kind: "addresses" }>;
 interface Waiting {
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
-  readonly timer: NodeJS.Timeout;
+  readonly timer: HangTimer;
 }
 
 /** The service answers when its lease worker has updated the kernel: a few milliseconds. */
@@ -60,7 +61,7 @@ export class OwnedAddresses {
   abandon(): void {
     this.#isAbandoned = true;
     for (const { resolve, timer } of this.#waiting.values()) {
-      clearTimeout(timer);
+      timer.stop();
       resolve();
     }
     this.#waiting.clear();
@@ -71,7 +72,7 @@ export class OwnedAddresses {
     const waiting = this.#waiting.get(number);
     this.#waiting.delete(number);
     if (waiting === undefined) return;
-    clearTimeout(waiting.timer);
+    waiting.timer.stop();
     if (problem === null) waiting.resolve();
     else waiting.reject(new MusterError("MUSTER_INTERNAL", { problem }));
   }
@@ -80,7 +81,7 @@ export class OwnedAddresses {
     if (this.#isAbandoned) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const number = ++this.#number;
-      const timer = setTimeout(() => {
+      const timer = new HangTimer(() => {
         this.#waiting.delete(number);
         reject(
           new MusterError("MUSTER_INTERNAL", {

@@ -1,6 +1,6 @@
 import { fork } from "node:child_process";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
-import { clampTimerMs } from "../../platform/clock.ts";
+import { HangTimer } from "../../platform/clock.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { TypeProblem } from "../type-loader.ts";
 
@@ -24,19 +24,19 @@ export function describeResourceTypes(directory: string, limitMs = LIMIT_MS): Pr
       records: [],
       problems: [{ file: directory, problem: "the process that loads the modules exited without an answer" }],
     };
-    const timer = setTimeout(() => {
+    const timer = new HangTimer(() => {
       answer = {
         records: [],
         problems: [{ file: directory, problem: `the modules were not loaded within ${limitMs} ms` }],
       };
       loader.kill("SIGKILL");
-    }, clampTimerMs(limitMs));
+    }, limitMs);
     loader.on("message", (descriptions: TypeDescriptions) => {
       answer = descriptions;
       loader.kill("SIGKILL");
     });
     const finish = (): void => {
-      clearTimeout(timer);
+      timer.stop();
       resolve(answer);
     };
     loader.on("error", finish);

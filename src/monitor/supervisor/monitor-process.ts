@@ -1,4 +1,5 @@
 import { fork } from "node:child_process";
+import { RunningTime } from "../../model/running-time.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { Chore } from "../../platform/chores.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
@@ -56,8 +57,8 @@ export class MonitorProcess {
   #ready = false;
   #waiting: MonitorOrder[] = [];
   #inChannel = 0;
-  #silentMs = 0;
-  #pingedMs = 0;
+  /** Since its last message. */
+  #silence = new RunningTime(0);
   #pingNumber = 0;
   /** Since the last look. */
   #wasAsked = false;
@@ -202,7 +203,7 @@ export class MonitorProcess {
     const ready = new Promise<null>((resolve) => {
       monitor.on("message", (report: MonitorReport) => {
         // Any message proves that it does not hang: with hundreds of orders at once, the pings wait behind them.
-        this.#silentMs = 0;
+        this.#silence = new RunningTime(monotonicMs());
         if (report.kind === "ready") {
           this.#becomeReady(monitor);
           resolve(null);
@@ -231,8 +232,6 @@ export class MonitorProcess {
   #becomeReady(monitor: MonitorHandle): void {
     this.#ready = true;
     void exitOf(monitor).then((text) => this.#onExit(monitor, text));
-    this.#silentMs = 0;
-    this.#pingedMs = monotonicMs();
     this.#pinging = new Chore(PING_MS, () => this.#ping());
     const permit = this.#options.permit();
     if (permit !== null) this.#send(permit);
@@ -264,12 +263,8 @@ export class MonitorProcess {
   #ping(): void {
     const monitor = this.#process;
     if (monitor === null) return;
-    const nowMs = monotonicMs();
-    // Only time in which this process itself was running counts: after a stop it must not blame the monitor.
-    this.#silentMs += Math.min(nowMs - this.#pingedMs, 2 * PING_MS);
-    this.#pingedMs = nowMs;
-    if (this.#silentMs > this.#options.limits().hangMs)
-      this.#end(monitor, `hung: no answer for ${Math.round(this.#silentMs)} ms`);
+    const silentMs = this.#silence.read(monotonicMs(), 2 * PING_MS);
+    if (silentMs > this.#options.limits().hangMs) this.#end(monitor, `hung: no answer for ${Math.round(silentMs)} ms`);
     else if (!this.#wasAsked) this.#ask();
     this.#wasAsked = false;
   }

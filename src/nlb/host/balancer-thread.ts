@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
+import { HangTimer } from "../../platform/clock.ts";
 import { programUrl } from "../../platform/programs.ts";
 import type { BalancerOptions, BalancerSnapshot, FromBalancer, Question, ToBalancer } from "./messages.ts";
 
@@ -9,7 +10,7 @@ const WAITING_MAX = 1_000;
 type Waiting = {
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: Error) => void;
-  readonly limit: NodeJS.Timeout;
+  readonly limit: HangTimer;
 };
 type Without<Message, Field extends string> = Message extends unknown ? Omit<Message, Field> : never;
 
@@ -79,7 +80,7 @@ export class BalancerThread {
           new MusterError("MUSTER_BUSY", { what: "The queue of requests to the balancer", limit: WAITING_MAX }),
         );
       const request = ++this.#request;
-      const limit = setTimeout(() => {
+      const limit = new HangTimer(() => {
         this.#waiting.delete(request);
         reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: ANSWER_LIMIT_MS }));
       }, ANSWER_LIMIT_MS);
@@ -108,13 +109,13 @@ export class BalancerThread {
     const waiting = this.#waiting.get(message.request);
     if (waiting === undefined) return;
     this.#waiting.delete(message.request);
-    clearTimeout(waiting.limit);
+    waiting.limit.stop();
     waiting.resolve(message.result);
   }
 
   #ended(problem: string, onEnd: (problem: string) => void): void {
     for (const { reject, limit } of this.#waiting.values()) {
-      clearTimeout(limit);
+      limit.stop();
       reject(new MusterError("MUSTER_INTERNAL", { problem }));
     }
     this.#waiting.clear();

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { get } from "node:http";
 import { connect } from "node:net";
+import { HangTimer } from "../../platform/clock.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
 import type { ClusterParameters, HealthProbe, MetricCommand, PortRule } from "../core/parameters.ts";
 import { ruleKey } from "../core/parameters.ts";
@@ -126,11 +127,11 @@ function tcpProblem(port: number, timeoutMs: number): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: "127.0.0.1", port });
     const finish = (problem: string | null): void => {
-      clearTimeout(timer);
+      timer.stop();
       socket.destroy();
       resolve(problem);
     };
-    const timer = setTimeout(() => finish(`port ${port} did not answer within ${timeoutMs} ms`), timeoutMs);
+    const timer = new HangTimer(() => finish(`port ${port} did not answer within ${timeoutMs} ms`), timeoutMs);
     socket.once("connect", () => finish(null));
     socket.once("error", (error) => finish(`port ${port}: ${error.message}`));
   });
@@ -153,11 +154,11 @@ function httpProblem({
       );
     });
     const finish = (problem: string | null): void => {
-      clearTimeout(timer);
+      timer.stop();
       request.destroy();
       resolve(problem);
     };
-    const timer = setTimeout(() => finish(`${where} did not answer within ${timeoutMs} ms`), timeoutMs);
+    const timer = new HangTimer(() => finish(`${where} did not answer within ${timeoutMs} ms`), timeoutMs);
     request.on("error", (error) => finish(`${where}: ${error.message}`));
   });
 }
@@ -180,7 +181,7 @@ function run(
     if (child.pid !== undefined) becomeOrdinary(child.pid);
     const said = { stdout: "", stderr: "" };
     const finish = (problem: string | null): void => {
-      clearTimeout(limit);
+      limit.stop();
       const line = (said.stderr || said.stdout).trim().split("\n")[0] ?? "";
       resolve({
         problem: problem === null ? null : `'${command}' ${problem}${line === "" ? "" : `: ${line}`}`,
@@ -193,7 +194,7 @@ function run(
       child.stderr?.destroy();
       finish(problem);
     };
-    const limit = setTimeout(() => abandon(`did not finish within ${timeoutMs} ms`), timeoutMs);
+    const limit = new HangTimer(() => abandon(`did not finish within ${timeoutMs} ms`), timeoutMs);
     for (const name of ["stdout", "stderr"] as const) {
       // There is none where no more files can be opened.
       child[name]?.setEncoding("utf8").on("data", (text: string) => {

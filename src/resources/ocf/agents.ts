@@ -6,6 +6,7 @@ import { agentTypeName } from "../../model/agents.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { printable } from "../../model/untrusted.ts";
+import { HangTimer } from "../../platform/clock.ts";
 import { findExecutable } from "../../platform/executables.ts";
 import { OCF_ROOT, QUESTION, environmentOf } from "./environment.ts";
 import type { Answer } from "./judgement.ts";
@@ -77,13 +78,13 @@ export async function ask(
   child.stderr.setEncoding("utf8").on("data", (text: string) => (errors = (errors + text).slice(-OUTPUT_MAX)));
   return new Promise((resolve) => {
     const end = (answer: Answer | null): void => {
-      clearTimeout(timer);
+      timer.stop();
       if (child.pid !== undefined) killGroup(child.pid);
       child.stdout.destroy();
       child.stderr.destroy();
       resolve({ answer, output });
     };
-    const timer = setTimeout(() => end(null), limitMs);
+    const timer = new HangTimer(() => end(null), limitMs);
     child.once("error", () => end(null));
     child.once("close", (code, signal) => end({ code, signal, reason: reasonIn(errors) }));
   });

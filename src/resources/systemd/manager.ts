@@ -1,4 +1,5 @@
 import type { MessageBus, Message } from "dbus-native";
+import { HangTimer } from "../../platform/clock.ts";
 import type { UnitCommand } from "./unit-settings.ts";
 import type { UnitNeeds, UnitView } from "./unit-view.ts";
 
@@ -221,13 +222,21 @@ class SystemdBus implements UnitManager {
     signature?: string,
     ...body: readonly unknown[]
   ): Promise<Answer> {
-    return this.#bus.invoke<Answer>({
-      destination: SERVICE,
-      path,
-      interface: interface_,
-      member,
-      ...(signature === undefined ? {} : { signature, body: [...body] }),
-    });
+    const late = new AbortController();
+    const timer = new HangTimer(() => late.abort(), CALL_LIMIT_MS);
+    const call = { destination: SERVICE, path, interface: interface_, member };
+    try {
+      // The library's own limit would count stalls.
+      return await this.#bus.invoke<Answer>(signature === undefined ? call : { ...call, signature, body: [...body] }, {
+        signal: late.signal,
+        timeout: 0,
+      });
+    } catch (error) {
+      if (!late.signal.aborted) throw error;
+      throw new Error(`systemd did not answer ${member} within ${CALL_LIMIT_MS / 1_000} s`, { cause: error });
+    } finally {
+      timer.stop();
+    }
   }
 }
 

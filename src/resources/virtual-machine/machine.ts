@@ -4,7 +4,7 @@ import type { MachineSpec } from "../../model/machines.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { monotonicMs, PollLimit, sleepMs } from "../../platform/clock.ts";
 import { configure, describeTransfer, DoesNotConverge, listen, runState } from "../../qemu/migration.ts";
 import { takeBack, tcpUri, transfer } from "../../qemu/migration.ts";
 import type { MigrationInfo } from "../../qemu/migration.ts";
@@ -201,7 +201,7 @@ export class Machine {
 
   /** `cont` before the state is loaded would succeed, and let the guest run whenever the state arrives. */
   async #untilLoaded({ qmp }: QemuProcess): Promise<void> {
-    for (const deadline = monotonicMs() + LOADED_LIMIT_MS; monotonicMs() < deadline; await sleepMs(2))
+    for (const limit = new PollLimit(LOADED_LIMIT_MS); !limit.isOver; await sleepMs(2))
       if ((await qmp.execute<MigrationInfo>("query-migrate")).status === "completed") return;
     throw new Error("QEMU has not received the whole state of the guest");
   }
@@ -302,9 +302,9 @@ export class Machine {
     const context = this.#context;
     const hasOwnLimit = machineValue(context.values, "OfflineAction") !== WITHIN_PENDING_TIMEOUT;
     const limitMs = hasOwnLimit ? Number(machineValue(context.values, "StopTimeout")) : Infinity;
-    const startMs = monotonicMs();
+    const limit = new PollLimit(limitMs);
     for (let pressedMs = -Infinity; (await runState(qmp, CONTINUE_LIMIT_MS)) === "running"; await sleepMs(LOOK_MS)) {
-      if (monotonicMs() - startMs >= limitMs)
+      if (limit.isOver)
         return context.warn(`the guest did not shut down within ${limitMs / 1_000} s (StopTimeout), and is turned off`);
       if (monotonicMs() - pressedMs < POWER_BUTTON_MS) continue;
       pressedMs = monotonicMs();

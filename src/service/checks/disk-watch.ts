@@ -4,6 +4,7 @@ import type { FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
+import { RunningTime } from "../../model/running-time.ts";
 import { sleepMs } from "../../platform/clock.ts";
 
 export interface DiskWatchOptions {
@@ -38,6 +39,8 @@ const FREE_MIN_BYTES = 8 * MIB;
 export class DiskWatch {
   readonly #options: DiskWatchOptions;
   #file: FileHandle | null = null;
+  /** The times below are of this clock. */
+  readonly #running = new RunningTime(0);
   #begunMs: number | null = null;
   #answeredMs = Number.NEGATIVE_INFINITY;
   #error: string | null = null;
@@ -55,7 +58,7 @@ export class DiskWatch {
   /** @returns for how long no write has reached the disk, ms */
   waitsMs(nowMs: number): number {
     const sinceMs = this.#sinceMs;
-    return sinceMs === null ? 0 : nowMs - sinceMs;
+    return sinceMs === null ? 0 : this.#running.read(nowMs) - sinceMs;
   }
 
   get #sinceMs(): number | null {
@@ -77,9 +80,8 @@ export class DiskWatch {
 
   /** To be called often. */
   tick(nowMs: number): void {
-    if (this.#begunMs === null) {
-      if (nowMs - this.#answeredMs >= EVERY_MS) this.#write(nowMs);
-    }
+    const ranMs = this.#running.read(nowMs);
+    if (this.#begunMs === null && ranMs - this.#answeredMs >= EVERY_MS) this.#write(ranMs);
     if (this.waitsMs(nowMs) > this.#options.limitMs() && !this.#isAsking) void this.#judge(nowMs);
   }
 
@@ -94,8 +96,8 @@ export class DiskWatch {
     this.#file = null;
   }
 
-  #write(nowMs: number): void {
-    this.#begunMs = nowMs;
+  #write(ranMs: number): void {
+    this.#begunMs = ranMs;
     this.#writeOnce().then(
       () => this.#answered(null),
       (error: NodeJS.ErrnoException) => this.#answered(error.code ?? error.message),

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { MusterError } from "../../model/errors.ts";
+import { HangTimer } from "../../platform/clock.ts";
 
 /** One program of Debian's fence-agents, and what it is called with: NAME=VALUE each. */
 export interface FenceAgent {
@@ -88,12 +89,12 @@ function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): 
     agent.stderr.setEncoding("utf8").on("data", (text: string) => {
       if (complaint.length < PROBLEM_CHARACTERS_MAX) complaint += text;
     });
-    const timer = setTimeout(() => {
+    const timer = new HangTimer(() => {
       isLate = true;
       endSession(agent.pid);
     }, limitMs);
     const end = (code: number | null, problem: string): void => {
-      clearTimeout(timer);
+      timer.stop();
       resolve({
         code: isLate ? null : code,
         output,

@@ -1,3 +1,4 @@
+import { RunningTime } from "../../model/running-time.ts";
 import { volumePath } from "../../model/volumes.ts";
 import type { ServerReport } from "../../model/volumes.ts";
 import { monotonicMs } from "../../platform/clock.ts";
@@ -17,9 +18,9 @@ export class MountWatch {
   readonly #onAnswer: () => void;
   readonly #probe: VolumeProbe;
   #answeredBy: string | null;
-  /** The start time of the running probe; null = none. */
-  #askedAtMs: number | null = null;
-  #aloneSinceMs = 0;
+  /** Since the running probe began; null = none runs. */
+  #waited: RunningTime | null = null;
+  #waitedAlone = new RunningTime(0);
   #nextAtMs = 0;
   #errors = 0;
   #damage: string | null = null;
@@ -37,22 +38,22 @@ export class MountWatch {
 
   /** @param start of the server that requests reach now; null = not known */
   tick(start: string | null, worksElsewhere: boolean, nowMs: number): void {
-    if (this.#askedAtMs === null || !worksElsewhere) this.#aloneSinceMs = nowMs;
+    if (this.#waited === null || !worksElsewhere) this.#waitedAlone = new RunningTime(nowMs);
     const isNew = start !== null && start !== this.#answeredBy && this.#errors === 0;
-    if (this.#isClosed || this.#askedAtMs !== null || (nowMs < this.#nextAtMs && !isNew)) return;
+    if (this.#isClosed || this.#waited !== null || (nowMs < this.#nextAtMs && !isNew)) return;
     if (mountOfVolume(this.#name)?.number !== this.#number) return void (this.#damage = "it was unmounted by hand");
-    this.#askedAtMs = nowMs;
+    this.#waited = new RunningTime(nowMs);
     void this.#probe.ask().then((answer) => this.#isClosed || this.#note(answer, start));
   }
 
   /** The start of the server that has answered last; null = an answer is overdue. */
   answeredBy(nowMs: number): string | null {
-    return nowMs - (this.#askedAtMs ?? nowMs) < PAUSED_MS ? this.#answeredBy : null;
+    return (this.#waited?.read(nowMs) ?? 0) < PAUSED_MS ? this.#answeredBy : null;
   }
 
   situation(nowMs: number): { isMounted: true; damage: string | null; waitedMs: number; waitedAloneMs: number } {
-    const waitedMs = nowMs - (this.#askedAtMs ?? nowMs);
-    return { isMounted: true, damage: this.#damage, waitedMs, waitedAloneMs: nowMs - this.#aloneSinceMs };
+    const waitedMs = this.#waited?.read(nowMs) ?? 0;
+    return { isMounted: true, damage: this.#damage, waitedMs, waitedAloneMs: this.#waitedAlone.read(nowMs) };
   }
 
   close(): void {
@@ -61,7 +62,7 @@ export class MountWatch {
   }
 
   #note(answer: ProbeAnswer, start: string | null): void {
-    this.#askedAtMs = null;
+    this.#waited = null;
     this.#nextAtMs = monotonicMs() + PROBE_MS;
     if ("error" in answer) {
       if (++this.#errors >= ERRORS_MAX) this.#damage = `its mount is stale (${answer.error})`;

@@ -2,7 +2,7 @@ import { mkdirSync, rmdirSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { VOLUMES_ROOT, volumePath } from "../../model/volumes.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../platform/clock.ts";
 import { killUsers } from "../kill-users.ts";
 import { mountsOf, oneInEachNamespace, pathsOf } from "../mounts.ts";
 import type { Mount } from "../mounts.ts";
@@ -89,8 +89,8 @@ export async function quiesceMount(name: string, log: (text: string) => void): P
 export async function discardMount(name: string): Promise<void> {
   const mount = mountOfVolume(name);
   if (mount === null) return;
-  for (const untilMs = monotonicMs() + DISCARD_MS; ; await sleepMs(AGAIN_MS)) {
-    const isLast = monotonicMs() > untilMs;
+  for (const limit = new PollLimit(DISCARD_MS); ; await sleepMs(AGAIN_MS)) {
+    const isLast = limit.isOver;
     await killUsers(mount.number, null).catch(() => undefined);
     const umount = ["umount", "--force", ...(isLast ? ["--lazy"] : []), "--no-canonicalize", "--internal-only"];
     for (const [id, path] of placesOf(mount))

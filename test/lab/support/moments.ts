@@ -283,6 +283,8 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/^TIME .*(the adapter eth0 has no link|will be restarted in AGE).*\n/gm, ""],
   // On a busy machine the others miss its adapters before they miss the machine.
   [/^TIME .* failed: No other node reaches it.*\n(TIME .* is partitioned: failed: .*\n)?/gm, ""],
+  // These depend on how busy the machine is, and on which message a node gets first.
+  [/^TIME .* (was stalled|learned that it was left out) .*\n/gm, ""],
   [/Last known: Pending/g, "Last known: Online"],
   // How a healthy node came depends on what was before.
   [/n\d joined the active view\.$/gm, "It takes roles."],

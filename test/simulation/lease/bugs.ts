@@ -20,5 +20,8 @@ export const BUGS = [
   "a confirmation is no echo",
   "a claim outlives its weights",
   "a promised program is not frozen",
+  "a stalled worker blames the main loop",
+  "a left-out incarnation is not answered",
+  "a left-out incarnation keeps its permit",
 ] as const;
 export type Bug = (typeof BUGS)[number];

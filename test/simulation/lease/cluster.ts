@@ -1,6 +1,6 @@
 import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
 import { forToken, leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import type { LeaseProgram, LeaseTick } from "../../../src/lease/rules/steps.ts";
+import type { LeaseProgram, LeaseTick, LeftOut } from "../../../src/lease/rules/steps.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
 import type { TakeoverWait, Weights } from "../../../src/model/votes.ts";
 import { isQuorum, isViewQuorum } from "../../../src/quorum/weights.ts";
@@ -74,6 +74,8 @@ export class LeaseCluster {
   lateChance = 0;
   twiceChance = 0;
   drops: (what: Droppable, from: number, to: number) => boolean = () => false;
+  /** Whether LEFT OUT can arrive. It closes gates early, and so would hide a takeover wait that is too short. */
+  carriesLeftOut = false;
   pauseChance = 0;
   pauseMaxMs = 0;
   favourite: Thread["favourite"] = null;
@@ -172,6 +174,7 @@ export class LeaseCluster {
       this.random,
       {
         sendTick: (tick) => this.#sendTick(machine, tick),
+        sendLeftOut: (leftOut) => this.#sendLeftOut(machine, leftOut),
         armed: () => ticking.restart(),
         answered: (order) => {
           ticking.follow();
@@ -286,6 +289,45 @@ export class LeaseCluster {
         });
       }
     }
+  }
+
+  /** It may be replayed seconds later, to whichever incarnation runs then. */
+  #sendLeftOut({ node: from }: Machine, leftOut: LeftOut): void {
+    if (!this.carriesLeftOut || this.random.chance(this.lossChance)) return;
+    this.count("LEFT OUT");
+    const to = this.machines[leftOut.member.node - 1]!;
+    for (const delayMaxMs of [this.delayMaxMs, 10_000])
+      this.scheduler.after(this.random.next() * delayMaxMs, () => {
+        if (!this.isCut(from, to.node)) to.life?.workerThread.run(to.life.worker.leftOut(leftOut));
+      });
+  }
+
+  /**
+   * A hypervisor pauses the machine, with or without its clock. Afterwards its roles may run beside their successors
+   * until its next tick is answered, and its service must still run.
+   */
+  pause(machine: Machine, lengthMs: number, stopsClock: boolean): void {
+    const { life, node, clock } = machine;
+    if (life === null) return;
+    this.count(stopsClock ? "paused with its clock" : "paused");
+    const untilMs = this.scheduler.nowMs + lengthMs;
+    // A beat by the slowest clock, there and back, and the slack of timers.
+    const answerMs = (2.25 * life.worker.tickMs) / (1 - DRIFT) + 2 * this.delayMaxMs + 5;
+    // The worker has real-time priority, and wakes first.
+    life.workerThread.pausedUntilMs = untilMs;
+    life.mainThread.pausedUntilMs = untilMs + 20;
+    clock.isStopped = stopsClock;
+    machine.excusedUntilMs = stopsClock ? untilMs + answerMs : 0;
+    const pairs = this.machines.flatMap(({ node: other }) => [`${node}>${other}`, `${other}>${node}`]);
+    for (const pair of pairs) this.cuts.add(pair);
+    this.scheduler.after(lengthMs, () => {
+      clock.isStopped = false;
+      for (const pair of pairs) this.cuts.delete(pair);
+    });
+    this.scheduler.after(lengthMs + answerMs + 1, () => {
+      this.#check();
+      if (machine.life !== life) throw new TwoServe(`the service of node ${node} exited after a pause`);
+    });
   }
 
   /** First in first out; lost where there is no way. What arrives is a program of the main thread. */
@@ -795,7 +837,7 @@ export class LeaseCluster {
     for (const role of this.roles) {
       let owner: Machine | null = null;
       for (const machine of this.machines) {
-        if (!machine.serves(role)) continue;
+        if (!machine.serves(role) || this.scheduler.nowMs < machine.excusedUntilMs) continue;
         if (owner !== null)
           throw new TwoServe(
             `${role} is served by ${owner.node} and ${machine.node} at ${this.scheduler.nowMs.toFixed(1)} ms`,

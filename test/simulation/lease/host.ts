@@ -3,8 +3,17 @@ import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
 import { LeaseLedger } from "../../../src/lease/rules/ledger.ts";
 import type { LeaseParameters } from "../../../src/lease/rules/parameters.ts";
 import { OWN } from "../../../src/lease/rules/steps.ts";
-import type { Cell, LeaseProgram, LeaseStep, LeaseTerms, LeaseTick, Permit } from "../../../src/lease/rules/steps.ts";
+import type {
+  Cell,
+  LeaseProgram,
+  LeaseStep,
+  LeaseTerms,
+  LeaseTick,
+  LeftOut,
+  Permit,
+} from "../../../src/lease/rules/steps.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
+import { timeLimits } from "../../../src/model/time-limits.ts";
 import type { Random } from "../random.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Bug } from "./bugs.ts";
@@ -15,6 +24,7 @@ export class SlewedClock {
   #sinceMs: number;
   #readAtMs: number;
   #rate: number;
+  #isStopped = false;
 
   constructor(scheduler: Scheduler, startMs: number, rate: number) {
     this.#scheduler = scheduler;
@@ -29,7 +39,13 @@ export class SlewedClock {
   }
 
   get exactMs(): number {
-    return this.#readAtMs + (this.#scheduler.nowMs - this.#sinceMs) * this.#rate;
+    return this.#readAtMs + (this.#scheduler.nowMs - this.#sinceMs) * (this.#isStopped ? 0 : this.#rate);
+  }
+
+  /** As that of a virtual machine that is paused. */
+  set isStopped(isStopped: boolean) {
+    this.rate = this.#rate;
+    this.#isStopped = isStopped;
   }
 
   set rate(rate: number) {
@@ -132,6 +148,7 @@ export class Thread {
 /** What an incarnation of a node does to the rest of the world. */
 export interface Surroundings {
   sendTick(tick: LeaseTick): void;
+  sendLeftOut(leftOut: LeftOut): void;
   /** A tick has begun. */
   armed(): void;
   answered(order: number): void;
@@ -197,6 +214,7 @@ export class Life {
       case "load":
         if (this.#bug === "echo after ACCEPT" && step.cell === "excludedAt") return 0;
         if (this.#bug === "echo under old terms" && step.cell === "terms") return this.#workerTerms;
+        if (this.#bug === "a stalled worker blames the main loop" && step.cell === "mainAlive") this.#blame();
         return this.#cells[step.cell][step.node] ?? 0;
       case "store":
         if (this.#bug === "lastEcho stored after sending" && step.cell === "lastEcho") this.#stored.push(step);
@@ -213,6 +231,12 @@ export class Life {
         for (const late of this.#late.splice(0))
           if (late.do === "store") this.#cells[late.cell][late.node] = late.value;
         this.#late.push(...this.#stored.splice(0));
+        return 0;
+      case "sendLeftOut":
+        if (this.#bug !== "a left-out incarnation is not answered") this.#around.sendLeftOut(step.leftOut);
+        return 0;
+      case "revoke":
+        if (this.#bug !== "a left-out incarnation keeps its permit") this.#machine.monitor.revoke();
         return 0;
       case "point":
         gate.point(step.slot);
@@ -245,6 +269,11 @@ export class Life {
         this.#post(step.terms);
         return 0;
     }
+  }
+
+  #blame(): void {
+    const silentMs = this.#machine.clock.nowMs - this.#cells.mainAlive[OWN]!;
+    if (silentMs > timeLimits().hangMs) this.#around.exited("the main loop was blamed");
   }
 
   #post(terms: LeaseTerms): void {
@@ -293,6 +322,10 @@ export class PermitMonitor {
     this.#freezeAtMs = Math.max(this.#freezeAtMs, freezeAtMs);
   }
 
+  revoke(): void {
+    this.untilMs = this.#freezeAtMs = 0;
+  }
+
   isFrozen(role: string): boolean {
     return role === FROZEN_ROLE && this.#machine.clock.nowMs >= this.#freezeAtMs;
   }
@@ -327,6 +360,8 @@ export class Machine {
   readonly monitor: PermitMonitor;
   life: Life | null = null;
   incarnation = 0;
+  /** Until then it is paused, or has only just resumed: its roles may run beside their successors. */
+  excusedUntilMs = 0;
 
   constructor(node: NodeId, scheduler: Scheduler, clock: SlewedClock) {
     this.node = node;

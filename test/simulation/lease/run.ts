@@ -13,6 +13,8 @@ export interface LeaseResult {
 const FAULTS_MS = 8_000;
 const RECOVERY_MS = 15_000;
 const WATCHED_MS = 4_000;
+/** One seed in so many pauses a machine, and has no other fault. */
+const PAUSE_EVERY = 16;
 
 /**
  * Runs one seed: faults for a while, then a network that loses nothing, on which every gate must stay open.
@@ -22,7 +24,8 @@ export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false
   const cluster = new LeaseCluster(seed, bug, trace, shape);
   let error: string | null = null;
   try {
-    disturb(cluster, seed);
+    if (seed % PAUSE_EVERY === 0) pauseMachine(cluster);
+    else disturb(cluster, seed);
     cluster.scheduler.runUntil(FAULTS_MS);
     cluster.scheduler.runUntil(Math.max(FAULTS_MS, cluster.lastFaultMs));
     calm(cluster);
@@ -33,6 +36,17 @@ export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false
     error = caught.message;
   }
   return { seed, error, counts: cluster.counts, virtualMs: cluster.scheduler.nowMs, trace: cluster.trace.toString() };
+}
+
+/** The others continue without a paused machine if they can. Its log learns nothing until the faults end. */
+function pauseMachine(cluster: LeaseCluster): void {
+  const { random, scheduler, machines } = cluster;
+  const paused = random.pick(machines);
+  cluster.carriesLeftOut = true;
+  cluster.propose(1);
+  const atMs = random.integer(2_500, 3_000);
+  scheduler.after(atMs, () => cluster.pause(paused, random.integer(200, 4_400), random.chance(0.7)));
+  scheduler.after(atMs + 100, () => cluster.propose(1, true, paused.node));
 }
 
 function disturb(cluster: LeaseCluster, seed: number): void {
@@ -56,6 +70,7 @@ function disturb(cluster: LeaseCluster, seed: number): void {
   cluster.standsStillChance = random.pick([0, 0.1, 0.4]);
   cluster.diskMaxMs = random.pick([2, 50, 500]);
   cluster.faultsEndMs = FAULTS_MS;
+  cluster.carriesLeftOut = seed % 3 === 0;
   if (random.chance(0.5))
     cluster.favourite = {
       step: random.pick(["readClock", "load", "store", "arm", "sendTick", "point", "post"]),

@@ -3,7 +3,14 @@ import { LeaseWorker } from "../../../src/lease/rules/lease.ts";
 import { LeaseLedger } from "../../../src/lease/rules/ledger.ts";
 import type { AcceptedInstall } from "../../../src/lease/rules/ledger.ts";
 import { leaseParameters } from "../../../src/lease/rules/parameters.ts";
-import type { LeaseMember, LeaseProgram, LeaseStep, LeaseTerms, LeaseTick } from "../../../src/lease/rules/steps.ts";
+import type {
+  LeaseMember,
+  LeaseProgram,
+  LeaseStep,
+  LeaseTerms,
+  LeaseTick,
+  LeftOut,
+} from "../../../src/lease/rules/steps.ts";
 import type { Member, NodeId } from "../../../src/model/identifiers.ts";
 import type { Weights } from "../../../src/model/votes.ts";
 
@@ -53,6 +60,7 @@ export class Bench {
   readonly gate = new GateModel(1);
   readonly cells = new Map<string, number>();
   readonly sent: LeaseTick[] = [];
+  readonly leftOuts: LeftOut[] = [];
   readonly permits: number[] = [];
   readonly held: boolean[] = [];
   readonly answers: number[] = [];
@@ -112,6 +120,11 @@ export class Bench {
         return 0;
       case "sendTick":
         this.sent.push(step.tick);
+        return 0;
+      case "sendLeftOut":
+        this.leftOuts.push(step.leftOut);
+        return 0;
+      case "revoke":
         return 0;
       case "point":
         this.gate.point(step.slot);

@@ -180,12 +180,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     while (now() < untilMs)
       checkSafety("two owners", () => assert.equal(lab.pings(4, ADDRESS), false, "the gate opened late"));
     for (const number of [2, 3]) nodes[number - 1]!.signal("SIGCONT");
-    const isOver = await Promise.race([
-      nodes[0]!.exited.then(() => true),
-      until("the gate to open again", () => isOpen(1)).then(() => false),
-    ]);
-    // Paused for longer than its limit in all, it may exit instead; both are right.
-    if (isOver) assert.equal(await nodes[0]!.exited, LEASE_EXIT_CODE);
+    await until("the gate to open again", () => isOpen(1));
   });
 
   test("a main loop that stands still: the process ends, and the gate is closed", async () => {

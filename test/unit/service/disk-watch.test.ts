@@ -48,3 +48,19 @@ test("it keeps them when other disks are no better, or writes succeed again in t
   const mended = await watchRefusing({ others: [0], forMs: 2 * LIMIT_MS, mendAfterMs: LIMIT_MS / 4 });
   assert.deepEqual(mended, { deaths: [], problem: null });
 });
+
+test("a stall of the machine does not count against a write that is under way", async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), "disk-watch-"));
+  context.after(() => rmSync(directory, { recursive: true }));
+  const watch = new DiskWatch({
+    node: "n1",
+    path: join(directory, "disk", "check"),
+    limitMs: () => LIMIT_MS,
+    others: async () => [0],
+    onDead: assert.fail,
+  });
+  watch.tick(10_000);
+  watch.tick(70_000);
+  watch.close();
+  assert.ok(watch.waitsMs(70_000) < LIMIT_MS);
+});

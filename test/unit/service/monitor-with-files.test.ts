@@ -201,7 +201,7 @@ describe("an end", () => {
     context.mock.timers.enable({ apis: ["setTimeout"] });
     world.says("offline", "1.2.1");
     await turn();
-    context.mock.timers.tick(4_900);
+    for (let step = 0; step < 980; step++) context.mock.timers.tick(5);
     await turn();
     assert.equal(world.reports.length, 1);
     context.mock.timers.tick(200);

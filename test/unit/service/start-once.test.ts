@@ -92,6 +92,7 @@ describe("how the next start shall be, once", () => {
     const listeners = new Set<() => void>();
     const service = {
       status: { phase: "waiting", reason: "" } as ServiceStatus,
+      isOnHold: false,
       onChange: (listener: () => void) => (listeners.add(listener), () => listeners.delete(listener)),
     };
     const change = (status: ServiceStatus): void => {

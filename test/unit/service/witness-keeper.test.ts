@@ -129,14 +129,20 @@ test("a share that is away for a moment and comes back as it was votes again by 
 
 test("a look that takes longer than QuorumArbitrationTimeMax counts as a failure, and its late answer does not", () => {
   const { keeper, said, looks } = keeping({ QuorumArbitrationTimeMax: 3 });
-  keeper.tick(0);
-  keeper.tick(2_900);
+  for (let nowMs = 0; nowMs <= 2_900; nowMs += 100) keeper.tick(nowMs);
   assert.equal(said.length, 0);
   keeper.tick(3_100);
   assert.match(said[0]?.reason ?? "", /\b3 s/);
   looks[0]?.(WORKS);
   keeper.tick(3_200);
   assert.equal(said.length, 1);
+});
+
+test("a stall of the node does not count against the witness", () => {
+  const { keeper, said } = keeping({ QuorumArbitrationTimeMax: 3 });
+  keeper.tick(0);
+  keeper.tick(MINUTE_MS);
+  assert.deepEqual(said, []);
 });
 
 test("the witness is asked as soon as all nodes use new keys, and its refusal is reported", () => {

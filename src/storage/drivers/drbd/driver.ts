@@ -1,7 +1,7 @@
 import { copyOn } from "../../../model/disk-ledger.ts";
 import type { DiskLedger, DriverChange } from "../../../model/disk-ledger.ts";
 import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../model/drbd.ts";
-import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
 import { runTool } from "../../tools.ts";
@@ -60,8 +60,8 @@ export const drbdDriver: DiskDriver = {
     const isHung = (now: DeviceStatus): boolean =>
       now.localRequests > 0 && now.readKib === first?.readKib && now.writtenKib === first.writtenKib;
     const isStuck = (now: DeviceStatus | null): boolean => now !== null && (now.isSuspended || isHung(now));
-    for (const untilMs = monotonicMs() + PATIENCE_MS; isStuck(statusOf(names)); await sleepMs(POLL_MS)) {
-      if (monotonicMs() < untilMs) continue;
+    for (const limit = new PollLimit(PATIENCE_MS); isStuck(statusOf(names)); await sleepMs(POLL_MS)) {
+      if (!limit.isOver) continue;
       // DRBD never gives up the disk of a Primary by itself. Without that disk, the peer serves the requests.
       if (statusOf(names)?.isSuspended === false) return detachHungDisk(names);
       return failHeldWrites(names);
@@ -76,10 +76,10 @@ export const drbdDriver: DiskDriver = {
     for (const question of questionsOf(names)) answer(question, "refused");
     if (statusOf(names) === null) return;
     // udev opens a device for a moment after it was written, and DRBD refuses to demote an open device.
-    for (const untilMs = monotonicMs() + PATIENCE_MS; ; await sleepMs(RETRY_MS)) {
+    for (const limit = new PollLimit(PATIENCE_MS); ; await sleepMs(RETRY_MS)) {
       const failure = await demote(names).catch((error: Error) => error);
       if (failure === undefined) return;
-      if (monotonicMs() > untilMs) throw failure;
+      if (limit.isOver) throw failure;
     }
   },
 };
@@ -91,11 +91,11 @@ async function commit(change: DriverChange, claimant: Claimant, work: Work): Pro
 }
 
 async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForced: boolean): Promise<void> {
-  const untilMs = monotonicMs() + (isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
+  const limit = new PollLimit(isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
   let isOurs = false;
   for (let problem = ""; ; await sleepMs(RETRY_MS)) {
     work.signal.throwIfAborted();
-    if (monotonicMs() > untilMs) throw new Error(problem);
+    if (limit.isOver) throw new Error(problem);
     isOurs ||= (await configured(names)) !== null;
     const status = isOurs && isHandlerInstalled() ? statusOf(names) : null;
     // DRBD would promote a node without a disk over the copy of its peer, however old that is.

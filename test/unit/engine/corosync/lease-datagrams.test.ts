@@ -77,3 +77,10 @@ test("what the engine sends is no tick, although it has the same key", async () 
   await sleep(50);
   assert.deepEqual([...new Set(heard)], ["here"]);
 });
+
+test("a member that has left the view is still heard, so that it can be answered", async () => {
+  datagrams.follow([ONE]);
+  datagrams.follow([ONE]);
+  await say("lease c", "still here");
+  assert.equal(heard[0], "still here");
+});

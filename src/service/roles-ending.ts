@@ -1,0 +1,16 @@
+import type { MonitorHost } from "../monitor/contract.ts";
+import type { ClusterNode } from "../node/node.ts";
+
+/** Names of the roles that run on this node, if they stop without a majority: on hold they do not. */
+export function rolesEnding({
+  node,
+  monitor,
+}: {
+  readonly node: ClusterNode;
+  readonly monitor: MonitorHost;
+}): string[] {
+  if (node.heldUntilMs !== null) return [];
+  const { groups, resources } = node.machine.state.tables;
+  const ids = monitor.inventory().map(({ resource }) => resources.get(resource)?.group ?? "");
+  return [...new Set(ids)].flatMap((id) => groups.get(id)?.name ?? []).sort();
+}
